@@ -1,5 +1,6 @@
 /** With `healing: core`, a random majority of nodes without lasting harm must recover alone. The others stay down. */
 import { isSpared } from "../nemesis/reach.ts";
+import { behavioursOf } from "../sim/behaviours.ts";
 import { scale } from "../sim/hash.ts";
 import { PURPOSE } from "../sim/kernel.ts";
 import { policyOf } from "./definition/fault-policy.ts";
@@ -16,8 +17,11 @@ export function chooseOutsiders({ scenario, context, control: { world }, nemesis
   const { plan, upgrade, faults } = scenario;
   if (settings.healing !== "core" || plan !== undefined || upgrade !== undefined) return [];
   const crashes = policyOf(faults, settings).kinds.filter((kind) => CRASHES.includes(kind));
+  const { keepsDownOnlyCrashable } = behavioursOf(settings);
   const mayCrash = (node: string): boolean =>
-    !world.hasFixes07 || watch.replicas !== undefined || crashes.some((kind) => !isSpared(faults.spared, kind, node));
+    !keepsDownOnlyCrashable ||
+    watch.replicas !== undefined ||
+    crashes.some((kind) => !isSpared(faults.spared, kind, node));
   const consumer = world.consumer("healing");
   const harmed = new Set(nemesis.harmedNodes());
   const ranked = nodes
@@ -33,6 +37,7 @@ export function chooseOutsiders({ scenario, context, control: { world }, nemesis
 
 /** Where nodes are clients, the first one that runs takes over the operations of those that stay down. */
 export function withoutOutsiders(run: Run, operations: readonly PlannedOperation[]): readonly PlannedOperation[] {
-  const isDown = run.context.clients.map((host) => run.control.world.hasFixes07 && run.keptDown?.hosts?.includes(host));
+  const { replacesDownClients } = behavioursOf(run.context.settings);
+  const isDown = run.context.clients.map((host) => replacesDownClients && run.keptDown?.hosts?.includes(host));
   return operations.map((each) => (isDown[each.process] ? { ...each, process: isDown.indexOf(false) } : each));
 }

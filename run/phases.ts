@@ -1,6 +1,7 @@
 /** The phases of a simulated run, in their order. A run that has failed, or has reached a limit, skips the rest. */
 import { compare } from "../checkers/differences.ts";
 import type { Verdict } from "../checkers/verdict.ts";
+import { behavioursOf } from "../sim/behaviours.ts";
 import { assertInvariant } from "../sim/invariant.ts";
 import { validVerdict, violatedVerdict } from "./checks.ts";
 import { remainingOperations, shortfallsOf } from "./clients/catch-up.ts";
@@ -78,8 +79,9 @@ async function heal(run: Run): Promise<void> {
     const hosts = chooseOutsiders(run);
     if (hosts.length > 0) run.keptDown = { kind: "kill", hosts, startUs: run.control.nowUs, isKeptDown: true };
     run.nemesis.healAll({ keepDown: hosts });
+    const { replacesDownClients } = behavioursOf(run.context.settings);
     for (const [place, host] of run.context.clients.entries())
-      if (hosts.includes(host) && run.control.world.hasFixes07) run.workload.setClient(place, null);
+      if (hosts.includes(host) && replacesDownClients) run.workload.setClient(place, null);
     run.stuck.healed();
   };
   await around(run, (extension) => extension.heal, endFaults);
@@ -207,7 +209,7 @@ async function complete(run: Run, planned: readonly PlannedOperation[], bound: B
   const operations = withoutOutsiders(run, planned);
   const isLiveness = bound.name === "liveness";
   const startUs = control.nowUs - (bound.silentUs ?? 0);
-  const backsOff = context.settings["backsOffRetries"] === true;
+  const backsOff = behavioursOf(context.settings).backsOffRetries;
   const verdict = await completeAll({ control, workload, nodes: context.nodes, backsOff, runUntil }, operations, bound);
   if (verdict?.kind === "invalid" || isLiveness) run.liveness = verdict;
   if (verdict?.kind !== "invalid") return;

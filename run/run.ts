@@ -1,4 +1,5 @@
 /** A simulated run under way: its parts, how far it has come, and whether it goes on. phases.ts drives it. */
+import { behavioursOf, carrying } from "../sim/behaviours.ts";
 import { PURPOSE } from "../sim/kernel.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { Aiming, type PairHits } from "../nemesis/execute/aiming.ts";
@@ -23,7 +24,7 @@ import { enforceProductionLimits } from "./production-limits.ts";
 import { clientHostsOf, contextOf, faultOptions, groupsOf, type WholeInput } from "./resolve.ts";
 import type { SimulationOptions } from "./run-options.ts";
 import type { Limits, Scenario, ScenarioContext, Watch } from "./scenario.ts";
-import { hasFixes07, type Settings } from "./settings.ts";
+import type { Settings } from "./settings.ts";
 import type { RunValidation, ValidateRun } from "./specification/validation.ts";
 import { followStates, type StateVisit } from "./states.ts";
 import { LOOP_STEPS_MAX } from "./stuck/endless-loops.ts";
@@ -130,16 +131,17 @@ export class Run {
     world.hasObservationPoints = isAimed || input.plan.faults.some(({ when }) => when?.on === "observation");
     world.hasCommandPoints = input.plan.faults.some(({ when }) => when?.on === "command");
     world.hasCodePoints = input.plan.faults.some(({ when }) => when?.on === "code");
-    world.followsLinux = context.settings["followsLinux"] === true;
-    if (context.settings["followsRedis"] !== true) world.redisSeed = null;
-    world.spreadsStalls = context.settings["spreadsStalls"] === true;
-    world.hasFixes07 = hasFixes07(context.settings);
+    const behaviours = behavioursOf(context.settings);
+    Object.assign(world, carrying(behaviours));
+    world.followsLinux = behaviours.followsLinux;
+    if (!behaviours.followsRedis) world.redisSeed = null;
+    world.spreadsStalls = behaviours.spreadsStalls;
     const { copyingRunsPerMillion = 1_000_000 } = scenario;
     world.isCopying =
-      world.hasFixes07 && world.chance(copyingRunsPerMillion, world.consumer("run"), 0, PURPOSE.copying);
+      behaviours.copiesBuffers && world.chance(copyingRunsPerMillion, world.consumer("run"), 0, PURPOSE.copying);
     this.undecided = watchUndecided(control, this.stopEarly);
     if (scenario.hasProductionLimits === true) enforceProductionLimits(control);
-    if (context.settings["checksCodecs"] === true) checkCodecs(this);
+    if (behaviours.checksCodecs) checkCodecs(this);
     this.stuck = new StuckPrograms(this);
     this.order = scenario.checks.some(({ needsInsight }) => needsInsight) ? new CallOrder() : null;
     world.follower = this.order;
@@ -175,7 +177,7 @@ export class Run {
     }
 
     // The system's own assertions and errors.
-    if (scenario.faults.mayRefuseDamage === true && world.hasFixes07)
+    if (scenario.faults.mayRefuseDamage === true && behaviours.injectsNamedDamage)
       for (const host of control.hosts) host.crashes.mayRefuse = () => host.disk.hasLastingHarm;
     if (options.goesOnAfterMonitors === true || options.isSpecificationAlone === true) return;
     world.properties.onViolation = this.stopEarly;

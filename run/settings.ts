@@ -74,19 +74,7 @@ type ValueOf<S extends Setting> = S extends { readonly kind: "choice"; readonly 
 type ValuesOf<S extends SettingsSpec> = { readonly [Name in keyof S]: ValueOf<S[Name]> };
 
 /** The values of the settings declared in `S`, and of the common settings that a scenario may need. */
-export type Settings<S extends SettingsSpec = SettingsSpec> = ValuesOf<S> &
-  ValuesOf<
-    Omit<
-      typeof COMMON_SETTINGS,
-      | "findsStuck"
-      | "followsLinux"
-      | "spreadsStalls"
-      | "followsRedis"
-      | "backsOffRetries"
-      | "checksCodecs"
-      | "hasFixes07"
-    >
-  >;
+export type Settings<S extends SettingsSpec = SettingsSpec> = ValuesOf<S> & ValuesOf<typeof COMMON_SETTINGS>;
 
 /** The settings of a scenario that declares none of its own. */
 export type NoSettings = { readonly [name in never]: Setting };
@@ -162,11 +150,6 @@ export function resolveSettings(
   if (conflict !== null) throw new SettingError(conflict);
   if (scenario.nodesAreClients === true) settings["clients"] = settings["nodes"]!;
   return settings as Settings;
-}
-
-/** For a scenario with typed settings, which omit those that exist only for older repros. */
-export function hasFixes07(settings: { readonly [name: string]: unknown }): boolean {
-  return settings["hasFixes07"] === true;
 }
 
 function latencyPreset(value: unknown): Setting | undefined {

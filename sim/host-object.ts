@@ -4,6 +4,7 @@
  */
 import { AGREE } from "./agreement.ts";
 import { assertDelay, logDetails } from "./arguments.ts";
+import { behavioursOn, carrying } from "./behaviours.ts";
 import { buggifier } from "./buggify.ts";
 import { HostChannel } from "./channel.ts";
 import type { HostGlobals } from "./engine.ts";
@@ -142,7 +143,7 @@ export class SimulatedHost {
         if (this.#enter()) world.properties.see(property, true);
       },
       buggify: (site) => this.#enter() && this.#buggify(site),
-      ...(world.hasFixes07 ? {} : { hasFixes07: false }),
+      ...carrying(behavioursOn(world)),
     };
   }
 
@@ -192,10 +193,11 @@ export class SimulatedHost {
   #spawn(_name: string, task: () => Promise<void>): void {
     if (!this.#enter()) return;
     const crash = (error: unknown): void => this.#world.uncaught(this.incarnation, error);
+    const { catchesSpawnErrors } = behavioursOn(this.#world);
     try {
-      (this.#world.hasFixes07 ? Promise.resolve(task()) : task()).then(undefined, crash);
+      (catchesSpawnErrors ? Promise.resolve(task()) : task()).then(undefined, crash);
     } catch (error) {
-      if (!this.#world.hasFixes07) throw error;
+      if (!catchesSpawnErrors) throw error;
       crash(error);
     }
   }
@@ -260,6 +262,7 @@ export class SimulatedHost {
         this.#world.print(this.#parts.name, stream, text);
       },
       startGuest: (kind) => this.#startGuest(kind),
+      ...carrying(behavioursOn(this.#world)),
       followsLinux: this.#world.followsLinux,
       redisSeed: this.#world.redisSeed,
       spreadsStalls: this.#world.spreadsStalls,

@@ -39,7 +39,7 @@ export type Host = {
   readonly net: Net;
   /** Files and directories, which survive a restart. */
   readonly disk: Disk;
-  /** False in repros of 0.6.0 and earlier, where `rpc` and `openJournal` behave as they did then. Otherwise absent. */
+  /** @deprecated False in repros of 0.6.0 and earlier, and otherwise absent. No program needs to read it. */
   readonly hasFixes07?: false;
 
   /** Starts an async task. A rejection crashes the host, like an uncaught error. */

@@ -157,7 +157,7 @@ export type Kernel = {
   readonly hasCommandPoints?: boolean;
   /** The disks and sockets of guests behave as on Linux. Otherwise they behave as in 0.4.0, for its repros. */
   readonly followsLinux?: boolean;
-  /** False in repros of 0.6.0 and earlier. */
+  /** @deprecated False in repros of 0.6.0 and earlier. Seedbed asks sim/behaviours.ts instead. */
   readonly hasFixes07?: boolean;
   /** Datagrams and the data of file writes are copied at the call. Otherwise they are passed by reference. */
   readonly isCopying?: boolean;

@@ -4,6 +4,7 @@
  * An incarnation is fenced: once it has ended, its Host is inert, its timers are gone and its events are dropped
  * unseen. The end takes effect at once, also in the middle of an event of its own.
  */
+import { behavioursOn } from "./behaviours.ts";
 import type { HostClock } from "./clock.ts";
 import { Crashes } from "./crashes.ts";
 import type { HostDisk } from "./disk/host-disk.ts";
@@ -89,7 +90,8 @@ export class Machine {
     this.clock = parts.clock;
     this.disk = parts.disk;
     const { world } = parts;
-    this.hasCoarseClock = world.hasFixes07 && world.chance(500_000, world.consumer("run"), 0, PURPOSE.clockResolution);
+    const { hasCoarseClocks } = behavioursOn(world);
+    this.hasCoarseClock = hasCoarseClocks && world.chance(500_000, world.consumer("run"), 0, PURPOSE.clockResolution);
     this.#installed = parts.oldProgram === undefined ? null : "old";
     parts.network.addHost(parts.index, parts.name);
   }

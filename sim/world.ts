@@ -161,7 +161,7 @@ export class World implements Kernel {
   followsLinux = true;
   redisSeed: string | null;
   spreadsStalls = true;
-  /** False in repros of 0.6.0 and earlier. */
+  /** @deprecated False in repros of 0.6.0 and earlier. Seedbed asks sim/behaviours.ts instead. */
   hasFixes07 = true;
   isCopying = true;
   /** Set by the owner of the run: receives all output of programs, as it was written. */

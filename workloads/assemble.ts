@@ -6,8 +6,9 @@ import { linkOf } from "../run/environment.ts";
 import { type Client, type PlannedOperation, type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
 import { US_MAX } from "../run/definition/setting-rules.ts";
 import { FEW_STORMS } from "../run/definition/storm-settings.ts";
-import { hasFixes07, COMMON_SETTINGS, type Setting } from "../run/settings.ts";
+import { COMMON_SETTINGS, type Setting } from "../run/settings.ts";
 import { keepsData, redisServer } from "../runtime/guests/emulators.ts";
+import { behavioursOf, settingFor } from "../sim/behaviours.ts";
 import { atRest } from "./at-rest.ts";
 import {
   type Definition,
@@ -28,20 +29,6 @@ import { callsMaxOf, type Step, type Stressed, stressed, stressSettings, unstres
 
 /** As on Linux. With a shorter limit, a partition would leave connections half open that are not so in production. */
 const USER_TIMEOUT_US = 924_600_000;
-
-const ACCEPTS_IN_ORDER: Setting = {
-  kind: "boolean",
-  truePerMillion: 1_000_000,
-  inOlderRepros: false,
-  about: "a server accepts waiting connections oldest first; off in repros of 0.3.0",
-};
-
-export const CHECKS_LATE_ANSWERS: Setting = {
-  kind: "boolean",
-  truePerMillion: 1_000_000,
-  inOlderRepros: false,
-  about: "an answer after timeoutUs, or a grant after its loss, is checked; off in repros of 0.4.0",
-};
 
 const SILENT = { what: "silent TCP connections (hasSilentConnections: true)", unless: HALF_OPEN };
 
@@ -88,15 +75,15 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
   const given = passedOn(definition);
   const client: Scenario["client"] = (host, context) => {
     const neighbors = { peers: others(context.clients, host.name), servers: isCluster ? [] : context.nodes };
-    const hasLateAnswers = context.settings["checksLateAnswers"] === true;
+    const behaviours = behavioursOf(context.settings);
     const participant = new Participant(host, neighbors, {
       ...contract,
-      hasLateAnswers,
+      hasLateAnswers: behaviours.checksLateAnswers,
       attempts: attemptsOf(context),
     });
     register(context, participant);
     const invoke = parts.invoker(participant, context);
-    const peers = hasFixes07(context.settings) ? neighbors.peers : [];
+    const peers = behaviours.movesRefusedWork ? neighbors.peers : [];
     const load = { peers, renew: parts.renew, callsMax: callsMaxOf(parts, context) };
     return { ...(typeof invoke === "function" ? { invoke } : invoke), load };
   };
@@ -118,7 +105,7 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
     network: ({ settings }) => ({
       link: linkOf(settings),
       stream: { userTimeoutUs: USER_TIMEOUT_US },
-      acceptsInOrder: settings["acceptsInOrder"] === true,
+      acceptsInOrder: behavioursOf(settings).acceptsInOrder,
     }),
     ...parts.scenario,
     floors: { operationsMin: 1, ...parts.scenario.floors, writes: parts.writes },
@@ -148,9 +135,9 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
         ...COMMON_SETTINGS.healing,
         ...(!claim && { of: ["all"], about: "all hosts run after the chaos phase" }),
       },
-      acceptsInOrder: ACCEPTS_IN_ORDER,
+      ...settingFor("acceptsInOrder"),
       // The other workloads observe each call to its end, however late that is.
-      ...(parts.scenario.checks && { checksLateAnswers: CHECKS_LATE_ANSWERS }),
+      ...(parts.scenario.checks && settingFor("checksLateAnswers")),
       ...(isLibrary && { storm: FEW_STORMS }),
       ...loadSettings(parts, isLibrary),
       ...(stress && stressSettings(parts)),
@@ -171,9 +158,9 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
 
 const attempts: WeakMap<ScenarioContext, Map<string, number>> = new WeakMap();
 
-/** Those of the whole run. In older repros, each boot counts its own. */
+/** Returns the counts of attempts, which all boots of a run share. In older repros, each boot counts its own. */
 function attemptsOf(context: ScenarioContext): Map<string, number> {
-  if (!attempts.has(context) || !hasFixes07(context.settings)) attempts.set(context, new Map());
+  if (!attempts.has(context) || !behavioursOf(context.settings).countsAttemptsPerRun) attempts.set(context, new Map());
   return attempts.get(context)!;
 }
 

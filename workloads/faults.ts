@@ -4,8 +4,8 @@ import { type FaultKind, UNDETECTABLE_KINDS } from "../nemesis/kinds/registry.ts
 import { type Spared, sparingAlso } from "../nemesis/reach.ts";
 import type { FaultPolicy } from "../run/definition/fault-policy.ts";
 import { keepsData, redisServer } from "../runtime/guests/emulators.ts";
+import { behavioursOf } from "../sim/behaviours.ts";
 import { type Definition, hasServers, namedKinds, namesDamage, type Server } from "./definition.ts";
-import { hasFixes07 } from "../run/settings.ts";
 
 /** What a system survives that keeps nothing on disk. */
 const USUAL_KINDS: readonly FaultKind[] = [
@@ -46,7 +46,7 @@ export function faultsOf(definition: Faulted, kills: Kills): FaultPolicy {
     impliedKinds: { nodes: hasServers(definition) ? unnamed("servers") : clients, clients },
     // The user claims that the system survives the damage, so Seedbed does not help with a quarantine.
     ...(namesDamage(faults) && {
-      lastingHarmMax: (settings) => (hasFixes07(settings) ? (faults.lastingHarmMax ?? 1) : 0),
+      lastingHarmMax: (settings) => (behavioursOf(settings).injectsNamedDamage ? (faults.lastingHarmMax ?? 1) : 0),
       selfQuarantined: UNDETECTABLE_KINDS,
       mayRefuseDamage: true,
     }),

@@ -1,6 +1,7 @@
 /** The functions of a participant that is a Go program. go/workload/server.go is the other half of the protocol. */
 import { UsageError } from "../runtime/errors.ts";
 import type { GoStarter } from "../runtime/guests/go/starter.ts";
+import { behavioursOn } from "../sim/behaviours.ts";
 import type { Host } from "../sim/host.ts";
 import type { Neighbors } from "./definition.ts";
 import type { Loaded, Loader } from "./programs.ts";
@@ -45,7 +46,7 @@ function load(
   const replies = new Map<number, (reply: Reply) => void>();
   const callbacks = new Map<number, Call>();
   const offers = {};
-  let count = host.hasFixes07 === false ? 0 : FIRST_ID_WITH_REASON;
+  let count = behavioursOn(host).reportsGoRefusals ? FIRST_ID_WITH_REASON : 0;
   let reason: string | undefined;
   const send: Send = (f, given, onReply) => {
     const id = ++count;

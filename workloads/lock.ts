@@ -2,7 +2,8 @@
 import { z } from "zod";
 import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
 import { UsageError } from "../runtime/errors.ts";
-import { assemble, CHECKS_LATE_ANSWERS, chaosFor } from "./assemble.ts";
+import { settingFor } from "../sim/behaviours.ts";
+import { assemble, chaosFor } from "./assemble.ts";
 import { type Awaitable, type Definition, WITHIN_US } from "./definition.ts";
 import { loadOf } from "./load.ts";
 import {
@@ -97,7 +98,7 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
       },
       scenario: withNames("lock", definition, {
         title: permits === 1 ? "one holder at a time" : `at most ${permits} holders at a time`,
-        settings: { ...chaosFor(holdUs / 3), checksLateAnswers: CHECKS_LATE_ANSWERS },
+        settings: { ...chaosFor(holdUs / 3), ...settingFor("checksLateAnswers") },
         limits: { livenessUsMax: withinUs + holdUs * participants * callers },
         operations: (random, { clients, settings }) => {
           // More turns fit only if more of them are brief.

@@ -5,6 +5,7 @@ import { LATENCIES } from "../run/definition/latencies.ts";
 import { noteFunction } from "../run/clients/call-fates.ts";
 import { listenTo } from "../run/monitors.ts";
 import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
+import { behavioursOf } from "../sim/behaviours.ts";
 import { assemble, stepsOf } from "./assemble.ts";
 import { type Entry, type Ledger, problemWith, type Records, type Report } from "./convergence.ts";
 import type { Awaitable, Definition } from "./definition.ts";
@@ -12,7 +13,6 @@ import { spread } from "./load.ts";
 import { storedUntilUs } from "./loss-bound.ts";
 import { type Answer, outcomeOf, type Participant, toJson } from "./participant.ts";
 import { polled } from "./polling.ts";
-import { hasFixes07 } from "../run/settings.ts";
 
 export type ReplicaFunctions = {
   /**
@@ -192,11 +192,11 @@ function invoker(
     reading ??= (async () => new Set(itemsOf(await functions.read())))().finally(() => (reading = null));
     return (await reading).has(item) ? item : undefined;
   };
+  const { obeysReplicaEdits } = behavioursOf(context.settings);
   return async (operation) => {
-    const hasFixes = hasFixes07(context.settings);
     const { value } = operation;
-    const f = hasFixes && operation.f === "edit" && "isScripted" in operation ? "add" : operation.f;
-    const onlyRemoves = hasFixes && f === "remove";
+    const f = obeysReplicaEdits && operation.f === "edit" && "isScripted" in operation ? "add" : operation.f;
+    const onlyRemoves = obeysReplicaEdits && f === "remove";
     const item = onlyRemoves ? `${value}` : participant.unique(value);
     const id = Number(item.slice(1));
     const answer = await participant.call(async (functions) => {

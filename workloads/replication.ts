@@ -3,12 +3,12 @@ import type { PlainJson } from "../checkers/history.ts";
 import { jsonOf } from "../checkers/linearizability/plain/data.ts";
 import { OUTSIDERS } from "../run/outsiders.ts";
 import type { Eventually, Scenario } from "../run/scenario.ts";
+import { behavioursOf } from "../sim/behaviours.ts";
 import { stateProblem } from "./convergence.ts";
 import { type Definition, hasServers, nodesOf } from "./definition.ts";
 import { providedHosts } from "./faults.ts";
 import { type Answer, describe } from "./participant.ts";
 import { type Problem, polled, running, type Stage } from "./polling.ts";
-import { hasFixes07 } from "../run/settings.ts";
 
 const NAME = "states-converge";
 
@@ -44,7 +44,8 @@ export function statesConverge(stage: Stage & { definition: Definition<never> },
       return asked.length === 0 ? [] : { text: "state() returns nothing on any replica.", kinds: ["no state"] };
     })[0] ?? null;
   const condition = polled(stage, { name: NAME, askHost, problemWith, begin: () => groups().flat() });
-  return hasFixes07(context.settings) ? [{ ...condition, applies: () => groups().length > 0 }] : [];
+  const { comparesStates } = behavioursOf(context.settings);
+  return comparesStates ? [{ ...condition, applies: () => groups().length > 0 }] : [];
 }
 
 /** A system counts as replicated if several nodes run the same program. */

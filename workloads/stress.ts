@@ -1,6 +1,7 @@
 /** `stress: true`: what some runs of a workload get, because a participant may rely on never meeting it. */
 import type { PlannedOperation, Scenario, ScenarioContext } from "../run/scenario.ts";
-import { hasFixes07, type SettingsSpec } from "../run/settings.ts";
+import type { SettingsSpec } from "../run/settings.ts";
+import { behavioursOf } from "../sim/behaviours.ts";
 import type { Random } from "../sim/random.ts";
 
 export type Step = Omit<PlannedOperation, "process" | "afterUs">;
@@ -58,7 +59,8 @@ export function stressed(operations: Scenario["operations"], { bulks = [] }: Str
     const { hasBursts, hasBulk, bulkItems, chaosUs } = context.settings;
     const planned = operations(random, context);
     // After a late bulk, less work follows that could repair its damage.
-    const eighths = bulks.length === 1 && hasFixes07(context.settings) ? random.fork("bulk").pick([1, 4, 5]) : 1;
+    const mayBeLate = bulks.length === 1 && behavioursOf(context.settings).variesBulkTime;
+    const eighths = mayBeLate ? random.fork("bulk").pick([1, 4, 5]) : 1;
     if (hasBulk) return withBulks(planned, { bulks, length: Number(bulkItems), chaosUs }, eighths);
     return hasBursts ? inBursts(random.fork("bursts"), planned) : planned;
   };

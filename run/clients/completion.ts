@@ -1,5 +1,6 @@
 /** The phases in which every client must complete its operations within a bound: liveness, and the final reads. */
 import type { Verdict } from "../../checkers/verdict.ts";
+import { behavioursOn } from "../../sim/behaviours.ts";
 import type { Control } from "../../sim/control.ts";
 import { invalidVerdict, validVerdict } from "../checks.ts";
 import type { PlannedOperation, Scenario, ScenarioContext } from "../scenario.ts";
@@ -56,7 +57,7 @@ export async function completeAll(
   const backOffUntilUs = backsOff ? endUs : undefined;
   const deadlineUs = isFinal ? endUs : undefined;
   // A client's own think time must not use up the system's deadline.
-  const beginByUs = control.world.hasFixes07 ? control.nowUs + withinUs / 4 : undefined;
+  const beginByUs = behavioursOn(control.world).shortensThinkTime ? control.nowUs + withinUs / 4 : undefined;
   workload.assign(operations, { mustSucceed: true, deadlineUs, backOffUntilUs, beginByUs });
   let goesOn = true;
   while (goesOn && !workload.isIdle && control.nowUs < endUs) goesOn = await runUntil(endUs);

@@ -1,9 +1,10 @@
 /** One scenario within a composition: its share of the settings, the clients and the history. */
 import type { HistoryEvent } from "../../checkers/history.ts";
+import { behavioursOf } from "../../sim/behaviours.ts";
 import { guarded } from "../definition/checked-scenario.ts";
 import type { Client, PlannedOperation, Scenario, ScenarioContext } from "../scenario.ts";
 import { CORE_STORMS } from "../definition/storm-settings.ts";
-import { hasFixes07, COMMON_SETTINGS, type Setting, type Settings, type SettingsSpec } from "../settings.ts";
+import { COMMON_SETTINGS, type Setting, type Settings, type SettingsSpec } from "../settings.ts";
 
 export class Part {
   readonly name: string;
@@ -57,7 +58,7 @@ export class Part {
     const { settings, nodes } = whole;
     const clients = whole.clients.filter((_, process) => process % this.#count === this.#index);
     const own = this.#contexts.get(whole) ?? { settings: this.settings(settings), nodes, clients };
-    if (hasFixes07(settings)) this.#contexts.set(whole, own);
+    if (behavioursOf(settings).keepsPartContexts) this.#contexts.set(whole, own);
     return own;
   }
 

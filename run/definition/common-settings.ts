@@ -1,5 +1,7 @@
 /** Settings that every scenario has; it may declare them itself with other ranges. */
-export const COMMON_SETTINGS = {
+import { COMMON_CORRECTIONS } from "../../sim/behaviours.ts";
+
+const DESCRIBED = {
   nodes: { kind: "choice", of: [3, 5], about: "number of nodes" },
   clients: { kind: "integer", min: 3, max: 6, about: "number of clients" },
   chaosUs: {
@@ -42,46 +44,7 @@ export const COMMON_SETTINGS = {
     truePerMillion: 0,
     about: "simultaneous events run in scheduling order, overriding ties; off unless set",
   },
-  findsStuck: {
-    kind: "boolean",
-    truePerMillion: 1_000_000,
-    inOlderRepros: false,
-    about: "finds programs that cannot restart, and loops that never wait; off in repros of 0.4.0",
-  },
-  followsLinux: {
-    kind: "boolean",
-    truePerMillion: 1_000_000,
-    inOlderRepros: false,
-    about: "the disks and sockets of guests promise no more than Linux; off in repros of 0.4.0",
-  },
-  spreadsStalls: {
-    kind: "boolean",
-    truePerMillion: 1_000_000,
-    inOlderRepros: false,
-    about: "goroutines can start late, and stall in every Go module; off in repros of 0.5.0",
-  },
-  followsRedis: {
-    kind: "boolean",
-    truePerMillion: 1_000_000,
-    inOlderRepros: false,
-    about: "the Redis emulator pages its scans and orders sets by the seed; off in repros of 0.5.0",
-  },
-  backsOffRetries: {
-    kind: "boolean",
-    truePerMillion: 1_000_000,
-    inOlderRepros: false,
-    about: "after healing, the pauses between a client's retries grow; off in repros of 0.5.0",
-  },
-  checksCodecs: {
-    kind: "boolean",
-    truePerMillion: 1_000_000,
-    inOlderRepros: false,
-    about: "a sample of the datagrams must survive encoding and decoding; off in repros of 0.5.0",
-  },
-  hasFixes07: {
-    kind: "boolean",
-    truePerMillion: 1_000_000,
-    inOlderRepros: false,
-    about: "the corrections of 0.7.0 that change a run; off in repros of 0.6.0",
-  },
 } as const;
+
+/** The type omits the settings for older repros, which code reads only through the record of behaviours. */
+export const COMMON_SETTINGS: typeof DESCRIBED = { ...DESCRIBED, ...COMMON_CORRECTIONS };

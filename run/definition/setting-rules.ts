@@ -1,4 +1,5 @@
 /** The values that the settings of every run may have. */
+import { COMMON_CORRECTIONS } from "../../sim/behaviours.ts";
 
 /** Hosts of one kind; the largest scenario that comes with the tool has a thousand. */
 export const HOSTS_MAX = 10_000;
@@ -29,11 +30,5 @@ export const COMMON_RULES: { readonly [name: string]: Rule | undefined } = {
   isSteady: BOOLEAN,
   isSliced: BOOLEAN,
   isFifo: BOOLEAN,
-  findsStuck: BOOLEAN,
-  followsLinux: BOOLEAN,
-  spreadsStalls: BOOLEAN,
-  followsRedis: BOOLEAN,
-  backsOffRetries: BOOLEAN,
-  checksCodecs: BOOLEAN,
-  hasFixes07: BOOLEAN,
+  ...Object.fromEntries(Object.keys(COMMON_CORRECTIONS).map((name) => [name, BOOLEAN])),
 };

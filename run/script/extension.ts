@@ -1,4 +1,5 @@
 /** Plays a scenario's script before the chaos phase. */
+import { behavioursOf } from "../../sim/behaviours.ts";
 import { handleOf } from "../../sim/handles.ts";
 import { unknownVerdict, validVerdict } from "../checks.ts";
 import type { Extension } from "../extension.ts";
@@ -10,7 +11,6 @@ import { SCRIPT_PROPERTY } from "./records.ts";
 import type { Script } from "./script.ts";
 import { lineOf, Steps } from "./steps.ts";
 import { isMistake } from "../verdict/text-kinds.ts";
-import { hasFixes07 } from "../settings.ts";
 
 export function script({ script }: Scenario): Extension | null {
   if (script === undefined) return null;
@@ -22,7 +22,7 @@ export function script({ script }: Scenario): Extension | null {
       async (host) => {
         const boot: Boot = { host, isReady: !("hasHandle" in program) };
         boots.set(host.name, boot);
-        handleOf(host).isScripted = hasFixes07(settings);
+        handleOf(host).isScripted = behavioursOf(settings).scriptsGetExports;
         boot.handle = await program(host);
         boot.isReady = true;
       },

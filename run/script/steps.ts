@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { inspect, stripVTControlCharacters } from "node:util";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { runAs } from "../../runtime/guards.ts";
+import { behavioursOn } from "../../sim/behaviours.ts";
 import { callersOf, ownFramesOf, placeOf } from "../place.ts";
 import type { Run } from "../run.ts";
 import { SCRIPT_PROPERTY, SCRIPT_RECORD } from "./records.ts";
@@ -79,7 +80,7 @@ export class Steps {
         report("throws", error);
       },
     );
-    return watched(result, waits, control.world.hasFixes07);
+    return watched(result, waits, behavioursOn(control.world).scriptsMayRace);
   }
 
   /** Whether the step, or another one of its statement, was given to `Promise.race` or `any`. It then need not end. */
@@ -88,7 +89,8 @@ export class Steps {
     const statementOf = ({ site }: Step): string => ownFramesOf(site).slice(-1).map(statementAt).join();
     const hasRival = (own: string): boolean =>
       own !== "" && this.all.some((it) => isRaced(it) && statementOf(it) === own);
-    return this.#run.control.world.hasFixes07 && runAs(null, () => isRaced(step) || hasRival(statementOf(step)));
+    const { scriptsMayRace } = behavioursOn(this.#run.control.world);
+    return scriptsMayRace && runAs(null, () => isRaced(step) || hasRival(statementOf(step)));
   }
 
   sleep(delayUs: number): Promise<void> {

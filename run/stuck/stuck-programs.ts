@@ -1,4 +1,5 @@
 /** Follows a run's programs that cannot restart (crash-loops.ts) or never wait (endless-loops.ts). */
+import { behavioursOn } from "../../sim/behaviours.ts";
 import { RESTART_US_MAX } from "../../sim/crashes.ts";
 import type { Run } from "../run.ts";
 import { awaitCrashLoops, type CrashLoopRules, judgeCrashLoops } from "./crash-loops.ts";
@@ -23,7 +24,7 @@ export class StuckPrograms {
   }
 
   get #isOn(): boolean {
-    return this.#run.context.settings["findsStuck"] === true;
+    return behavioursOn(this.#run.control.world).findsStuck;
   }
 
   /** Not in a system that crashes by design, nor in episodes, which crash a program on purpose. */

@@ -6,11 +6,11 @@ import { ProxyMonitor } from "../../checkers/balancer/proxy-monitor.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import { linkOf } from "../../run/environment.ts";
 import { type PlannedOperation, type Scenario, type ScenarioContext, scenario } from "../../run/scenario.ts";
+import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
 import type { ProxyBackend } from "../../systems/balancer/pool.ts";
 import { type ProxyOptions, proxyOptions } from "../../systems/balancer/proxy-options.ts";
-import { hasFixes07 } from "../../run/settings.ts";
 import { floorsOf } from "../floors.ts";
 import { PACE_SETTING, paced } from "../pace.ts";
 import { listed } from "./index.ts";
@@ -110,7 +110,7 @@ function operate(host: Host, { nodes, settings }: Context): () => readonly Proxy
     const live = nodes.map((node) => ({ host: node, port: BACKEND_PORT, weight: random.pick([0, 1, 1, 1, 1, 3]) }));
     const closed = { host: random.pick(nodes), port: CLOSED_PORT, weight: random.below(2) };
     backends = [...live, closed].filter(() => !random.chance(100_000));
-    if (hasFixes07(settings))
+    if (behavioursOf(settings).hasAwkwardCallbacks)
       backends = random.chance(40_000) ? null : backends.map((it) => ({ ...it, isReachable: !random.chance(150_000) }));
     const taking = backends?.filter(({ weight }) => weight !== 0) ?? [];
     host.observe("proxy.backends", () => taking.map((backend) => `${backend.host}:${backend.port}`));

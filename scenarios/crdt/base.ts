@@ -10,6 +10,7 @@ import { checkReplicas } from "../../checkers/crdt/replicas.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import type { FaultChains } from "../../nemesis/draw/chains.ts";
 import { FAULT_KINDS, type FaultKind, UNDETECTABLE_KINDS, WALL_CLOCK_KINDS } from "../../nemesis/kinds/registry.ts";
+import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Random } from "../../sim/random.ts";
 import { KEYED_ROUND_BYTES_MIN } from "../../systems/crdt-store/backend.ts";
 import { StoreClient } from "../../systems/crdt-store/client.ts";
@@ -32,7 +33,7 @@ import {
   type ScenarioContext,
   scenario,
 } from "../../run/scenario.ts";
-import { hasFixes07, type NoSettings, type Settings, type SettingsSpec } from "../../run/settings.ts";
+import type { NoSettings, Settings, SettingsSpec } from "../../run/settings.ts";
 import { floorsOf } from "../floors.ts";
 import { BUILT_IN } from "../listed.ts";
 import { awkwardCalls } from "./awkward.ts";
@@ -117,8 +118,9 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
       const { kind, spec } = typeOf(context);
       const subject = { type: context.settings.type, spec, decodePeriod: options.decodePeriod };
       await kind.start(tap.host, { ...options, onStart: (backend) => tap.follow(backend, subject) });
+      const isReentrant = behavioursOf(context.settings).hasAwkwardCallbacks;
       if (context.settings.hasSecondReplica && name === context.nodes[0])
-        await runSecondReplica(host, { isReentrant: hasFixes07(context.settings), isKeyed: kind.isKeyed });
+        await runSecondReplica(host, { isReentrant, isKeyed: kind.isKeyed });
     },
     client: (host, context) => {
       const client = new StoreClient(host, {

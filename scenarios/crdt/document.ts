@@ -2,7 +2,7 @@
 import { CORE_STORMS } from "../../run/definition/storm-settings.ts";
 import { listenTo } from "../../run/monitors.ts";
 import { type Client, type Scenario, scenario } from "../../run/scenario.ts";
-import { hasFixes07 } from "../../run/settings.ts";
+import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Codec, Host } from "../../sim/host.ts";
 import * as crdt from "../../systems/crdt/index.ts";
 import { Journal } from "../../systems/kit/journal.ts";
@@ -35,7 +35,8 @@ export const crdtDocument: Scenario = scenario({
   nodesAreClients: true,
   node: () => () => {},
   client: (host, { nodes, settings }) => {
-    const started = start(host, nodes, settings.logBytesMax, hasFixes07(settings) && host.random.chance(400_000));
+    const isAwkward = behavioursOf(settings).hasAwkwardCallbacks && host.random.chance(400_000);
+    const started = start(host, nodes, settings.logBytesMax, isAwkward);
     return { invoke: async (operation) => (await started).invoke(operation) };
   },
   operations: (random, { nodes, settings }) =>

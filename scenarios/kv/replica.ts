@@ -1,6 +1,6 @@
 /** The store as a user of `seedbed/raft` writes it: any member serves any operation, and clients do not retry. */
 import type { Client, Outcome, PlannedOperation, Watch, WatchOptions } from "../../run/scenario.ts";
-import { hasFixes07 } from "../../run/settings.ts";
+import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host, Program } from "../../sim/host.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
@@ -50,10 +50,11 @@ export function replicaNode({ nodes, settings }: KvContext, port: number): Progr
   return async (host) => {
     const options = { members: nodes, port, raft: raftOptions(settings), timeoutUs: 2 * settings.attemptTimeoutUs };
     const replica = await startReplica(host, { ...options, initial: (): State => ({}), apply });
+    const { hasAwkwardCallbacks } = behavioursOf(settings);
     const onMessage = async ({ id, body }: Message, from: { host: string; port: number }): Promise<void> => {
       if (seen.has(id)) return;
       seen.add(id);
-      const isAwkward = (): boolean => hasFixes07(settings) && host.random.chance(100_000);
+      const isAwkward = (): boolean => hasAwkwardCallbacks && host.random.chance(100_000);
       const op: Command = { ...(body as PlannedOperation), ...(isAwkward() && { throws: true }) };
       const settled = (call: Promise<Outcome>): Promise<Outcome> =>
         call.then(

@@ -7,6 +7,7 @@
  */
 import type { Sentences } from "../../run/definition/sentences.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
+import { behavioursOf } from "../../sim/behaviours.ts";
 import {
   PING_DEFAULTS,
   type PingOptions,
@@ -32,7 +33,7 @@ import {
 import { listenReentrantly } from "./reentrant-listeners.ts";
 import { MEMBERSHIP_SETTINGS, type MembershipContext, type MembershipSettingsOverride } from "./settings.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
-import { hasFixes07, type Setting } from "../../run/settings.ts";
+import type { Setting } from "../../run/settings.ts";
 import { floorsOf } from "../floors.ts";
 import { BUILT_IN } from "../listed.ts";
 
@@ -92,7 +93,7 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
         ? observedNode(optionsOf(context), name === context.nodes.at(-1))
         : plainNode(optionsOf(context), (host, membership) => {
             // Only here, because the protocol monitor would find no cause for what these listeners send.
-            if (variant.hasReentrantListeners && hasFixes07(context.settings))
+            if (variant.hasReentrantListeners && behavioursOf(context.settings).hasAwkwardCallbacks)
               listenReentrantly(host, membership, optionsOf(context).kv.flushUs);
           }),
     client: (host, context) => createProcess(host, { port: SERVICE_PORT, nodes: context.nodes }),

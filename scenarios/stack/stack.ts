@@ -5,6 +5,7 @@ import { CORE_STORMS } from "../../run/definition/storm-settings.ts";
 import { compose } from "../../run/compose/compose.ts";
 import type { Sentences } from "../../run/definition/sentences.ts";
 import type { Scenario } from "../../run/scenario.ts";
+import { behavioursOf } from "../../sim/behaviours.ts";
 import type { MembershipOptions } from "../../systems/membership/options.ts";
 import { productionOptions } from "../../systems/membership/production.ts";
 import { crdtSets } from "../crdt/sets.ts";
@@ -18,7 +19,6 @@ import { listed } from "./index.ts";
 import { plainNode } from "../membership/program.ts";
 import { MEMBERSHIP_SETTINGS } from "../membership/settings.ts";
 import { watchMembership } from "../membership/watch.ts";
-import { hasFixes07 } from "../../run/settings.ts";
 
 const kinds = [...FAULT_KINDS, "reader-stall", ...CONNECTION_KINDS] as const;
 const { keys, keysDrift, thinkUsMax, clientPace } = MEMBERSHIP_SETTINGS;
@@ -42,7 +42,9 @@ const membership: Scenario = {
   ...membershipScenario({ ...listed("stack"), kinds }),
   settings: { keys, keysDrift, thinkUsMax, clientPace },
   node: (_name, { nodes, settings }) =>
-    plainNode(servedOptions(nodes), (host, started) => startBalancer(host, started, hasFixes07(settings))),
+    plainNode(servedOptions(nodes), (host, started) =>
+      startBalancer(host, started, behavioursOf(settings).hasAwkwardCallbacks),
+    ),
   finalOperations: () => [],
   sentences: async (): Promise<Sentences> => ({
     ...(await import("../membership/sentences.ts")).membershipSentences(),

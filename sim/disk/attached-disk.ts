@@ -3,6 +3,7 @@
  * served.
  */
 import { checkedFile } from "../arguments.ts";
+import { behavioursOn } from "../behaviours.ts";
 import type { Disk, File } from "../host.ts";
 import type { Kernel } from "../kernel.ts";
 import type { DiskEffects } from "./effects.ts";
@@ -30,7 +31,8 @@ export function attachDisk(kernel: Kernel, effects: DiskEffects, submit: Submit)
       submitPath(KINDS.open, path, (operation) => {
         const file = effects.open(operation, path, options?.create === true, options?.exclusive === true);
         const attached = attachFile(effects, submit, file);
-        return kernel.hasFixes07 ? checkedFile(attached, () => kernel.isCopying === true) : attached;
+        const { checksArguments } = behavioursOn(kernel);
+        return checksArguments ? checkedFile(attached, () => kernel.isCopying === true) : attached;
       }),
     rename: (from, to) => submitPath(KINDS.rename, from, (operation) => effects.rename(operation, from, to)),
     unlink: (path) => submitPath(KINDS.unlink, path, (operation) => effects.unlink(operation, path)),

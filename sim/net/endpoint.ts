@@ -6,6 +6,7 @@
  * It outlives its process: after a kill it sends what was written, then its FIN. What the process is told is
  * process-side.ts. The file is long because the transitions of one state machine belong together.
  */
+import { behavioursOn } from "../behaviours.ts";
 import { avalanche, scale } from "../hash.ts";
 import { type KeepAliveOptions, NetError } from "../host.ts";
 import { type ActiveFault, type EventId, type EventKind, type Kernel, PURPOSE, type Schedule } from "../kernel.ts";
@@ -136,7 +137,7 @@ export class Endpoint {
 
   /** It behaves like a connection of the production host. Guests have their own layer above the system's socket. */
   get followsProduction(): boolean {
-    return this.#context.kernel.hasFixes07 === true && !this.followsLinux;
+    return behavioursOn(this.#context.kernel).closesAsInProduction && !this.followsLinux;
   }
 
   get #isFull(): boolean {
@@ -168,7 +169,7 @@ export class Endpoint {
     if (this.#state !== "open" || this.#sendSide.isEnding) return false;
     if (bytes.length > 0) {
       // A Buffer's `slice` does not copy.
-      this.#sendSide.queue(this.#context.kernel.hasFixes07 ? new Uint8Array(bytes) : bytes.slice());
+      this.#sendSide.queue(behavioursOn(this.#context.kernel).copiesBuffers ? new Uint8Array(bytes) : bytes.slice());
       this.#flush();
     }
     if (!this.#isFull) return true;

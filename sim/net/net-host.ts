@@ -1,6 +1,7 @@
 /**
  * What the network keeps for a host: its ports and its links. The operating system's side; incarnations come and go.
  */
+import { behavioursOn } from "../behaviours.ts";
 import type { Address, Codec } from "../host.ts";
 import { type ActiveFault, type Incarnation, type Kernel, PURPOSE } from "../kernel.ts";
 import type { Contact } from "./contacts.ts";
@@ -76,7 +77,7 @@ export function makeNetHost(index: number, name: string): NetHost {
 
 /** True in one run of four, so that a program can rely neither on getting a new port nor on its previous one. */
 export function variesPorts(kernel: Kernel): boolean {
-  return kernel.hasFixes07 === true && kernel.chance(250_000, kernel.consumer("run"), 0, PURPOSE.netPort);
+  return behavioursOn(kernel).variesPorts && kernel.chance(250_000, kernel.consumer("run"), 0, PURPOSE.netPort);
 }
 
 /** The next dynamic port from `next` on that is not taken; null when all are. */

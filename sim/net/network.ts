@@ -5,6 +5,7 @@
  * protocols, and rule.ts combines rules. docs/simulation/network.md describes the model.
  */
 import { checkedNet } from "../arguments.ts";
+import { behavioursOn } from "../behaviours.ts";
 import type { Net } from "../host.ts";
 import type { ActiveFault, Incarnation, Kernel } from "../kernel.ts";
 import type { BreakOptions } from "./breaks.ts";
@@ -89,7 +90,8 @@ export class Network {
         return new Promise(() => {});
       },
     };
-    return withIsolation(kernel.hasFixes07 ? checkedNet(net) : net, kernel, this.#topology, incarnation);
+    const { checksArguments } = behavioursOn(kernel);
+    return withIsolation(checksArguments ? checkedNet(net) : net, kernel, this.#topology, incarnation);
   }
 
   /**

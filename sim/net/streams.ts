@@ -5,6 +5,7 @@
  * it also happens while the process is paused. Corruption never reaches a reader: the checksum drops the segment, and
  * it is sent again.
  */
+import { behavioursOn } from "../behaviours.ts";
 import {
   type Address,
   type Connection,
@@ -118,7 +119,7 @@ export class Streams implements Protocol, EndpointContext {
   ): Promise<Connection> {
     const timeoutUs = options?.timeoutUs ?? this.options.connectTimeoutUs;
     assertInteger(timeoutUs, 1, Number.MAX_SAFE_INTEGER, "timeoutUs");
-    if (!this.kernel.hasFixes07) assertInteger(to.port, 1, PORT_MAX, "port");
+    if (!behavioursOn(this.kernel).checksArguments) assertInteger(to.port, 1, PORT_MAX, "port");
     return new Promise((resolve, reject) => {
       const link = isPort(to.port) ? this.#topology.linkTo(host, to.host) : undefined;
       const localPort = link === undefined ? null : this.#choosePort(host, link, to.port, options?.localPort);
@@ -448,7 +449,7 @@ export class Streams implements Protocol, EndpointContext {
       else if (other !== undefined) return null;
       return wanted;
     }
-    const ownPort = this.kernel.hasFixes07 && link.to === host ? remotePort : null;
+    const ownPort = behavioursOn(this.kernel).avoidsSelfConnections && link.to === host ? remotePort : null;
     const isTaken = (port: number): boolean =>
       port === ownPort || host.listeners.has(port) || host.endpoints.has(endpointKey(port, link.to.index, remotePort));
     const port = freePort(host.nextStreamPort, isTaken);

@@ -1,4 +1,5 @@
 /** A `Journal` for users' systems: its records are JSON, and their state changes only once a record is durable. */
+import { behavioursOn } from "../../sim/behaviours.ts";
 import { type Host, JOURNAL_STEP } from "../../sim/host.ts";
 import { discardPromise, mismatch, withFolders } from "./demands.ts";
 import { Journal } from "./journal.ts";
@@ -71,8 +72,8 @@ export async function openJournal<Entry, Result>(
   if (!/^\/[^/]+$/.test(folder))
     throw new RangeError(`openJournal(): folder must be like "/journal", but is "${folder}".`);
   if (!(bytesMax >= 0)) throw new RangeError(`openJournal(): bytesMax must be at least 0, but is ${bytesMax}.`);
-  const hasFixes = host.hasFixes07 !== false;
-  const { apply, snapshot } = hasFixes ? guarded(options, folder) : options;
+  const { guardsJournalCallbacks, sealsJournals } = behavioursOn(host);
+  const { apply, snapshot } = guardsJournalCallbacks ? guarded(options, folder) : options;
   const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
   let loaded: string[] = [];
   const unapplied = new Set<Uint8Array>();
@@ -85,7 +86,7 @@ export async function openJournal<Entry, Result>(
       folder,
       name: folder.slice(1),
       bytesMax,
-      ...(hasFixes ? { load, sealOf } : {}),
+      ...(sealsJournals ? { load, sealOf } : {}),
       // In repros of 0.6.0, an empty record begins each snapshot, and discards the records of older files.
       absorb: (bytes) => {
         if (bytes.length === 0) loaded.length = 0;
@@ -97,7 +98,7 @@ export async function openJournal<Entry, Result>(
         for (const json of loaded.splice(0)) apply(JSON.parse(json));
         // Its depth has no limit, because it may wrap records, or hold those that 0.6.0 accepted.
         const records = Array.from(snapshot(), (one) => strictJson(one, `The records of snapshot() for ${folder}`));
-        return [...[hasFixes ? FORMAT : "", ...records].map((text) => encoder.encode(text)), ...unapplied];
+        return [...[sealsJournals ? FORMAT : "", ...records].map((text) => encoder.encode(text)), ...unapplied];
       },
     }),
   );

@@ -5,6 +5,7 @@
  * The clocks, the random stream, marks and properties are the parent's. An observation of the kind K is published as
  * "nested/K" with a label; "nested.life" reports the start and the end.
  */
+import { behavioursOn, carrying } from "../../sim/behaviours.ts";
 import type { Boot, Channel, Host, Timer, Timers } from "../../sim/host.ts";
 import { NestedDisk } from "./nested-disk.ts";
 import { NestedLife, never } from "./nested-life.ts";
@@ -125,7 +126,7 @@ export function nestHost(parent: Host, options: NestOptions): NestedHost {
       if (life.isAlive) parent.reachable(property);
     },
     buggify: (site) => life.isAlive && parent.buggify(site),
-    ...(parent.hasFixes07 === false ? { hasFixes07: false } : {}),
+    ...carrying(behavioursOn(parent)),
   };
   report(true);
   return {

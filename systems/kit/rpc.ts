@@ -6,6 +6,7 @@
  * Random numbers name the boots of both sides, because addresses are reused and a new data directory counts its
  * incarnations from 1 again. Each side only echoes the other's numbers, so it also works with a peer of 0.6.0.
  */
+import { behavioursOn } from "../../sim/behaviours.ts";
 import { type Address, DATAGRAM_BYTES_MAX, type Host, type Timer } from "../../sim/host.ts";
 import { jsonCodec } from "./json-codec.ts";
 import { shown } from "./demands.ts";
@@ -127,7 +128,7 @@ function answerCalls(
     if (ticket === undefined) return socket.send(from, { type: "rpc-ticket", id, ticket: [boot, calls] });
     const reply = (result: Result): void => socket.send(from, { type: `${type}-reply`, ...result, id });
     // Clients of 0.6.0 repeat their ids, so only the ticket distinguishes the successive owners of a port.
-    const key = `${from.host} ${from.port} ${id} ${host.hasFixes07 === false ? "" : ticket}`;
+    const key = `${from.host} ${from.port} ${id} ${behavioursOn(host).separatesRpcClients ? ticket : ""}`;
     const known = results.get(key);
     if (known !== undefined) return known === null ? undefined : reply(known);
     if (ticket[0] !== boot) return reply({ error: `${host.name} restarted during ${type}()`, code: "unknown" });
@@ -152,7 +153,8 @@ function openCaller(host: Host, timeoutUs: number): Call {
     codec: jsonCodec<Message>(),
     onMessage: (reply) => waiting.get(reply.id)?.(reply),
   });
-  const [boot, backsOff] = [nameBoot(host), host.hasFixes07 !== false];
+  const boot = nameBoot(host);
+  const backsOff = behavioursOn(host).backsOffRpc;
   let calls = 0;
   return (to, name, input) =>
     new Promise((resolve, reject) => {
@@ -207,8 +209,9 @@ function openCaller(host: Host, timeoutUs: number): Call {
 }
 
 /** 53 random bits. */
-function nameBoot({ hasFixes07, boot, random }: Host): number {
-  return hasFixes07 === false ? boot.incarnation : (random.uint32() >>> 11) * 0x1_0000_0000 + random.uint32();
+function nameBoot(host: Host): number {
+  if (!behavioursOn(host).separatesRpcClients) return host.boot.incarnation;
+  return (host.random.uint32() >>> 11) * 0x1_0000_0000 + host.random.uint32();
 }
 
 /** A call or a reply may be resent later, and some runs, such as those of older repros, pass it by reference. */

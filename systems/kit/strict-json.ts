@@ -1,12 +1,13 @@
 /** JSON for values that must come back as they were. `JSON.stringify` silently turns a Map into {} and NaN into null. */
+import { behavioursOn } from "../../sim/behaviours.ts";
 import type { Host } from "../../sim/host.ts";
 
 /** Returns what to write for a value. `converted` has been through `toJSON`. */
 export type Replacer = (given: unknown, converted: unknown, refuse: (found: string) => never) => unknown;
 
 /** For new values of `rpc` and journals. Far deeper ones overflow the stack, at a depth that varies between calls. */
-export function depthMaxOn(host: Pick<Host, "hasFixes07">): number {
-  return host.hasFixes07 === false ? Infinity : 1_000;
+export function depthMaxOn(host: Host): number {
+  return behavioursOn(host).limitsJsonDepth ? 1_000 : Infinity;
 }
 
 /**

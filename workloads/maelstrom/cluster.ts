@@ -4,6 +4,7 @@ import { validVerdict, violatedVerdict } from "../../run/checks.ts";
 import type { ScenarioContext, WatchOptions } from "../../run/scenario.ts";
 import { noteProgress } from "../../runtime/progress.ts";
 import { UNDECIDED, type Undecided } from "../../runtime/undecided.ts";
+import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Latency } from "../../sim/net/properties.ts";
@@ -29,7 +30,7 @@ export class Cluster {
   readonly test: Test;
   readonly latencyUs: number;
   /** False only in repros of Seedbed 0.3, which replay under the rules that they were recorded with. */
-  readonly isStrict: boolean;
+  readonly followsMaelstrom: boolean;
   /** The nodes that have completed their setup, in any boot. */
   readonly started: Set<string> = new Set();
   /** For each client, the id of its latest request. They count from 1. */
@@ -57,7 +58,7 @@ export class Cluster {
   constructor(test: Test, control: Control, { settings, clients }: ScenarioContext, options: WatchOptions) {
     this.test = test;
     this.latencyUs = settings.latencyUs;
-    this.isStrict = settings["isStrict"] === true;
+    this.followsMaelstrom = behavioursOf(settings).followsMaelstrom;
     this.requestIds = new Map(clients.map((client) => [client, 0]));
     this.#control = control;
     this.#options = options;
@@ -133,7 +134,7 @@ export class Cluster {
 
   /** Only when it is first called, so that reports show no idle hosts. The nemesis does not know it. */
   #startService(name: string): void {
-    this.#control.addHost({ name, program: (host) => runService(host, this.isStrict) });
+    this.#control.addHost({ name, program: (host) => runService(host, this.followsMaelstrom) });
     this.#connect(name);
     this.#control.boot(name, true);
   }

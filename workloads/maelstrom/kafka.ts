@@ -2,6 +2,7 @@
 import type { PlainJson } from "../../checkers/history.ts";
 import { satisfies } from "../../run/named-checks.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
+import { behavioursOf } from "../../sim/behaviours.ts";
 import { type Caller, integer, listIn, type Reply, type Result } from "./client.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Test } from "./definition.ts";
@@ -75,7 +76,7 @@ export function kafka(test: Test): Workload {
       {
         name: "kafka",
         needsFinal: true,
-        check: (run) => satisfies("kafka", { "polled-to-end": run.settings["isStrict"] === true }).check(run),
+        check: (run) => satisfies("kafka", { "polled-to-end": behavioursOf(run.settings).followsMaelstrom }).check(run),
       },
     ],
   };
@@ -97,7 +98,7 @@ class Consumer {
   async assign(keys: readonly string[]): Promise<Outcome> {
     const reply = await this.#caller.read({ type: "list_committed_offsets", keys }, COMMITTED);
     if (reply.type !== "ok") return reply;
-    const committed = this.#cluster.isStrict ? {} : (reply.value as Body);
+    const committed = this.#cluster.followsMaelstrom ? {} : (reply.value as Body);
     const offsetOf = (key: string): number => this.#offsets.get(key) ?? Math.max(0, Number(committed[key] ?? 0));
     this.#offsets = new Map(keys.map((key) => [key, offsetOf(key)]));
     return { type: "ok" };
@@ -105,9 +106,9 @@ class Consumer {
 
   /** The next poll reads these logs, and with `readsAll` the others too, from their beginning to their end. */
   async rewind(keys: readonly string[], ends: ReadonlyMap<string, number>, readsAll: boolean): Promise<Outcome> {
-    const { isStrict } = this.#cluster;
+    const { followsMaelstrom } = this.#cluster;
     this.#offsets = new Map(keys.map((key) => [key, 0]));
-    const open = [...new Set([...keys, ...(isStrict && readsAll ? ends.keys() : [])])];
+    const open = [...new Set([...keys, ...(followsMaelstrom && readsAll ? ends.keys() : [])])];
     this.#final = { ends, own: new Set(keys), open, behind: [], logs: {}, deadlineUs: null };
     return this.assign(keys);
   }
@@ -120,7 +121,7 @@ class Consumer {
 
   /** A few keys at a time, since a node may need a round trip for each message. After a failure it resumes. */
   async #finish(final: FinalPolls): Promise<Reply> {
-    if (!this.#cluster.isStrict) return this.#commit(await this.#drain());
+    if (!this.#cluster.followsMaelstrom) return this.#commit(await this.#drain());
     const { ends, own, open, behind, logs } = final;
     const offsetOf = (key: string): number => this.#offsets.get(key) ?? 0;
     while (open.length + behind.length > 0) {

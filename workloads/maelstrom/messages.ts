@@ -50,8 +50,8 @@ export class Message {
   }
 }
 
-/** The message, or what is wrong with the line. Further fields are allowed unless `isStrict`. */
-export function parseMessage(line: string, isStrict = false): Message | string {
+/** The message, or what is wrong with the line. Further fields are allowed unless `followsMaelstrom`. */
+export function parseMessage(line: string, followsMaelstrom = false): Message | string {
   let value: unknown;
   try {
     value = JSON.parse(line);
@@ -63,7 +63,7 @@ export function parseMessage(line: string, isStrict = false): Message | string {
   if (typeof src !== "string" || src === "") return "a message without a src";
   if (typeof dest !== "string" || dest === "") return "a message without a dest";
   if (!isObject(body)) return "a message whose body is not an object";
-  const refused = isStrict ? refusedField(value, ["src", "dest", "body"], "id") : null;
+  const refused = followsMaelstrom ? refusedField(value, ["src", "dest", "body"], "id") : null;
   return refused === null ? new Message(src, dest, body, line) : `a message with ${refused}`;
 }
 

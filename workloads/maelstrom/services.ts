@@ -27,7 +27,7 @@ const SERVICES: { readonly [name: string]: (host: Host) => Service } = {
 export const SERVICE_NAMES: readonly string[] = Object.keys(SERVICES);
 
 /** The program of a host that has the name of a service. */
-export function runService(host: Host, isStrict: boolean): void {
+export function runService(host: Host, followsMaelstrom: boolean): void {
   const service = SERVICES[host.name]!(host);
   // A fault may duplicate a datagram, which the caller of a service has no way to guard against.
   const seen = new WeakSet<Message>();
@@ -40,7 +40,8 @@ export function runService(host: Host, isStrict: boolean): void {
       seen.add(message);
       const { src, exactBody } = message;
       const body = service(exactBody, src);
-      const older = !isStrict && body["code"] === ERROR.preconditionFailed && { text: "the key has another value" };
+      const older = !followsMaelstrom &&
+        body["code"] === ERROR.preconditionFailed && { text: "the key has another value" };
       const reply = { ...body, ...older, in_reply_to: exactBody["msg_id"] ?? null };
       socket.send({ host: src, port: PORT }, new Message(host.name, src, reply));
     },

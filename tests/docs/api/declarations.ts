@@ -112,13 +112,14 @@ function descendants(node: Node): Node[] {
   return nodes;
 }
 
-/** Leaves out private members, and the implementation of an overloaded function. */
+/** Leaves out private and deprecated members, and the implementation of an overloaded function. */
 function callable(nodes: readonly Node[]): Node[] {
   const overloaded = nodes.filter(({ body }) => body === undefined).map(({ name }) => name?.getText());
   return nodes.filter((node) => isPublic(node) && !(node.body && overloaded.includes(node.name?.getText())));
 }
 
 function isPublic(node: Node): boolean {
+  if (node.getFullText().slice(0, node.getLeadingTriviaWidth()).includes("@deprecated")) return false;
   return !hasPrivateModifier(node) && !/^(protected |(static |readonly |async |get |\*)*#)/.test(node.getText());
 }
 

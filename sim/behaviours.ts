@@ -1,0 +1,169 @@
+/**
+ * The record of old behaviour. A correction that changes a run must stay off in the repros of earlier releases, so a
+ * repro stores settings that say which corrections it has. This file alone names those settings. Other code asks the
+ * record for one behaviour by its name.
+ *
+ * To add a behaviour, list it under the newest setting. It imports nothing, because production servers load it too.
+ */
+
+/**
+ * Each setting, oldest first, with the release that introduced it and the behaviours that it switches on. Every
+ * scenario has the common ones. The others exist only in the scenarios that declare them with `settingFor`.
+ */
+const CORRECTIONS = {
+  acceptsInOrder: {
+    release: "0.4.0",
+    isCommon: false,
+    behaviours: { acceptsInOrder: "A server accepts waiting connections oldest first." },
+  },
+  isStrict: {
+    release: "0.4.0",
+    isCommon: false,
+    behaviours: { followsMaelstrom: "Messages, restarts and final polls follow Maelstrom's rules." },
+  },
+  findsStuck: {
+    release: "0.5.0",
+    isCommon: true,
+    behaviours: { findsStuck: "A run finds programs that cannot restart, and loops that never wait." },
+  },
+  followsLinux: {
+    release: "0.5.0",
+    isCommon: true,
+    behaviours: { followsLinux: "The disks and sockets of guests promise no more than Linux does." },
+  },
+  checksLateAnswers: {
+    release: "0.5.0",
+    isCommon: false,
+    behaviours: { checksLateAnswers: "A reply after `timeoutUs`, or a grant after its loss, is checked." },
+  },
+  spreadsStalls: {
+    release: "0.6.0",
+    isCommon: true,
+    behaviours: { spreadsStalls: "Goroutines can start late, and stall in every Go module." },
+  },
+  followsRedis: {
+    release: "0.6.0",
+    isCommon: true,
+    behaviours: { followsRedis: "The Redis emulator pages its scans, and orders sets by the seed." },
+  },
+  backsOffRetries: {
+    release: "0.6.0",
+    isCommon: true,
+    behaviours: { backsOffRetries: "After healing, the pauses between a client's retries grow." },
+  },
+  checksCodecs: {
+    release: "0.6.0",
+    isCommon: true,
+    behaviours: { checksCodecs: "A sample of the datagrams must survive encoding and decoding." },
+  },
+  hasFixes07: {
+    release: "0.7.0",
+    isCommon: true,
+    behaviours: {
+      // The simulator.
+      copiesBuffers: "Datagrams, streams and files copy their data at the call.",
+      checksArguments: "Sockets and files refuse the arguments that the production host refuses.",
+      catchesSpawnErrors: "A task of `spawn` that throws at once crashes the host, and one without a promise works.",
+      hasCoarseClocks: "In some runs, the wall clock has whole milliseconds.",
+      closesAsInProduction: "A connection of a `Host` program ends as one of the production host does.",
+      variesPorts: "In some runs, port 0 reuses a port.",
+      avoidsSelfConnections: "A connection to its own host never gets the remote port as its local one.",
+      // Runs and scripts.
+      shortensThinkTime: "A client's think time cannot use up a deadline of the system.",
+      keepsDownOnlyCrashable: "Healing keeps a node down only if the scenario lets it crash.",
+      replacesDownClients: "A client whose host stays down hands its operations to another.",
+      keepsPartContexts: "Each part of a composition has one context for the whole run.",
+      scriptsGetExports: "In a script, the exports of a guest or participant are its handle.",
+      scriptsMayRace: "A step of a script may lose a `Promise.race`, and may be awaited through a chain.",
+      // The libraries that systems use.
+      sealsJournals: "`openJournal` writes the format that distinguishes damage from a crash.",
+      guardsJournalCallbacks: "`openJournal` checks what `apply` and `snapshot` return.",
+      limitsJsonDepth: "`rpc` and journals refuse values with more than 1,000 levels of nesting.",
+      separatesRpcClients: "`rpc` distinguishes the successive owners of a port.",
+      backsOffRpc: "The pauses between the retries of an `rpc` call grow.",
+      skipsUsedRequests: "A client of the KV store does not repeat the request numbers of a closed one.",
+      // Built-in scenarios.
+      hasAwkwardCallbacks: "The scenarios of the core have callbacks that throw or call back in.",
+      // Workloads.
+      injectsNamedDamage: "Disk damage that a workload names is injected, and a damaged host may refuse to start.",
+      movesRefusedWork: "Work that a participant refuses moves on to another.",
+      countsAttemptsPerRun: "The attempts of an operation are counted over all boots of its participant.",
+      reportsGoRefusals: "A wrapped `ErrRefused` of a Go participant keeps its text.",
+      obeysReplicaEdits: "In `replicas`, a scripted edit always adds, and `remove` only removes.",
+      comparesStates: "The results of `state` are compared between replicas.",
+      variesBulkTime: "A single bulk can come late in the run.",
+    },
+  },
+} as const;
+
+type Corrections = typeof CORRECTIONS;
+type SettingName = keyof Corrections;
+
+export type Behaviour = { [Name in SettingName]: keyof Corrections[Name]["behaviours"] }[SettingName];
+
+/** A field is false only in a stored repro of an earlier release, or where the scenario lacks its setting. */
+export type Behaviours = { readonly [Name in Behaviour]: boolean };
+
+/** The declarations of settings that are true in every new run, and false in a stored repro that lacks them. */
+type Declarations = {
+  readonly [name: string]: {
+    readonly kind: "boolean";
+    readonly truePerMillion: number;
+    readonly inOlderRepros: false;
+    readonly about: string;
+  };
+};
+
+const NAMES = Object.keys(CORRECTIONS) as readonly SettingName[];
+
+/** The settings that every scenario has. */
+export const COMMON_CORRECTIONS: Declarations = declare(NAMES.filter((name) => CORRECTIONS[name].isCommon));
+
+/** The behaviours of a run with these settings. */
+export function behavioursOf(settings: { readonly [name: string]: unknown }): Behaviours {
+  return derive((name) => settings[name] === true);
+}
+
+/** Declares the setting of a behaviour that only some scenarios have. */
+export function settingFor(behaviour: Behaviour): Declarations {
+  return declare(NAMES.filter((name) => behaviour in CORRECTIONS[name].behaviours));
+}
+
+/** Whether a setting is one of this file's. `isStrict` counts only if it is known to be declared as they are. */
+export function isCorrectionName(name: string, isDeclaredAlike: boolean): boolean {
+  // A user's own setting may well have this name.
+  return Object.hasOwn(CORRECTIONS, name) && (isDeclaredAlike || name !== "isStrict");
+}
+
+/** A registered symbol, because a program may load another copy of this module than the simulator's. */
+const CARRIED = Symbol.for("seedbed.behaviours");
+const NEWEST = derive(() => true);
+const BEFORE_07 = derive((name) => NAMES.indexOf(name) < NAMES.indexOf("hasFixes07"));
+
+/**
+ * The properties with which a world, a host or a host's globals carry the record. They include the deprecated one,
+ * whose value every behaviour of its setting has.
+ */
+export function carrying(behaviours: Behaviours): { readonly hasFixes07?: false } {
+  return { ...{ [CARRIED]: behaviours }, ...(!behaviours.copiesBuffers && { hasFixes07: false }) };
+}
+
+/** The record of a world, a host or a host's globals. Outside of a run, as in production, every behaviour is on. */
+export function behavioursOn(carrier: object): Behaviours {
+  const { [CARRIED]: carried = NEWEST, hasFixes07 } = carrier as { [CARRIED]?: Behaviours; hasFixes07?: boolean };
+  // A program of 0.7.0 may set the released property itself, on a world or on its own wrapper of a host.
+  return hasFixes07 === false && carried.copiesBuffers ? BEFORE_07 : carried;
+}
+
+function derive(isOn: (name: SettingName) => boolean): Behaviours {
+  const fields = NAMES.flatMap((name) => Object.keys(CORRECTIONS[name].behaviours).map((key) => [key, isOn(name)]));
+  return Object.fromEntries(fields);
+}
+
+function declare(names: readonly SettingName[]): Declarations {
+  const entries = names.map((name) => {
+    const about = `corrections of ${CORRECTIONS[name].release} that change a run; off in older repros`;
+    return [name, { kind: "boolean", truePerMillion: 1_000_000, inOlderRepros: false, about }];
+  });
+  return Object.fromEntries(entries);
+}

@@ -1,0 +1,42 @@
+import { expect, test } from "vitest";
+import { readPage } from "../docs/pages.ts";
+import { SOURCES } from "./sources.ts";
+import { behavioursOf, behavioursOn, carrying, COMMON_CORRECTIONS, settingFor } from "../../sim/behaviours.ts";
+
+const BEHAVIOURS = Object.keys(behavioursOf({}));
+const SETTINGS = [...new Set(BEHAVIOURS.flatMap((name) => Object.keys(settingFor(name))))];
+const OTHERS = [...SOURCES].filter(([file]) => file !== "sim/behaviours.ts");
+const ALL_ON = Object.fromEntries(SETTINGS.map((name) => [name, true]));
+
+test("each behaviour has one setting, and only that setting switches it off", () => {
+  expect(SETTINGS).toEqual(expect.arrayContaining(["isStrict", ...Object.keys(COMMON_CORRECTIONS)]));
+  for (const behaviour of BEHAVIOURS) {
+    const switches = SETTINGS.filter((name) => !behavioursOf({ ...ALL_ON, [name]: false })[behaviour]);
+    expect([behaviour, switches]).toEqual([behaviour, Object.keys(settingFor(behaviour))]);
+    expect(switches).toHaveLength(1);
+  }
+});
+
+test("a host carries the record into its copies, and has the released property only in old repros", () => {
+  const old = behavioursOf({ ...ALL_ON, hasFixes07: false, followsLinux: false });
+  expect(behavioursOn({ ...carrying(old) })).toBe(old);
+  expect(Object.entries(carrying(old))).toEqual([["hasFixes07", false]]);
+  expect(Object.entries(carrying(behavioursOf(ALL_ON)))).toEqual([]);
+});
+
+test("a host without a record has every behaviour, unless its program sets the released property", () => {
+  expect(behavioursOn({})).toEqual(behavioursOf(ALL_ON));
+  expect(behavioursOn({ hasFixes07: false })).toMatchObject({ sealsJournals: false, followsRedis: true });
+});
+
+test("no other source file reads a setting, and only deprecated members have the name of a release", () => {
+  const reading = new RegExp(`settings\\??(\\.|\\[")(${SETTINGS.join("|")})\\b`);
+  expect(OTHERS.filter(([, text]) => reading.test(text)).map(([file]) => file)).toEqual([]);
+  const naming = OTHERS.filter(([, text]) => /hasFixes/.test(text.replace(/@deprecated.*\n.*/g, "")));
+  expect(naming.map(([file]) => file)).toEqual([]);
+});
+
+test("some code asks for each behaviour, and the manual lists each setting", () => {
+  expect(BEHAVIOURS.filter((name) => !OTHERS.some(([, text]) => text.includes(name)))).toEqual([]);
+  expect(SETTINGS.filter((name) => !readPage("docs/reference/store.md").includes(`\`${name}\``))).toEqual([]);
+});
