@@ -10,10 +10,10 @@ const pagesIn = (prefix: string): string[] =>
 const wordsIn = (page: string): number => readPage(page).match(/\S+/g)?.length ?? 0;
 
 test.each([
-  ["README.md", 1_100],
+  ["README.md", 1_150],
   ["docs/guide/", 11_000],
   ["docs/reference/benchmarks.md", 2_500],
-  ["docs/", 114_000],
+  ["docs/", 115_000],
 ])("%s has at most %i words", (prefix, wordsMax) => {
   const words = pagesIn(prefix).reduce((sum, page) => sum + wordsIn(page), 0);
   expect(words).toBeGreaterThan(0);

@@ -1,8 +1,5 @@
-import * as fs from "node:fs";
-import * as path from "node:path";
 import { expect, test } from "vitest";
-import { SOURCE_FOLDERS } from "../../runtime/layers.ts";
-import { repository } from "../docs/pages.ts";
+import { SOURCES } from "./sources.ts";
 
 const LINES_MAX = 300;
 
@@ -64,9 +61,6 @@ const LONG_FILES = [
 ];
 
 test("a source file has at most 300 lines, unless it is listed with a reason", () => {
-  const sources = SOURCE_FOLDERS.flatMap((name) =>
-    fs.readdirSync(path.join(repository, name), { recursive: true }).map((file) => `${name}/${file}`),
-  ).filter((file) => /\.tsx?$/.test(file) && !/\.(test|fixture)\.|node_modules|planted-import|bugs\/index/.test(file));
-  const lines = (file: string) => fs.readFileSync(path.join(repository, file), "utf8").trimEnd().split("\n").length;
-  expect(sources.filter((file) => lines(file) > LINES_MAX && !LONG_FILES.includes(file))).toEqual([]);
+  const long = [...SOURCES].filter(([, text]) => text.trimEnd().split("\n").length > LINES_MAX).map(([file]) => file);
+  expect(long.filter((file) => !LONG_FILES.includes(file) && !file.includes("bugs/index"))).toEqual([]);
 });
