@@ -1,5 +1,5 @@
 /**
- * The layers of the repository, from the bottom up. The linter's import rules, the source hashes in repros, patched
+ * The layers of the repository, from the bottom up. The import rules, the source hashes in repros, patched
  * builds and the test projects follow this list. A system's layers and entry points come from its declaration. After a
  * change, run `npm run layers`.
  */
@@ -60,7 +60,12 @@ export const LAYERS: readonly Layer[] = [
   { name: "sim", path: "sim", imports: [], ...SIMULATOR },
   { name: "checkers", path: "checkers", imports: [], ...CONTENT },
   // From the record files they import only types: what systems observe and monitors check.
-  { name: "systems", path: "systems", imports: ["sim/host.ts", "checkers/*/record.ts"], ...CONTENT },
+  {
+    name: "systems",
+    path: "systems",
+    imports: ["sim/host.ts", "sim/behaviours.ts", "checkers/*/record.ts"],
+    ...CONTENT,
+  },
   { name: "nemesis", path: "nemesis", imports: ["sim"], ...SIMULATOR },
   { name: "tla", path: "tla", imports: [], ...CONTENT },
   { name: "runtime", path: "runtime", imports: ["sim", "systems/declarations.ts", "nemesis/issue.ts"], ...DRIVER },
@@ -89,6 +94,7 @@ export const LAYERS: readonly Layer[] = [
       "checkers",
       "runtime",
       "runtime/guests",
+      "servers/redis/emulator/client.ts",
       "systems/etcd/messages.ts",
       "systems/etcd/wire.ts",
       "systems/kit/decode-error.ts",

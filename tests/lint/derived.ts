@@ -3,7 +3,6 @@ import * as path from "node:path";
 import { ENTRY_POINTS } from "../../runtime/layers.ts";
 import { DECLARATIONS } from "../../systems/declarations.ts";
 import { type Updates, updateIfMain } from "./lists.ts";
-import { rulesText } from "./rules.ts";
 import { TABLES } from "./tables.ts";
 
 const entries = Object.entries(ENTRY_POINTS).map(([specifier, folder]) => ({
@@ -20,7 +19,6 @@ const built = [
 ];
 
 export const DERIVED: Updates = {
-  "tests/lint/layers.json": rulesText,
   "package.json": (text) => withField(text, "exports", exported),
   "tsconfig.build.json": (text) => withField(text, "files", built),
   ...TABLES,

@@ -35,19 +35,6 @@ test("no layer may import one above it", () => {
     for (const name of layer.imports) expect(LAYERS.slice(0, at)).toContain(layerOf(name));
 });
 
-const IMPORTS = [
-  ["sim", "../runtime/errors.ts", "sim/ imports no other layer"],
-  ["systems", "../checkers/raft/monitor.ts", "systems/ imports only sim/host.ts, checkers/*/record.ts"],
-  ["checkers/kv", "../../systems/kv/store.ts", "checkers/ imports no other layer"],
-  ["checkers/lsm", "../../systems/lsm/bytes.ts", "checkers/lsm/ imports only checkers, systems"],
-  ["systems/sql/node", "../../../runtime/engine.ts", "systems/sql/node/ imports only"],
-  ["cli", "../systems/sql/node/start.ts", "cli/ imports only"],
-  ["systems/kit", "../raft/core.ts", "systems/kit/ imports only sim/host.ts"],
-  ["runtime/guards", "../guests/guest.ts", "runtime/ imports only sim"],
-  ["run", "../runtime/guests/guest.ts", "run/ imports only"],
-  ["runtime/guests/files", "../../../run/execute.ts", "runtime/guests/ imports only"],
-  ["cli/report/html", "../../terminal.ts", "cli/report/ imports only"],
-];
 const UNSEEDED = [
   "Math.random()",
   "Math.pow(2, 3)",
@@ -57,15 +44,12 @@ const UNSEEDED = [
   "2 ** 3",
 ];
 
-test("the linter refuses imports across layers, and nondeterminism in simulated code", () => {
-  const planted = [
-    ...IMPORTS.map(([folder, imported, message]) => [folder, `export * from "${imported}";`, message]),
-    ...UNSEEDED.map((code) => [
-      "sim",
-      `export const value = ${code};`,
-      code.includes("**") ? "** differs" : "RestrictedProperties",
-    ]),
-  ].map(([folder, text, message], i) => ({ file: `${folder}/planted-import-${i}.ts`, text, message }));
+test("the linter refuses nondeterminism in simulated code", () => {
+  const planted = UNSEEDED.map((code, i) => ({
+    file: `sim/planted-import-${i}.ts`,
+    text: `export const value = ${code};`,
+    message: code.includes("**") ? "** differs" : "RestrictedProperties",
+  }));
   for (const { file, text } of planted) {
     onTestFinished(() => fs.rmSync(path.join(repository, file)));
     fs.writeFileSync(path.join(repository, file), text);
@@ -74,15 +58,6 @@ test("the linter refuses imports across layers, and nondeterminism in simulated 
   const lines = spawnSync("node_modules/.bin/biome", words, { cwd: repository, encoding: "utf8" }).stdout.split("\n");
   for (const { file, message } of planted)
     expect(lines.filter((line) => line.includes(file)).join(), file).toContain(message);
-});
-
-test("systems import only types from checkers", () => {
-  const files = fs.readdirSync(path.join(repository, "systems"), { recursive: true, encoding: "utf8" });
-  const imports = files
-    .filter((file) => /(?<!\.test|\.fixture)\.ts$/.test(file) && !file.includes("planted-import"))
-    .flatMap((file) => read(`systems/${file}`).match(/^(import|export)[^;]*"[./]+checkers\/[^"]+";/gm) ?? []);
-  expect(imports.length).toBeGreaterThan(4);
-  expect(imports.filter((text) => !/^(import|export) type /.test(text))).toEqual([]);
 });
 
 test("the episode engine names no database, and imports no kind's folder", () => {

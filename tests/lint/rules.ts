@@ -1,10 +1,7 @@
-/** The linter's import rules, derived from the layers and the declarations of the systems. */
+/** Which imports each folder may have. The rules derive from the layers and the declarations of the systems. */
 import * as path from "node:path";
 import { LAYERS, type Layer, layerOf } from "../../runtime/layers.ts";
 import { DECLARATIONS } from "../../systems/declarations.ts";
-
-/** The linter sees imports as written, so each depth of folders below a layer needs patterns of its own. */
-const DEPTHS = [0, 1, 2, 3];
 
 type Zone = Pick<Layer, "path" | "imports" | "usesNode">;
 
@@ -14,10 +11,11 @@ function widened(folder: string, imports: readonly string[]): Zone {
   return { ...layer, path: folder, imports: [...layer.imports, layer.path, ...imports] };
 }
 
+/** The innermost come first, because the first zone around a file has its rules. */
 const ZONES: readonly Zone[] = [
   ...LAYERS,
   // Every system builds on it, so it imports none of them.
-  { path: "systems/kit", imports: ["sim/host.ts"], usesNode: false },
+  { path: "systems/kit", imports: ["sim/host.ts", "sim/behaviours.ts"], usesNode: false },
   ...DECLARATIONS.flatMap(({ name, scenarios }) => (scenarios ? widened(`scenarios/${name}`, scenarios.imports) : [])),
   ...DECLARATIONS.flatMap(({ name, monitorImports }) =>
     monitorImports ? widened(`checkers/${name}`, monitorImports) : [],
@@ -25,40 +23,22 @@ const ZONES: readonly Zone[] = [
   widened("scenarios/guests", ["runtime/guests", "servers"]),
   // A guest is a program of its own.
   { path: "scenarios/guests/programs", imports: [], usesNode: true },
-];
+].sort((a, b) => b.path.length - a.path.length);
 
-/** The last pattern that matches decides, so wider ones come first. */
-function groupOf(zone: Zone, depth: number): string[] {
-  const from = path.posix.join(zone.path, ...Array.from({ length: depth }, () => "_"));
-  const relative = (target: string): string => path.posix.relative(from, target).replace(/^(?!\.\.)/, "./");
-  const isAllowed = (folder: string): boolean => folder === zone.path || zone.imports.includes(folder);
-  const enclosing = (folder: string): string => layerOf(path.posix.dirname(folder))?.path ?? ".";
-  const isAround = (folder: string): boolean => zone.path.startsWith(`${folder}/`);
-  const layers = LAYERS.map((layer) => layer.path).filter(
-    (folder) => folder !== zone.path && (isAround(folder) || isAllowed(folder) !== isAllowed(enclosing(folder))),
-  );
-  const patterns = [
-    ...[".", ...layers].map((folder) => `${isAllowed(folder) ? "!" : ""}${relative(folder)}/**`),
-    ...zone.imports.filter((name) => name.endsWith(".ts")).map((file) => `!${relative(file)}`),
-  ];
-  return patterns.sort((a, b) => a.split("/").length - b.split("/").length);
-}
-
-function override(zone: Zone, depth: number): object {
+/** Why `file`, given relative to the root, may not import `specifier`. Returns null if it may. */
+export function importProblem(file: string, specifier: string): string | null {
+  const zone = ZONES.find((each) => file.startsWith(`${each.path}/`));
+  if (zone === undefined || /\.(test|fixture)\.ts$/.test(file)) return null;
+  if (specifier.startsWith("node:")) return zone.usesNode ? null : `${zone.path}/ imports no Node module`;
+  if (!specifier.startsWith(".") || mayImport(zone, path.posix.join(file, "..", specifier))) return null;
   const allowed = zone.imports.length === 0 ? "no other layer" : `only ${zone.imports.join(", ")}`;
-  const patterns = [
-    ...(zone.usesNode ? [] : [{ group: ["node:*"], message: `${zone.path}/ imports no Node module.` }]),
-    { group: groupOf(zone, depth), message: `${zone.path}/ imports ${allowed} (runtime/layers.ts).` },
-  ];
-  const nested = ZONES.filter((other) => other.path.startsWith(`${zone.path}/`)).map((other) => `!${other.path}/**`);
-  return {
-    includes: [`${zone.path}/${"*/".repeat(depth)}*`, ...nested, "!**/*.test.ts", "!**/*.fixture.ts"],
-    linter: { rules: { style: { noRestrictedImports: { level: "error", options: { patterns } } } } },
-  };
+  return `${zone.path}/ imports ${allowed} (runtime/layers.ts)`;
 }
 
-/** The text of layers.json, one override a line. */
-export function rulesText(): string {
-  const lines = ZONES.flatMap((zone) => DEPTHS.map((depth) => `  ${JSON.stringify(override(zone, depth))}`));
-  return `{ "overrides": [\n${lines.join(",\n")}\n] }\n`;
+function mayImport(zone: Zone, target: string): boolean {
+  const layer = layerOf(target);
+  if (target.startsWith(`${zone.path}/`) && layer === layerOf(zone.path)) return true;
+  const matches = (glob: string): boolean =>
+    new RegExp(`^${glob.replaceAll(".", "\\.").replaceAll("*", "[^/]*")}$`).test(target);
+  return zone.imports.some((name) => (name.endsWith(".ts") ? matches(name) : name === layer?.path));
 }

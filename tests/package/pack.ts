@@ -9,7 +9,6 @@ export const repository: string = path.resolve(import.meta.dirname, "../..");
 export function stage(staged: string): void {
   fs.mkdirSync(staged);
   const compiler = path.join(repository, "node_modules", ".bin", "tsc");
-  // The output is the same without the check, which `npm test` makes, and an installation from a git URL too.
   const words = ["-p", "tsconfig.build.json", "--noCheck", "--outDir", path.join(staged, "dist")];
   execFileSync(compiler, words, { cwd: repository });
   execFileSync(process.execPath, ["runtime/boot.mjs", "cli/report/build.ts", path.join(staged, "dist")], {

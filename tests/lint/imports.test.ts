@@ -1,0 +1,96 @@
+/**
+ * Checks the imports of all files. Biome could too, but noImportCycles indexes the whole project first, and the layers
+ * would need hundreds of overrides. Each of the two takes as long as all other rules together.
+ */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { globSync } from "tinyglobby";
+import { expect, test } from "vitest";
+import { repository } from "../docs/pages.ts";
+import { importProblem } from "./rules.ts";
+
+/** Mutually recursive cases of a grammar, and indexes that load their scenarios lazily. */
+const MAY_CYCLE = /^tla\/(eval|syntax)\/|^scenarios\/[^/]+\/[^/]+\.ts$/;
+/** Static and dynamic imports. A group matches if only types are imported. */
+const IMPORT = /(?:^import |^(?:import|export) (type )?[^";=]* from |(typeof )?\bimport\(\s*)["']([^"']+)["']/gm;
+
+function importsIn(text: string) {
+  return [...text.matchAll(IMPORT)].map(([, type, query, specifier]) => ({ specifier, isType: !!(type ?? query) }));
+}
+
+const files = globSync("**/*.{ts,tsx,js,mjs,cjs}", {
+  cwd: repository,
+  ignore: ["**/{node_modules,dist}/**", "**/planted-*"],
+});
+const IMPORTS = new Map(files.map((file) => [file, importsIn(fs.readFileSync(path.join(repository, file), "utf8"))]));
+
+test("every form of import is read", () => {
+  const text = `import "./a.ts";\nimport {\n  b,\n} from "./b.ts";\nexport * as c from "node:c";
+import type { D } from "./d.ts";\nawait import(\n  "./e.ts"\n);\ntype F = typeof import("./f.ts");`;
+  expect(importsIn(text).map(({ specifier, isType }) => `${isType ? "type " : ""}${specifier}`)).toEqual([
+    "./a.ts",
+    "./b.ts",
+    "node:c",
+    "type ./d.ts",
+    "./e.ts",
+    "type ./f.ts",
+  ]);
+});
+
+test("no file imports itself, directly or through others", () => {
+  const loaded = new Map<string, string[]>();
+  for (const [file, imports] of IMPORTS) {
+    const own = imports.filter(({ specifier, isType }) => specifier.startsWith(".") && !isType);
+    loaded.set(
+      file,
+      own.map(({ specifier }) => path.posix.join(file, "..", specifier)),
+    );
+  }
+  const cyclic = [...new Set([...loaded.values()].flat())].filter((file) => {
+    const reached = new Set(loaded.get(file));
+    for (const each of reached) for (const next of loaded.get(each) ?? []) reached.add(next);
+    return reached.has(file);
+  });
+  expect(cyclic).toContain("scenarios/kv/index.ts");
+  expect(cyclic.filter((file) => !MAY_CYCLE.test(file))).toEqual([]);
+});
+
+test("every file imports only what its layer allows", () => {
+  expect(IMPORTS.get("run/run.ts").map(({ specifier }) => specifier)).toContain("../sim/control.ts");
+  const problems = [...IMPORTS].flatMap(([file, imports]) =>
+    imports.flatMap(({ specifier }) => {
+      const problem = importProblem(file, specifier);
+      return problem === null ? [] : `${file} imports ${specifier}, but ${problem}`;
+    }),
+  );
+  expect(problems).toEqual([]);
+});
+
+test.each([
+  ["sim", "../runtime/errors.ts", "sim/ imports no other layer"],
+  ["sim", "node:fs", "sim/ imports no Node module"],
+  ["sim/a/b/c/d/e", "../../../../../../index.ts", "sim/ imports no other layer"],
+  ["systems", "../checkers/raft/monitor.ts", "systems/ imports only sim/host.ts"],
+  ["systems/sql", "./node/start.ts", "systems/ imports only"],
+  ["checkers/kv", "../../systems/kv/store.ts", "checkers/ imports no other layer"],
+  ["checkers/lsm", "../../systems/lsm/bytes.ts", "checkers/lsm/ imports only checkers, systems"],
+  ["systems/sql/node", "../../../runtime/engine.ts", "systems/sql/node/ imports only"],
+  ["cli", "../systems/sql/node/start.ts", "cli/ imports only"],
+  ["systems/kit", "../raft/core.ts", "systems/kit/ imports only sim/host.ts"],
+  ["runtime/guards", "../guests/guest.ts", "runtime/ imports only sim"],
+  ["run", "../runtime/guests/guest.ts", "run/ imports only"],
+  ["run", "../tests/sweep.ts", "run/ imports only"],
+  ["runtime/guests/files", "../../../run/execute.ts", "runtime/guests/ imports only"],
+  ["cli/report/html", "../../terminal.ts", "cli/report/ imports only"],
+])("a file in %s may not import %s", (folder, specifier, message) => {
+  expect(importProblem(`${folder}/file.ts`, specifier)).toContain(message);
+  expect(importProblem(`${folder}/file.test.ts`, specifier)).toBeNull();
+});
+
+test("systems import only types from checkers", () => {
+  const fromCheckers = [...IMPORTS]
+    .filter(([file]) => /^systems\/.*(?<!\.test|\.fixture)\.ts$/.test(file))
+    .flatMap(([, imports]) => imports.filter(({ specifier }) => /^[./]+checkers\//.test(specifier)));
+  expect(fromCheckers.length).toBeGreaterThan(4);
+  expect(fromCheckers.filter(({ isType }) => !isType)).toEqual([]);
+});
