@@ -94,6 +94,15 @@ const CORRECTIONS = {
       variesBulkTime: "A single bulk can come late in the run.",
     },
   },
+  hasFixes08: {
+    release: "0.8.0",
+    isCommon: true,
+    behaviours: {
+      // Guests.
+      // Runs.
+      // Workloads.
+    },
+  },
 } as const;
 
 type Corrections = typeof CORRECTIONS;
