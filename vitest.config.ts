@@ -10,6 +10,9 @@ import { SlowestFirst } from "./tests/schedule/sequencer.ts";
 
 const HEAP_MB = 4_096;
 
+// Tests start the compilers of TypeScript and Go, and esbuild. These Go programs then collect garbage less often.
+process.env["GOGC"] ??= "400";
+
 const folders = `{${SOURCE_FOLDERS.join(",")},tests}`;
 /** `npm run test:long`: what takes many seconds. tests/schedule/schedule.tsv has when CI runs each file. */
 const long = "**/*.long.test.ts";

@@ -1,8 +1,11 @@
 /**
- * `npm run build`: what the compiled package has ready, and sources make when it is needed; and its code made quicker.
+ * `npm run build`: compiles the package into the given folder. It adds what the sources make only when it is needed,
+ * and makes the code quicker. `npm run check` has checked the types.
  */
+import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { fileURLToPath } from "node:url";
 import { transform } from "esbuild";
 import { shippedEntries } from "../../runtime/loader/build.mjs";
 import { bundle } from "../../runtime/loader/bundle.mjs";
@@ -13,7 +16,15 @@ import { BUILT_COMMIT, toolCommit } from "../../runtime/commit.ts";
 import { collectParts } from "./collect-parts.ts";
 import { buildBundle } from "./html/bundle.ts";
 
+// The compiler and esbuild are Go programs. By default, the compiler spends almost half of its time collecting garbage.
+process.env["GOGC"] ??= "400";
+
+fs.mkdirSync(process.argv[2]!, { recursive: true });
 const dist = fs.realpathSync(process.argv[2]!);
+const compiler = fileURLToPath(new URL("bin/tsc", import.meta.resolve("typescript/package.json")));
+const words = [compiler, "-p", "tsconfig.build.json", "--noCheck", "--outDir", dist];
+execFileSync(process.execPath, words, { cwd: toolRoot(), stdio: "inherit" });
+
 const write = (file: string, value: unknown): void =>
   fs.writeFileSync(path.join(dist, "cli", "report", file), JSON.stringify(value));
 write("html/page.json", await buildBundle());

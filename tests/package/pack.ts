@@ -8,12 +8,8 @@ export const repository: string = path.resolve(import.meta.dirname, "../..");
 /** Makes the folder `staged`: what npm would find in the repository after `npm run build`. */
 export function stage(staged: string): void {
   fs.mkdirSync(staged);
-  const compiler = path.join(repository, "node_modules", ".bin", "tsc");
-  const words = ["-p", "tsconfig.build.json", "--noCheck", "--outDir", path.join(staged, "dist")];
-  execFileSync(compiler, words, { cwd: repository });
-  execFileSync(process.execPath, ["runtime/boot.mjs", "cli/report/build.ts", path.join(staged, "dist")], {
-    cwd: repository,
-  });
+  const words = ["--import", "./runtime/loader/strip.mjs", "cli/report/build.ts", path.join(staged, "dist")];
+  execFileSync(process.execPath, words, { cwd: repository });
   const atRoot = fs.readdirSync(repository).filter((name) => name.endsWith(".md"));
   for (const name of ["package.json", "LICENSE", ...atRoot])
     fs.copyFileSync(path.join(repository, name), path.join(staged, name));
