@@ -109,6 +109,26 @@ describe("history-jsonl", () => {
     expect(readHistory([JSON.stringify(events, null, 2)]).events).toEqual(events);
   });
 
+  it.each([
+    ["JSON without times", '{"index":4,"process":0,"type":"ok","f":"cas","key":"k","result":false,"error":"e"}', -1],
+    ["JSON without indexes", '{"timeUs":7,"process":0,"type":"ok","f":"cas","key":"k","result":false,"error":"e"}', 7],
+    ["EDN", '[{:time 7000 :process 0 :type :ok :f :cas :key "k" :result false :error "e"}]', 7],
+    [
+      "EDN that looks like Porcupine's",
+      '{:time 7000 :process 0 :type :ok :f :cas :key "k" :result false :error "e"}',
+      7,
+    ],
+  ])("keeps every field in %s", (_, text, timeUs) => {
+    const event = { index: 0, timeUs, process: 0, type: "ok", f: "cas", key: "k", value: null, result: false };
+    expect(readHistory([`${text}\n`]).events).toEqual([{ ...event, error: "e" }]);
+  });
+
+  it("refuses a newer version and a falling index, whichever reader the file gets", () => {
+    expect(() => readHistory(['{"format":2,"process":0,"type":"ok","f":"get"}\n'])).toThrow("needs a newer Seedbed");
+    const entry = (index: number) => `{:index ${index} :process 0 :type :ok :f :get :key "k"}\n`;
+    expect(() => readHistory([entry(1), entry(0)])).toThrow("expected an index above 1");
+  });
+
   it("names the line, what it expected and what it found", () => {
     const line = '{"index":0,"timeUs":1,"process":0,"type":"invoke","f":"get","value":null}';
     expect(read(`${line}\n${line}\n`)).toBe("line 2: expected an index above 0, found 0");

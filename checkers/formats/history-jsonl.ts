@@ -23,7 +23,7 @@ export function* readHistoryJsonl(chunks: Iterable<string>): Generator<HistoryEv
   let last = Number.NEGATIVE_INFINITY;
   for (const line of readLines(chunks)) {
     if (line.text.trim() === "") continue;
-    const event = parseEvent(line.text, line.number);
+    const event = parseEvent(line.text, line.number, Math.max(0, last + 1));
     if (event.index <= last) throw new HistoryError(line.number, `an index above ${last}`, `${event.index}`);
     last = event.index;
     yield event;
@@ -51,21 +51,24 @@ export function parseObject(text: string, line: number): Record<string, PlainJso
   return parsed as Record<string, PlainJson>;
 }
 
-function parseEvent(text: string, line: number): HistoryEvent {
+export function requireVersion(format: PlainJson, line: number): void {
+  if (format === VERSION) return;
+  const isNewer = typeof format === "number" && format > VERSION;
+  const found = isNewer ? `version ${format}, which needs a newer Seedbed` : show(format);
+  throw new HistoryError(line, `version ${VERSION} as format`, found);
+}
+
+function parseEvent(text: string, line: number, nextIndex: number): HistoryEvent {
   const { format = VERSION, ...fields } = parseObject(text, line);
-  if (format !== VERSION) {
-    const isNewer = typeof format === "number" && format > VERSION;
-    const found = isNewer ? `version ${format}, which needs a newer Seedbed` : show(format);
-    throw new HistoryError(line, `version ${VERSION} as format`, found);
-  }
+  requireVersion(format, line);
   for (const name of Object.keys(fields)) {
     if (!FIELDS.has(name)) throw new HistoryError(line, `only the fields ${[...FIELDS].join(", ")}`, show(name));
   }
   const { key, value, result, error } = fields;
   if (key !== undefined && typeof key !== "string") throw new HistoryError(line, "a string as key", show(key));
   return {
-    index: integer(fields, "index", line, 0),
-    timeUs: integer(fields, "timeUs", line, -1),
+    index: "index" in fields ? integer(fields, "index", line, 0) : nextIndex,
+    timeUs: "timeUs" in fields ? integer(fields, "timeUs", line, -1) : -1,
     process: integer(fields, "process", line, 0, PROCESS_MAX),
     type: eventType(fields["type"], line),
     f: functionName(fields["f"], line),
@@ -98,7 +101,7 @@ export function eventType(value: PlainJson | undefined, line: number): EventType
   throw new HistoryError(line, "invoke, ok, fail or info as type", show(value));
 }
 
-export function functionName(value: PlainJson | undefined, line: number): string {
+function functionName(value: PlainJson | undefined, line: number): string {
   if (typeof value === "string" && value !== "") return value;
   throw new HistoryError(line, "the name of a function as f", show(value));
 }

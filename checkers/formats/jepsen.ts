@@ -4,17 +4,24 @@
  * Here `fail` means that the operation did not happen, for cas too (in `jepsen-log` it does not). Times are nanoseconds
  * in the file. Processes are integers or names; what is the nemesis' is left out. Some published histories lack
  * :process (then :client, or -1), :f (then "txn", where the value is a list of micro-operations) or :index (then the
- * position counts). :key is the key of the operation. Other fields say nothing about the operation and are not read.
+ * position counts). The fields of `history-jsonl` have their meaning here too, because a file of that format is read
+ * here if it is an array or omits `timeUs`. Other fields say nothing about the operation and are not read.
  */
 import { type HistoryEvent, HistoryError, type PlainJson, show } from "../history.ts";
 import { nameOf, numberOf, unmarked } from "../marked-values.ts";
 import { canonicalText } from "../values.ts";
-import { eventType } from "./history-jsonl.ts";
+import { eventType, requireVersion } from "./history-jsonl.ts";
 import { readNestedValues, type Syntax } from "./nested-values.ts";
 import { ProcessNames } from "./processes.ts";
 
+export type Fields = { readonly [name: string]: PlainJson };
+
 /** Yields the clients' events. Throws HistoryError for what is cut, damaged or out of order. */
-export function* readJepsen(chunks: Iterable<string>, syntax: Syntax): Generator<HistoryEvent> {
+export function* readJepsen(
+  chunks: Iterable<string>,
+  syntax: Syntax,
+  keyOf: (fields: Fields, line: number) => string | undefined = anyKeyOf,
+): Generator<HistoryEvent> {
   const processes = new ProcessNames();
   let lastIndex = Number.NEGATIVE_INFINITY;
   let position = 0;
@@ -22,7 +29,9 @@ export function* readJepsen(chunks: Iterable<string>, syntax: Syntax): Generator
     if (typeof value !== "object" || value === null || Array.isArray(value)) {
       throw new HistoryError(line, "a map for each operation", show(value));
     }
-    const fields = value as { readonly [key: string]: PlainJson };
+    const fields = value as Fields;
+    if (syntax === "json" && typeof fields["format"] === "number") requireVersion(fields["format"], line);
+    const key = keyOf(fields, line);
     const given = fields["index"];
     if (given !== undefined && given !== null) {
       if (typeof given !== "number" || !Number.isSafeInteger(given)) {
@@ -32,32 +41,33 @@ export function* readJepsen(chunks: Iterable<string>, syntax: Syntax): Generator
       lastIndex = given;
     }
     const process = processes.numberOf(fields["process"] ?? fields["client"], line);
-    if (process !== undefined) yield toEvent(fields, process, position, line);
+    if (process !== undefined) yield toEvent(fields, { process, index: position, key }, line);
     position += 1;
   }
 }
 
 function toEvent(
-  fields: { readonly [key: string]: PlainJson },
-  process: number,
-  index: number,
+  fields: Fields,
+  { process, index, key }: { readonly process: number; readonly index: number; readonly key: string | undefined },
   line: number,
 ): HistoryEvent {
-  const { time, timeUs, key, result, error } = fields;
+  const { time, timeUs, result, error } = fields;
   const value = fields["value"] ?? null;
   const timeNs = numberOf(time);
-  // Events of history-jsonl that were saved as one array arrive here, and must keep their times and results.
-  const isOwn = typeof timeUs === "number";
-  const timeAtUs = timeNs === undefined ? (isOwn ? timeUs : -1) : Math.floor(timeNs / 1000);
+  const timeAtUs = timeNs === undefined ? (typeof timeUs === "number" ? timeUs : -1) : Math.floor(timeNs / 1000);
   const type = eventType(nameOf(fields["type"]) ?? fields["type"], line);
   const f = functionOf(fields["f"], value, line);
   // An object that is built with spreads takes about twice the memory.
   const event: HistoryEvent =
-    key === undefined || key === null
+    key === undefined
       ? { index, timeUs: timeAtUs, process, type, f, value }
-      : { index, timeUs: timeAtUs, process, type, f, key: keyText(key), value };
-  if (isOwn && result !== undefined) Object.assign(event, { result });
+      : { index, timeUs: timeAtUs, process, type, f, key, value };
+  if (result !== undefined) Object.assign(event, { result });
   return error === undefined || error === null ? event : { ...event, error: unmarked(error) };
+}
+
+function anyKeyOf({ key = null }: Fields): string | undefined {
+  return key === null ? undefined : keyText(key);
 }
 
 /** A key as text: a string as it is, unless it reads as another value, and every other value in its canonical form. */
