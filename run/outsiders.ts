@@ -1,6 +1,10 @@
-/** With `healing: core`, a random majority of nodes without lasting harm must recover alone. The others stay down. */
+/**
+ * The nodes that need not recover. With `healing: core`, a random majority of nodes without lasting harm must recover
+ * alone, and the others stay down. A damaged node may also refuse to start.
+ */
 import { isSpared } from "../nemesis/reach.ts";
-import { behavioursOf } from "../sim/behaviours.ts";
+import { behavioursOf, behavioursOn } from "../sim/behaviours.ts";
+import type { Control } from "../sim/control.ts";
 import { scale } from "../sim/hash.ts";
 import { PURPOSE } from "../sim/kernel.ts";
 import { policyOf } from "./definition/fault-policy.ts";
@@ -9,6 +13,7 @@ import type { PlannedOperation } from "./scenario.ts";
 
 /** As the `unless` of a scenario's `leftOut`, it stands for the runs in which nodes stayed down. */
 export const OUTSIDERS = "a minority stays down";
+const REFUSAL_POLL_US = 50_000;
 const CRASHES: readonly string[] = ["kill", "power-loss"];
 
 /** The nodes that stay down after healing. The scenario must let each of them crash. */
@@ -40,4 +45,23 @@ export function withoutOutsiders(run: Run, operations: readonly PlannedOperation
   const { replacesDownClients } = behavioursOf(run.context.settings);
   const isDown = run.context.clients.map((host) => replacesDownClients && run.keptDown?.hosts?.includes(host));
   return operations.map((each) => (isDown[each.process] ? { ...each, process: isDown.indexOf(false) } : each));
+}
+
+/** Leaves out the hosts that are held down, and the damaged ones that refuse to start, unless all others do. */
+export function running(control: Control, hosts: readonly string[]): string[] {
+  const up = hosts.filter((host) => !control.host(host).isHeldDown);
+  if (!behavioursOn(control.world).excusesDamagedMembers) return up;
+  const willing = up.filter((host) => !control.host(host).crashes.isRefusing(control.nowUs));
+  return willing.length > 0 ? willing : up;
+}
+
+/** Like `run.runUntil`, but the first client that runs takes over the operations of any that refuses to start. */
+export async function runReplacingRefusers(run: Run, timeUs: number): Promise<boolean> {
+  const { control, context, workload } = run;
+  const damaged = context.clients.filter((host) => control.host(host).crashes.mayRefuse());
+  if (damaged.length === 0) return run.runUntil(timeUs);
+  const hosts = running(control, context.clients);
+  for (const host of damaged)
+    if (!hosts.includes(host)) workload.handOver(context.clients.indexOf(host), context.clients.indexOf(hosts[0]!));
+  return run.runUntil(Math.min(timeUs, control.nowUs + REFUSAL_POLL_US));
 }

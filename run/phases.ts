@@ -8,7 +8,7 @@ import { remainingOperations, shortfallsOf } from "./clients/catch-up.ts";
 import { type Bound, completeAll, FINAL_US_MAX } from "./clients/completion.ts";
 import { around, type Wait } from "./extension.ts";
 import { noLeak, resourceBounds } from "./leaks.ts";
-import { chooseOutsiders, withoutOutsiders } from "./outsiders.ts";
+import { chooseOutsiders, runReplacingRefusers, withoutOutsiders } from "./outsiders.ts";
 import { chaosEndUs, scriptUs, WORKLOAD_START_US } from "./timeline.ts";
 import type { Run } from "./run.ts";
 import type { Eventually, PlannedOperation } from "./scenario.ts";
@@ -204,7 +204,8 @@ async function finalReads(run: Run, reads: readonly PlannedOperation[]): Promise
 
 /** Repeats each operation until it succeeds, or until the deadline. */
 async function complete(run: Run, planned: readonly PlannedOperation[], bound: Bound): Promise<void> {
-  const { control, workload, context, runUntil } = run;
+  const { control, workload, context } = run;
+  const runUntil = runReplacingRefusers.bind(null, run);
   assertInvariant(run.nemesis.isOver, "an operation must succeed only after the faults have ended");
   const operations = withoutOutsiders(run, planned);
   const isLiveness = bound.name === "liveness";

@@ -178,7 +178,10 @@ export class Run {
 
     // The system's own assertions and errors.
     if (scenario.faults.mayRefuseDamage === true && behaviours.injectsNamedDamage)
-      for (const host of control.hosts) host.crashes.mayRefuse = () => host.disk.hasLastingHarm;
+      for (const { crashes, disk } of control.hosts) {
+        crashes.mayRefuse = () => disk.hasLastingHarm;
+        crashes.refusesByAnyExit = behaviours.excusesDamagedMembers;
+      }
     if (options.goesOnAfterMonitors === true || options.isSpecificationAlone === true) return;
     world.properties.onViolation = this.stopEarly;
     if (scenario.uncaughtIsFailure !== false) world.properties.onUncaught = this.stopEarly;

@@ -100,6 +100,7 @@ const CORRECTIONS = {
     behaviours: {
       // Guests.
       // Runs.
+      excusesDamagedMembers: "A damaged node that refuses to start need not serve as a client, or report its state.",
       // Workloads.
     },
   },

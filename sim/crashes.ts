@@ -21,6 +21,8 @@ export class Crashes {
   backOffUsMax: number | null = null;
   /** Whether the program is entitled to refuse to run. Its uncaught errors are then no failure, and it backs off. */
   mayRefuse: () => boolean = () => false;
+  /** Whether any early exit of such a program is a refusal, such as that of a participant whose `start` threw. */
+  refusesByAnyExit = false;
   /** The crashes in a row. */
   count = 0;
   /** The error or the reason of the last one. */
@@ -69,7 +71,8 @@ export class Crashes {
     this.isClean = uncaught === undefined && status === "0";
     const isEarly = this.guest === "service" && this.#livedUs * CLEAN_EXIT_RATIO < (this.#firstLivedUs ?? 0);
     if (this.isClean && !isEarly) this.#firstLivedUs = 0;
-    const isCrash = (isFailure || (this.isClean && isEarly)) && this.#livedUs < SOUND_US;
+    const isRefusal = this.refusesByAnyExit && this.mayRefuse();
+    const isCrash = (isFailure || isRefusal || (this.isClean && isEarly)) && this.#livedUs < SOUND_US;
     if (this.count === 0) this.firstUs = this.#endedUs;
     this.lastOutput = output ?? null;
     this.#sinceFault = isCrash ? this.#sinceFault + 1 : 0;
@@ -90,6 +93,11 @@ export class Crashes {
   /** Whether it has crashed several times in a row, and has not yet run for clearly longer than it did then. */
   isLooping(nowUs: number, countMin: number = LOOP_CRASHES): boolean {
     return this.count >= countMin && !this.#hasComeBack(nowUs);
+  }
+
+  /** Whether it is in a crash loop to which it is entitled. */
+  isRefusing(nowUs: number): boolean {
+    return this.mayRefuse() && this.isLooping(nowUs);
   }
 
   #hasComeBack(nowUs: number): boolean {

@@ -6,7 +6,7 @@ import { isLasting } from "../nemesis/kinds/registry.ts";
 import { execute, learnTiming, run } from "../run/execute.ts";
 import { resolvePlan } from "../run/resolve.ts";
 import { sweep } from "../tests/sweep.ts";
-import { keyValue } from "./index.ts";
+import { keyValue, membership } from "./index.ts";
 
 const protocol = rpc(1, ["get", "put"]);
 const newer = (x, y) => (y.version > x.version || (y.version === x.version && y.value > x.value) ? y : x);
@@ -94,6 +94,37 @@ test("only a damaged server may refuse to start", async () => {
   const scenario = keyValue({ server: refusing, servers: 4, participant, faults: { also } });
   const after = async (kind) => (await run(scenario, given([{ kind, hosts: ["n1"], atUs: 2e6, forUs: 1e5 }]))).verdict;
   expect([await after("wipe"), await after("kill")]).toEqual(["held", "failed"]);
+});
+
+const WIPE = [{ kind: "wipe", hosts: ["n1"], atUs: 2e6, forUs: 1e5 }];
+const CLUSTER = { faults: { also: { participants: ["kill", "wipe"] } }, withinUs: 2e7, limits: { overtimeUs: 0 } };
+const clientOf = (host, { peers }) => participant(host, { servers: [host.name, ...peers] });
+const MEMBERS = {
+  "while it loads": (host, neighbors) => refusing(host).then(() => clientOf(host, neighbors)),
+  "in start()": (host, neighbors) => ({ ...clientOf(host, neighbors), start: () => refusing(host), atRest: () => {} }),
+  "after it has started": (host, neighbors) => {
+    host.timers.after(100, () => void refusing(host));
+    return clientOf(host, neighbors);
+  },
+};
+
+test.each(Object.keys(MEMBERS))("a damaged member of a cluster may refuse %s, if others serve", async (when) => {
+  const verdictOf = async (participants, faults, settings) =>
+    (await run(keyValue({ ...CLUSTER, participant: MEMBERS[when], participants }), given(faults, settings))).verdict;
+  expect(await verdictOf(4, WIPE)).toBe("held");
+  expect(await verdictOf(4, WIPE, { hasFixes08: false })).not.toBe("held");
+  expect(await verdictOf(4, [{ ...WIPE[0], kind: "kill" }])).toBe("failed");
+  // With three, every operation needs the damaged member.
+  for (const participants of [1, 3]) expect(await verdictOf(participants, WIPE)).toBe("failed");
+});
+
+test("a damaged member that refuses to start is dead for the others", async () => {
+  const verdictOf = async (viewOf) => {
+    const member = (host, { peers }) => refusing(host).then(() => ({ view: () => viewOf(peers) }));
+    return (await run(membership({ ...CLUSTER, participant: member }), given(WIPE))).verdict;
+  };
+  expect(await verdictOf((peers) => peers.filter((peer) => peer !== "n1"))).toBe("held");
+  expect(await verdictOf((peers) => peers)).toBe("failed");
 });
 
 test.each([

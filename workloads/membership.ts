@@ -1,13 +1,14 @@
 /** `membership`: each participant has a view of who is alive. */
 import type { PlainJson } from "../checkers/history.ts";
 import { isSpared } from "../nemesis/reach.ts";
+import { running } from "../run/outsiders.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { assemble } from "./assemble.ts";
 import type { Awaitable, Definition } from "./definition.ts";
 import { spread } from "./load.ts";
 import { participantKindsOf } from "./faults.ts";
 import type { Participant } from "./participant.ts";
-import { type Problem, polled, running } from "./polling.ts";
+import { type Problem, polled } from "./polling.ts";
 
 export type MembershipFunctions = {
   /** The host names of the participants that this one considers alive, with or without its own. */

@@ -2,6 +2,7 @@
 import type { Mismatch } from "../checkers/differences.ts";
 import type { PlainJson } from "../checkers/history.ts";
 import { simulatedClients } from "../run/clients/client-stage.ts";
+import { running } from "../run/outsiders.ts";
 import type { Eventually, ScenarioContext } from "../run/scenario.ts";
 import type { Control } from "../sim/control.ts";
 import { type Definition, TIMEOUT_US, WITHIN_US } from "./definition.ts";
@@ -46,14 +47,10 @@ export type Stage = {
 /** Also reaches servers. */
 type HostPoll = Omit<Poll<never>, "ask"> & { readonly askHost: (host: string) => Promise<Answer<PlainJson>> };
 
-/** Healing or a workload may keep some hosts down. */
-export const running = (control: Control, hosts: readonly string[]): string[] =>
-  hosts.filter((host) => !control.host(host).isHeldDown);
-
 export function polled<F>({ control, context, definition }: Stage, poll: Poll<F> | HostPoll): Eventually {
   const { withinUs = WITHIN_US, timeoutUs = TIMEOUT_US } = definition;
   const clients = simulatedClients(control);
-  let hosts: readonly string[] | null = null;
+  let members: readonly string[] | null = null;
   let round: Map<string, Answer<PlainJson>> | null = null;
   let problem: Problem | null = { text: "no participant has reported yet", kinds: [UNREADABLE] };
   let [firstUs, dueUs, trueSinceUs, isProven, isLate] = [0, 0, 0, false, false];
@@ -80,8 +77,10 @@ export function polled<F>({ control, context, definition }: Stage, poll: Poll<F>
   };
   const pending = (): string | null => {
     const { nowUs } = control;
-    if (hosts === null) [hosts, firstUs] = [poll.begin?.() ?? running(control, context.clients), nowUs];
-    if (round !== null && (round.size === hosts.length || nowUs >= dueUs)) {
+    if (members === null) [members, firstUs] = [poll.begin?.() ?? context.clients, nowUs];
+    // A damaged member may begin to refuse at any time.
+    const hosts = running(control, members);
+    if (round !== null && (hosts.every((host) => round!.has(host)) || nowUs >= dueUs)) {
       const wasTrue = problem === null;
       problem = problemIn(hosts, round);
       if (!wasTrue) trueSinceUs = nowUs;

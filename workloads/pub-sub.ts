@@ -2,13 +2,14 @@
 import { z } from "zod";
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../checkers/monitor.ts";
 import { watchMonitors } from "../run/monitors.ts";
+import { running } from "../run/outsiders.ts";
 import type { Client, Outcome, Scenario } from "../run/scenario.ts";
 import { assemble, stepsOf } from "./assemble.ts";
 import { type Definition, WITHIN_US } from "./definition.ts";
 import { spread } from "./load.ts";
 import { argumentOf, keyOf, NAME_FIELDS, type Name, type Names, nameOf, namesIn, naming, withNames } from "./names.ts";
 import { type Participant, toJson } from "./participant.ts";
-import { type Poll, type Problem, polled, running } from "./polling.ts";
+import { type Poll, type Problem, polled } from "./polling.ts";
 
 export type PubSubFunctions = {
   /** Publishes a new message, such as "m7". It is acknowledged when the function returns. `name` needs `names`. */

@@ -1,14 +1,14 @@
 /** What any workload requires of a replicated system: equal `state()`, and progress while a minority stays down. */
 import type { PlainJson } from "../checkers/history.ts";
 import { jsonOf } from "../checkers/linearizability/plain/data.ts";
-import { OUTSIDERS } from "../run/outsiders.ts";
+import { OUTSIDERS, running } from "../run/outsiders.ts";
 import type { Eventually, Scenario } from "../run/scenario.ts";
 import { behavioursOf } from "../sim/behaviours.ts";
 import { stateProblem } from "./convergence.ts";
 import { type Definition, hasServers, nodesOf } from "./definition.ts";
 import { providedHosts } from "./faults.ts";
 import { type Answer, describe } from "./participant.ts";
-import { type Problem, polled, running, type Stage } from "./polling.ts";
+import { type Problem, polled, type Stage } from "./polling.ts";
 
 const NAME = "states-converge";
 

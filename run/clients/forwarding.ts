@@ -1,6 +1,6 @@
 /** Work that one client has refused goes to the others, each once, until one does not refuse it. */
 import type { ClientStage } from "./client-stage.ts";
-import { type Call, hasRoom, processOf, type Slot } from "./slot.ts";
+import { type Call, hasRoom, isIdle, processOf, type Slot } from "./slot.ts";
 
 type Start = (slot: Slot, call: Omit<Call, "fate" | "phase">, isInterrupted: () => boolean) => void;
 
@@ -25,6 +25,16 @@ export function forward(stage: ClientStage, slots: readonly Slot[], call: Call, 
   };
   // A burst stays a burst.
   stage.schedule(to.host, 0, () => (operation.isConcurrent || hasRoom(to) ? begin() : void to.waiting.push(begin)));
+}
+
+/** Moves the operations that one client has not completed to the end of another's queue. */
+export function handOver(from: Slot, to: Slot, wake: (slot: Slot) => void): void {
+  const left = from.queue.slice(Math.max(0, from.next - from.outstanding.size));
+  if (left.length === 0) return;
+  const wasIdle = isIdle(to);
+  from.queue = [];
+  to.queue = [...to.queue, ...left.map((each) => ({ ...each, process: to.place }))];
+  if (wasIdle) wake(to);
 }
 
 /** Starts the calls that wait for this client, as far as it has room. */

@@ -11,7 +11,7 @@ import type { Client, GivenOutcome, Outcome, PlannedOperation } from "../scenari
 import { type CallFate, settle } from "./call-fates.ts";
 import { type Assignment, type ClientStage, retryPauseUs } from "./client-stage.ts";
 import { entryOf, type Said } from "./entry.ts";
-import { forward, resume } from "./forwarding.ts";
+import { forward, handOver, resume } from "./forwarding.ts";
 import { LateAnswers } from "./late-answers.ts";
 import {
   type Call,
@@ -96,6 +96,10 @@ export class Workload {
       if (wasIdle || slot.dueUs > (options.beginByUs ?? Infinity)) this.#scheduleNext(slot);
     });
     this.#offerShared();
+  }
+
+  handOver(from: number, to: number): void {
+    handOver(this.#slots[from]!, this.#slots[to]!, (heir) => this.#scheduleNext(heir));
   }
 
   #offerShared(): void {

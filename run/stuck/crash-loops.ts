@@ -54,7 +54,7 @@ export function judgeCrashLoops(control: Control, { nodes, deadlineUs }: CrashLo
   const notes = machines.filter((machine) => machine !== failing).map(sentenceOf);
   if (failing !== undefined) return { verdict: cannotRestart(control, failing), notes };
   const verdict = notes[0] === undefined ? undefined : unknownVerdict(CRASH_LOOP_PROPERTY, 0, notes[0]);
-  const refusing = control.hosts.filter(({ crashes }) => crashes.mayRefuse() && crashes.isLooping(control.nowUs));
+  const refusing = control.hosts.filter(({ crashes }) => crashes.isRefusing(control.nowUs));
   return { verdict, notes, refusals: refusing.map(sentenceOf) };
 }
 
