@@ -43,9 +43,8 @@ export const registerScenario = keyValue({
   server: async (host) => protocol.serve(host, await openRegisters(host)),
   participant: (host) => protocol.client(host, "n1"),
   faults: { also: { servers: ["kill", "power-loss"] } },
-  stress: true, // some runs have concurrent calls of one client, or thousands of keys
+  edition: "0.8", // the defaults that this release recommends, such as concurrent calls of one client
   aimsFaults: true,
-  hasProductionLimits: true,
 });
 `;
 

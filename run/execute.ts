@@ -6,6 +6,7 @@ import { withNodeEngine } from "../runtime/engine.ts";
 import { installGuards } from "../runtime/guards.ts";
 import { noteSettings } from "../runtime/progress.ts";
 import { hashText } from "../sim/hash.ts";
+import { ignoringUsualWaits } from "./calls/usual-waits.ts";
 import { guarded } from "./definition/checked-scenario.ts";
 import { malformedOperations } from "./definition/malformed-operations.ts";
 import { underGuards } from "./definition/under-guards.ts";
@@ -44,9 +45,9 @@ export async function execute(scenario: Scenario, input: RunInput, options: RunO
   // The guards are installed once for each run, because that takes milliseconds.
   const removeGuards = installGuards();
   try {
-    // This is one call of `simulate`, unless a violation of the specification or an endless loop has to be confirmed.
+    // This is one call of `simulate`, unless a violation of the specification, a loop or a hang has to be confirmed.
     return await batchedThenExact(scenario, options, (mayBatch) =>
-      ignoreLoopsSeenWithoutFaults(simulate, scenario, input, { ...options, mayBatch }),
+      ignoreLoopsSeenWithoutFaults(ignoringUsualWaits(simulate), scenario, input, { ...options, mayBatch }),
     );
   } finally {
     removeGuards();
@@ -95,7 +96,7 @@ async function simulate(given: Scenario, input: RunInput, options: SimulationOpt
       watchForHangs(null);
       unwatch();
     }
-    return { outcome: takeOutcome(made), loops: made.stuck.loops.judged };
+    return { outcome: takeOutcome(made), loops: made.stuck.loops.judged, calls: made.calls };
   });
 }
 

@@ -3,6 +3,8 @@ import { compare } from "../checkers/differences.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { behavioursOf } from "../sim/behaviours.ts";
 import { assertInvariant } from "../sim/invariant.ts";
+import { callsReturn } from "./calls/accounting.ts";
+import { writesAnswer } from "./calls/last-writes.ts";
 import { validVerdict, violatedVerdict } from "./checks.ts";
 import { remainingOperations, shortfallsOf } from "./clients/catch-up.ts";
 import { type Bound, completeAll, FINAL_US_MAX } from "./clients/completion.ts";
@@ -36,6 +38,8 @@ export async function goThroughPhases(run: Run): Promise<void> {
   const reads = withKeysOf(scripted, run.scenario.finalOperations?.(run.context) ?? []);
   await catchUp(run, remaining, reads);
   await finalReads(run, reads);
+  for (const conditionOf of [callsReturn, writesAnswer])
+    if (run.goesOn) await awaitConditions(run, [conditionOf(run)], run.control.nowUs);
   if (run.goesOn) await run.stuck.wait();
   if (!run.goesOn || !run.scenario.checksLeaks) return;
   const bounds = resourceBounds(run.scenario, run.context);

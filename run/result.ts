@@ -127,6 +127,10 @@ export type Tested = {
   readonly errors: readonly { readonly f: string; readonly error: string; readonly times: number }[];
   /** The same in runs with faults, apart from timeouts and connection errors. The rarest is first. */
   readonly errorsWithFaults?: Tested["errors"];
+  /** A participant's calls that had not returned at the end of a run without faults. `error` describes the oldest. */
+  readonly openCalls?: Tested["errors"];
+  /** The same in runs with faults. */
+  readonly openCallsWithFaults?: Tested["errors"];
 };
 
 export type RunResult = {

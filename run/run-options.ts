@@ -50,4 +50,6 @@ export type SimulationOptions = RunOptions & {
   readonly mayBatch?: boolean;
   /** See stuck/usual-loops.ts. */
   readonly usualLoops?: readonly string[];
+  /** See calls/usual-waits.ts. */
+  readonly usualWaits?: readonly string[];
 };

@@ -11,6 +11,7 @@ import type { Engine } from "../sim/engine.ts";
 import type { Host, Program } from "../sim/host.ts";
 import type { DescribeWrite } from "../sim/kernel.ts";
 import { Random } from "../sim/random.ts";
+import { CallLog } from "./calls/call-log.ts";
 import { CallOrder } from "./clients/call-order.ts";
 import { simulatedClients } from "./clients/client-stage.ts";
 import { FINAL_US_MAX } from "./clients/completion.ts";
@@ -69,6 +70,7 @@ export class Run {
   /** The nodes that are not Seedbed's own servers, whose programs have the mark `isProvided`. */
   readonly testedNodes: string[] = [];
   readonly workload: Workload;
+  readonly calls: CallLog;
   readonly order: CallOrder | null;
   readonly watch: Watch;
   /** Those that `watch` listens to. */
@@ -147,6 +149,7 @@ export class Run {
     world.follower = this.order;
     const stage = { ...simulatedClients(control, this.order), retryUsMin: () => this.stuck.retryUsMin() };
     this.workload = new Workload(stage, context.clients);
+    this.calls = new CallLog(this);
     this.#addHosts();
 
     // The monitors.
@@ -208,8 +211,10 @@ export class Run {
   #addHosts(): void {
     const { scenario, context, control, extensions } = this;
     const groups = groupsOf(scenario, context);
-    const startClient = (host: Host): void =>
+    const startClient = (host: Host): void => {
+      this.calls.attach(host);
       this.workload.setClient(context.clients.indexOf(host.name), scenario.client(host, context));
+    };
     const extended = (program: Program): Program =>
       extensions.reduce((it, each) => each.program?.(it, context) ?? it, program);
     const withClient = (given: Program): Program => {

@@ -30,6 +30,8 @@ export type Setting =
       readonly inOlderRepros?: boolean;
       /** The value in the runs from which `timing: "auto"` learns. Default: drawn, with a fixed seed. */
       readonly inProfile?: boolean;
+      /** The values in some runs of a campaign, by the number at the end of their seed, as in "base/2". Default: drawn. */
+      readonly inRuns?: { readonly [run: number]: boolean };
       /**
        * Makes it a feature: the values of other settings that it needs. One that has drawn another value gets the
        * first. With `[]`, the seed enables the feature only if `--set` does not fix that setting.
@@ -44,6 +46,8 @@ export type Setting =
       readonly others?: readonly SettingValue[];
       /** The value in repros that were stored before the setting existed. Default: drawn. */
       readonly inOlderRepros?: SettingValue;
+      /** The values in some runs of a campaign, by the number at the end of their seed, as in "base/2". Default: drawn. */
+      readonly inRuns?: { readonly [run: number]: SettingValue };
       /**
        * Its values multiply the number of operations. With `timing: "auto"`, a drawn value is lowered to what runs can
        * afford. Shrinking keeps it.
@@ -138,12 +142,14 @@ export function resolveSettings(
     throw new SettingError(`clients cannot be ${showValue(clients)}: scenario ${scenario.name} has no client.`);
   const fixedValues = lacksClient(scenario) ? others : held;
   const settings: Record<string, SettingValue> = {};
+  const runNumber = Number(/\/(\d+)$/.exec(seed)?.[1]);
   for (const [name, setting] of Object.entries(spec)) {
     const fixed = fixedValues[name];
     const preset = name === "latencyUs" ? latencyPreset(fixed) : undefined;
+    const ofRun = fixed === undefined && setting.kind !== "integer" ? setting.inRuns?.[runNumber] : undefined;
     settings[name] =
       fixed === undefined || preset !== undefined
-        ? drawSetting(preset ?? setting, new Random(seed, `settings/${name}`))
+        ? (ofRun ?? drawSetting(preset ?? setting, new Random(seed, `settings/${name}`)))
         : checkCommon(name, checkSetting(name, setting, fixed));
   }
   const conflict = fitFeatures(settings, spec, (name) => fixedValues[name] !== undefined, given);

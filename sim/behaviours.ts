@@ -101,9 +101,21 @@ const CORRECTIONS = {
       // Guests.
       // Runs.
       excusesDamagedMembers: "A damaged node that refuses to start need not serve as a client, or report its state.",
+      hastensImmediates:
+        "Time passes in a `Host` program's chain of immediates, and ever faster in a guest's long one.",
       // Workloads.
+      accountsForCalls: "With an edition, a call that throws or never returns fails a run without faults.",
+      repeatsWrites: "Each kind of write must get a response once more after the final reads.",
     },
   },
+} as const;
+
+/**
+ * The defaults that each `edition` of a workload's definition selects. A default that could fail a working test belongs
+ * to the next edition. If it changes a run, it also needs a behaviour above, so that stored repros stay as they are.
+ */
+export const EDITIONS = {
+  "0.8": { stress: true, hasProductionLimits: true },
 } as const;
 
 type Corrections = typeof CORRECTIONS;

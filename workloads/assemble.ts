@@ -19,13 +19,15 @@ import {
   TIMEOUT_US,
   WITHIN_US,
 } from "./definition.ts";
+import { unselected, withEdition, withFirstRuns } from "./edition.ts";
 import { faultsOf, isRedis, type Kills, providedHosts, testsOnlyClients } from "./faults.ts";
 import { allowingBacklog, type Loaded, loadSettings } from "./load.ts";
+import { type Logged, loggerOf } from "./logged-calls.ts";
 import { type Contract, Participant } from "./participant.ts";
 import { register } from "./polling.ts";
 import { loaderOf, serverOf } from "./programs.ts";
 import { statesConverge, unreplicated } from "./replication.ts";
-import { callsMaxOf, type Step, type Stressed, stressed, stressSettings, unstressed } from "./stress.ts";
+import { callsMaxOf, type Step, type Stressed, stressed, stressParts, stressSettings } from "./stress.ts";
 
 /** As on Linux. With a shorter limit, a partition would leave connections half open that are not so in production. */
 const USER_TIMEOUT_US = 924_600_000;
@@ -41,6 +43,7 @@ const DURABLE_REDIS = { file: redisServer, argv: ["--appendonly", "yes", "--appe
 export type Parts<Functions> = Pick<Contract<Functions>, "workload" | "signatures" | "problemWith"> &
   Kills &
   Loaded &
+  Logged &
   Stressed & {
     /** The schemas of the fields that only this workload has. */
     readonly fields: z.ZodRawShape;
@@ -53,8 +56,9 @@ export type Parts<Functions> = Pick<Contract<Functions>, "workload" | "signature
     readonly scenario: Pick<Scenario, "title" | "operations"> & Partial<Scenario>;
   };
 
-export function assemble<Functions>(definition: Definition<Functions>, parts: Parts<Functions>): Scenario {
-  requireDefinition(parts.workload, definition as Definition<never>, parts.fields);
+export function assemble<Functions>(written: Definition<Functions>, parts: Parts<Functions>): Scenario {
+  requireDefinition(parts.workload, written as Definition<never>, parts.fields);
+  const definition = withEdition(written);
   const { server, servers = 1, participants = 3, latency, timeoutUs = TIMEOUT_US, withinUs = WITHIN_US } = definition;
   const { stress = false, hasSilentConnections, survivesMinorityDown: claim } = definition;
   const untyped = definition as Definition<never>;
@@ -73,6 +77,7 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
   };
   const others = (names: readonly string[], own: string): string[] => names.filter((name) => name !== own);
   const given = passedOn(definition);
+  const logger = loggerOf(untyped, parts);
   const client: Scenario["client"] = (host, context) => {
     const neighbors = { peers: others(context.clients, host.name), servers: isCluster ? [] : context.nodes };
     const behaviours = behavioursOf(context.settings);
@@ -80,12 +85,14 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       ...contract,
       hasLateAnswers: behaviours.checksLateAnswers,
       attempts: attemptsOf(context),
+      logged: logger.ofParticipant(host, context, (step) => own.invoke({ process: 0, afterUs: 0, ...step })),
     });
     register(context, participant);
     const invoke = parts.invoker(participant, context);
     const peers = behaviours.movesRefusedWork ? neighbors.peers : [];
+    const own: Client = typeof invoke === "function" ? { invoke } : invoke;
     const load = { peers, renew: parts.renew, callsMax: callsMaxOf(parts, context) };
-    return { ...(typeof invoke === "function" ? { invoke } : invoke), load };
+    return { ...own, load };
   };
   return scenario({
     name: parts.workload.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`),
@@ -113,14 +120,17 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       const replicas = claim === true ? context.nodes : claim || undefined;
       const watch = { ...parts.scenario.watch?.(control, context, options), replicas };
       const [{ silently = [] }, stage] = [watch, { control, context, definition: untyped }];
-      const eventually = [...(watch.eventually ?? []), ...statesConverge(stage, usesState)];
+      const eventually = [
+        ...(watch.eventually ?? []),
+        ...statesConverge(stage, usesState, logger.ofHost.bind(null, control, context)),
+      ];
       const all = [...eventually, atRest(stage, eventually)];
       return { ...watch, silently: allowingBacklog(context, silently), eventually: allowingBacklog(context, all) };
     },
     ...(stress && { operations: stressed(parts.scenario.operations, parts) }),
     leftOut: [
       ...unreplicated(untyped, parts.writes.length > 0 && !(usesState && isCluster)),
-      ...unstressed(stress, parts, [server, ...Object.values(servers)].some(keepsData)),
+      ...unselected(untyped, stressParts(parts, [server, ...Object.values(servers)].some(keepsData))),
       ...(hasSilentConnections ? [] : [SILENT]),
       ...(parts.scenario.leftOut ?? []),
     ],
@@ -129,20 +139,25 @@ export function assemble<Functions>(definition: Definition<Functions>, parts: Pa
       .map((host) => `crashes: ${host}`)
       .concat(given.acceptedGaps ?? []),
     settings: {
-      nodes: only(isCluster ? participants : typeof servers === "number" ? servers : programs.size, "number of nodes"),
-      clients: only(participants, "number of participants"),
-      healing: {
-        ...COMMON_SETTINGS.healing,
-        ...(!claim && { of: ["all"], about: "all hosts run after the chaos phase" }),
-      },
-      ...settingFor("acceptsInOrder"),
-      // The other workloads observe each call to its end, however late that is.
-      ...(parts.scenario.checks && settingFor("checksLateAnswers")),
-      ...(isLibrary && { storm: FEW_STORMS }),
-      ...loadSettings(parts, isLibrary),
-      ...(stress && stressSettings(parts)),
-      ...parts.scenario.settings,
-      ...(latency && { latencyUs: LATENCIES[latency] }),
+      ...withFirstRuns(definition, {
+        nodes: only(
+          isCluster ? participants : typeof servers === "number" ? servers : programs.size,
+          "number of nodes",
+        ),
+        clients: only(participants, "number of participants"),
+        healing: {
+          ...COMMON_SETTINGS.healing,
+          ...(!claim && { of: ["all"], about: "all hosts run after the chaos phase" }),
+        },
+        ...settingFor("acceptsInOrder"),
+        // The other workloads observe each call to its end, however late that is.
+        ...(parts.scenario.checks && settingFor("checksLateAnswers")),
+        ...(isLibrary && { storm: FEW_STORMS }),
+        ...loadSettings(parts, isLibrary),
+        ...(stress && stressSettings(parts)),
+        ...parts.scenario.settings,
+        ...(latency && { latencyUs: LATENCIES[latency] }),
+      }),
       ...given.settings,
     },
     limits: {

@@ -8,6 +8,7 @@ import { LATENCIES, type LatencyPreset } from "../run/definition/latencies.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { UsageError } from "../runtime/errors.ts";
 import type { GuestOptions } from "../runtime/guests/boot.ts";
+import { EDITIONS } from "../sim/behaviours.ts";
 import type { Host } from "../sim/host.ts";
 
 export type Awaitable<T> = T | PromiseLike<T>;
@@ -87,6 +88,18 @@ const PASSED = [
 
 /** The fields that every workload takes. `Functions` are what its participant supplies. */
 export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[number]>> & {
+  /**
+   * Selects the defaults that this release recommends. Set it in every new test. With "0.8", `stress` and
+   * `hasProductionLimits` default to true, and a call that throws or never returns fails a run without faults.
+   */
+  readonly edition?: "0.8";
+  /**
+   * The errors that are correct even without a fault. Each entry is searched for in an error's name, message, code and
+   * causes, and in a text such as "take() threw Error: empty".
+   */
+  readonly expectedErrors?: readonly (string | RegExp)[];
+  /** The functions that may wait forever, such as one that takes from an empty queue. */
+  readonly mayWait?: readonly string[];
   /** The program of the servers n1, n2, …. Without any server, the participants are the cluster. */
   readonly server?: Server;
   /**
@@ -116,7 +129,7 @@ export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[numbe
   readonly withinUs?: number;
   /**
    * Some runs also have concurrent calls of one participant, thousands of items at once, and restarts of `postgres()`
-   * and `etcd()`. Default: false. Set it for new tests.
+   * and `etcd()`. Default: true with an `edition`, and otherwise false.
    */
   readonly stress?: boolean;
   /**
@@ -134,6 +147,7 @@ export function passedOn(definition: object): Partial<Scenario> {
 }
 
 const isPath = (value: unknown): boolean => typeof value === "string" || value instanceof URL;
+const isPattern = (value: unknown): boolean => value instanceof RegExp || (typeof value === "string" && value !== "");
 const program = z.custom(
   (value) => typeof value === "function" || isPath(value) || isPath(valueAt(value, ["file"])),
   "expected the path of a file, { file, …options }, or a function of a host",
@@ -153,6 +167,9 @@ const NESTED: { readonly [path: string]: z.ZodRawShape } = {
 
 const COMMON = {
   ...Object.fromEntries(PASSED.map((name) => [name, z.unknown().optional()])),
+  edition: z.enum(Object.keys(EDITIONS)).optional(),
+  expectedErrors: z.array(z.custom(isPattern, "expected a regular expression, or a text that is not empty")).optional(),
+  mayWait: z.array(z.string()).optional(),
   server: program.optional(),
   servers: z
     .union([count, z.record(z.string(), program)], 'expected a count, or programs by name, as in { db: "./db.js" }')

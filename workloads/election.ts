@@ -35,6 +35,7 @@ export function election(definition: ElectionDefinition): Scenario {
     operationNames: ["read"],
     writes: [],
     signatures: { isLeader: "", "token?": "", "leader??": "" },
+    lastWrites: {},
     killsParticipants: true,
     isSerial: true,
     invoker: (participant) => {

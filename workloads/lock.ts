@@ -85,6 +85,8 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
       operationNames: ["hold"],
       writes: ["hold"],
       signatures: { acquire: "lost", release: "grant", "holds?": "grant", "token?": "grant" },
+      lastWrites: {},
+      waiting: ["acquire"],
       killsParticipants: true,
       isSerial: true,
       loadMax: 8,

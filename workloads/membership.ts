@@ -30,6 +30,7 @@ export function membership(definition: MembershipDefinition): Scenario {
     operationNames: ["read"],
     writes: [],
     signatures: { view: "" },
+    lastWrites: {},
     killsParticipants: true,
     needsNoStorage: true,
     isSerial: true,

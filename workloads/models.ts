@@ -8,6 +8,7 @@ import { assemble, byEach, stepsOf } from "./assemble.ts";
 import type { Awaitable, Definition, Refused } from "./definition.ts";
 import { eventualKeys } from "./eventual-keys.ts";
 import { hasVolleys, spreadWithReserve } from "./load.ts";
+import type { Logged } from "./logged-calls.ts";
 import { outcomeOf, toJson } from "./participant.ts";
 import type { Step } from "./stress.ts";
 
@@ -26,6 +27,11 @@ const ONE_WRITER = {
   inProfile: false,
   about: "without volleys, only the first participant writes",
 } as const;
+
+const LAST_WRITES: Logged["lastWrites"] = {
+  write: (id) => ({ f: "write", key: KEYS[id % KEYS.length]!, value: `again${id}` }),
+  cas: (id) => ({ f: "cas", key: "last", value: ["last1", `again${id}`] }),
+};
 
 const renewed = (value: PlainJson): PlainJson => (typeof value === "string" ? `${value}r` : value);
 
@@ -73,6 +79,7 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
     operationNames: ["read", "write", ...(hasCas ? ["cas"] : [])],
     writes: ["write", ...(hasCas ? ["cas"] : [])],
     signatures: { read: "key", write: "key, value", [hasCas ? "cas" : "cas?"]: "key, from, to" },
+    lastWrites: LAST_WRITES,
     problemWith: ({ cas }) => (cas && !hasCas ? "cas() is not called unless the workload has hasCas: true." : null),
     killsParticipants: false,
     loadMax: LOAD_MAX,
@@ -139,6 +146,7 @@ export function set(definition: Definition<SetFunctions>): Scenario {
     operationNames: ["add", "read"],
     writes: ["add"],
     signatures: { add: "element", read: "" },
+    lastWrites: { add: (id) => ({ f: "add", value: `again${id}` }) },
     renew: renewed,
     bulks: [(item) => ({ f: "add", value: `b${item}` })],
     killsParticipants: false,
@@ -180,6 +188,7 @@ export function counter(definition: Definition<CounterFunctions>): Scenario {
     operationNames: ["add", "read"],
     writes: ["add"],
     signatures: { add: "amount", read: "" },
+    lastWrites: { add: () => add(1) },
     killsParticipants: false,
     loadMax: LOAD_MAX,
     invoker:
@@ -221,6 +230,7 @@ export function uniqueIds(definition: UniqueIdsDefinition): Scenario {
     operationNames: ["generate"],
     writes: ["generate"],
     signatures: { generate: "" },
+    lastWrites: { generate: () => generate },
     killsParticipants: true,
     loadMax: LOAD_MAX,
     // An id that no caller received breaks neither guarantee, so a call without a result has failed.

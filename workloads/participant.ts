@@ -30,6 +30,8 @@ export type Contract<Functions> = {
   readonly hasLateAnswers: boolean;
   /** For `unique`. It outlives the boot. */
   readonly attempts: Map<string, number>;
+  /** Returns the view of the functions through which the workload calls them. */
+  readonly logged: <T extends object>(functions: T) => T;
   /** Returns what is wrong with the functions besides their names, or null. */
   readonly problemWith?: ((functions: Functions) => string | null) | undefined;
 };
@@ -58,7 +60,8 @@ export class Participant<Functions> {
         const functions = this.#checked(loaded.functions);
         this.#functions = functions;
         this.#refusal = loaded.refusal;
-        if (await this.orRestart("start", () => functions.start?.())) resolve(offerHandle(host, functions));
+        if (await this.orRestart("start", () => functions.start?.()))
+          resolve(contract.logged(offerHandle(host, functions)));
       }),
     );
   }

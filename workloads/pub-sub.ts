@@ -87,6 +87,8 @@ export function pubSub(definition: PubSubDefinition): Scenario {
     operationNames: ["publish"],
     writes: ["publish"],
     signatures: { publish: "message", subscribe: "hear" },
+    lastWrites: { publish: () => ({ f: "publish", value: PROBE }) },
+    waiting: ["subscribe"],
     killsParticipants: mayLose,
     needsNoStorage: mayLose,
     loadMax: isQueuing ? 4 : 12,

@@ -82,6 +82,8 @@ export function queue(definition: QueueDefinition): Scenario {
     operationNames: ["enqueue"],
     writes: ["enqueue"],
     signatures: { enqueue: "job", work: "handle" },
+    lastWrites: { enqueue: (id) => ({ f: "enqueue", value: `again${id}` }) },
+    waiting: ["work"],
     // No queue can know whether a worker that died had finished its job.
     killsParticipants: guarantee !== "exactly-once",
     loadMax: 32,

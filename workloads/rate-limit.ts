@@ -61,6 +61,7 @@ export function rateLimit(definition: RateLimitDefinition): Scenario {
     operationNames: ["admit"],
     writes: ["admit"],
     signatures: { admit: "" },
+    lastWrites: { admit: () => ADMIT },
     // Without a server, the participants keep the count.
     killsParticipants: hasServers(definition ?? {}),
     loadMax: 3,

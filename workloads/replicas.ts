@@ -9,10 +9,12 @@ import { behavioursOf } from "../sim/behaviours.ts";
 import { assemble, stepsOf } from "./assemble.ts";
 import { type Entry, type Ledger, problemWith, type Records, type Report } from "./convergence.ts";
 import type { Awaitable, Definition } from "./definition.ts";
+import { withEdition } from "./edition.ts";
 import { spread } from "./load.ts";
 import { storedUntilUs } from "./loss-bound.ts";
 import { type Answer, outcomeOf, type Participant, toJson } from "./participant.ts";
 import { polled } from "./polling.ts";
+import type { Step } from "./stress.ts";
 
 export type ReplicaFunctions = {
   /**
@@ -73,6 +75,11 @@ const UPDATES_ITEMS = {
   about: "replicas update items that can be removed",
 } as const;
 
+/** The remainder of its number decides which function an "edit" calls (see `invoker`). No planned edit has these. */
+function lastEdit(f: string, remainder = 0): (id: number) => Step {
+  return (id) => ({ f, value: `e${5 * (1_000_000 + id) + remainder}` });
+}
+
 const ledgers: WeakMap<ScenarioContext, Ledger> = new WeakMap();
 
 function ledgerOf(context: ScenarioContext): Ledger {
@@ -105,13 +112,19 @@ export function replicas(definition: ReplicasDefinition): Scenario {
       "isSettled??": "",
       "readServer??": "",
     },
+    lastWrites: {
+      edit: lastEdit("add"),
+      update: lastEdit("edit"),
+      remove: lastEdit("edit", 3),
+      updateItem: lastEdit("update"),
+    },
     problemWith: ({ update, state }) => (update && !state ? "update() needs state(), which shows its result." : null),
     killsParticipants: survivesCrashes,
     bulks: ["add", "remove"].map((f) => (item) => ({ f, value: `b${item}` })),
     // Load is for reaching the compactions of a store. Many libraries merge the whole document in each edit, which takes
     // quadratic time that no count of events shows.
     loadMax: survivesCrashes ? 16 : 2,
-    invoker: (participant, context) => invoker(participant, context, definition.stress === true),
+    invoker: (participant, context) => invoker(participant, context, withEdition(definition).stress === true),
     scenario: {
       title: "replicas converge, and no acknowledged edit is lost or doubled",
       settings: { latencyUs: LATENCIES.internet, ...(hasItemUpdates && { updatesItems: UPDATES_ITEMS }) },

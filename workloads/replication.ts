@@ -7,13 +7,18 @@ import { behavioursOf } from "../sim/behaviours.ts";
 import { stateProblem } from "./convergence.ts";
 import { type Definition, hasServers, nodesOf } from "./definition.ts";
 import { providedHosts } from "./faults.ts";
+import type { View } from "./logged-calls.ts";
 import { type Answer, describe } from "./participant.ts";
 import { type Problem, polled, type Stage } from "./polling.ts";
 
 const NAME = "states-converge";
 
 /** Servers are compared with servers, and participants with participants unless the workload uses their `state`. */
-export function statesConverge(stage: Stage & { definition: Definition<never> }, isTaken: boolean): Eventually[] {
+export function statesConverge(
+  stage: Stage & { definition: Definition<never> },
+  isTaken: boolean,
+  loggedOn: (host: string) => View,
+): Eventually[] {
   const { control, context, definition } = stage;
   // In a composition, one host has several.
   const handlesAt = (host: string) => control.host(host).offers.filter(({ state }) => typeof state === "function");
@@ -29,7 +34,9 @@ export function statesConverge(stage: Stage & { definition: Definition<never> },
   const groups = (): string[][] => sides.map(membersOf).filter(({ length }) => length > 1);
   const askHost = async (host: string): Promise<Answer<PlainJson>> => {
     try {
-      const all = await Promise.all(handlesAt(host).map((handle) => (handle["state"] as () => unknown)()));
+      const all = await Promise.all(
+        handlesAt(host).map((handle) => (loggedOn(host)(handle)["state"] as () => unknown)()),
+      );
       const value = all.length === 0 ? "refused" : jsonOf(all.length === 1 ? all[0] : all);
       return value === "refused" ? { type: "fail", error: "it is still starting, or refuses" } : { type: "ok", value };
     } catch (error) {

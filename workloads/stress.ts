@@ -14,7 +14,7 @@ export type Stressed = {
   /** For each bulk, in order, the operation on its item with this number. */
   readonly bulks?: readonly ((item: number) => Step)[];
 };
-type LeftOut = NonNullable<Scenario["leftOut"]>;
+export type LeftOut = NonNullable<Scenario["leftOut"]>;
 
 const BURSTS = { runsPerMillion: 400_000, beginsPerMillion: 400_000, lengthMax: 8 };
 const OPEN_CALLS_MAX = 32;
@@ -43,15 +43,13 @@ export function callsMaxOf({ isSerial, callsMax }: Stressed, { settings }: Scena
   return settings["isOpenLoop"] === true && settings["hasBulk"] !== true ? (callsMax ?? OPEN_CALLS_MAX) : 1;
 }
 
-/** What a campaign reports as untested: `stress` itself, or the parts of it that none of its seeds drew. */
-export function unstressed(isOn: boolean, { isSerial, bulks }: Stressed, hasDatabase: boolean): LeftOut {
-  const parts = [
+/** What `stress` adds. With `unless`, only the runs with that setting have it. */
+export function stressParts({ isSerial, bulks }: Stressed, hasDatabase: boolean): LeftOut {
+  return [
     ...(isSerial ? [] : [{ what: "concurrent calls", unless: "hasBursts" }]),
     ...(bulks ? [{ what: "thousands of items at once", unless: "hasBulk" }] : []),
+    ...(hasDatabase ? [{ what: "restarts of Postgres and etcd" }] : []),
   ];
-  if (isOn) return parts.map(({ what, unless }) => ({ what: `${what} (more seeds, or --set ${unless}=true)`, unless }));
-  const all = [...parts.map(({ what }) => what), ...(hasDatabase ? ["restarts of Postgres and etcd"] : [])];
-  return all.length === 0 ? [] : [{ what: `${all.join(", ")} (stress: true)` }];
 }
 
 export function stressed(operations: Scenario["operations"], { bulks = [] }: Stressed): Scenario["operations"] {

@@ -35,6 +35,11 @@ export type TransactionsDefinition = Definition<TransactionFunctions> & {
   readonly guarantee?: (typeof LEVELS)[number];
 };
 
+/** Above the elements of all planned and renewed transactions. */
+const LAST_FROM = 100_000_000;
+/** Here every call is a transaction, so fewer words suffice to recognize an abort. */
+const ABORT = /abort|conflict|serializ|deadlock|roll(ed)?.?back|retry|busy|locked|concurrent/i;
+
 type Micro = readonly ["append" | "r", string, PlainJson];
 
 /** Transactions that append to lists and read them show no anomaly that the isolation level forbids. */
@@ -53,6 +58,10 @@ export function transactions(definition: TransactionsDefinition): Scenario {
     operationNames: ["txn"],
     writes: ["txn"],
     signatures: { transact: "steps" },
+    lastWrites: {
+      transact: (id) => ({ f: "txn", value: KEYS.map((key, i) => ["append", key, LAST_FROM + 4 * id + i]) }),
+    },
+    usualErrors: [ABORT],
     killsParticipants: false,
     loadMax: LOAD_MAX,
     renew: (micros) => (micros as Micro[]).map(([f, key, element]) => [f, key, element && Number(element) + 1_000_000]),

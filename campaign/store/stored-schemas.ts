@@ -67,6 +67,8 @@ export const testedSchema: z.ZodType = z.looseObject({
   operations: z.record(z.string(), z.looseObject({ ...calls, error: z.string().optional() })),
   errors: thrown,
   errorsWithFaults: thrown.optional(),
+  openCalls: thrown.optional(),
+  openCallsWithFaults: thrown.optional(),
 });
 
 const run = { seed: z.string(), property: z.string(), repro: z.string().nullable() };

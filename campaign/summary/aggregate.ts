@@ -3,6 +3,7 @@ import { distinctWarnings } from "../../run/warnings.ts";
 import { episodeNumber } from "../../run/episodes/episodes.ts";
 import type { FaultCounts } from "../../run/result.ts";
 import { quoted } from "../../runtime/errors.ts";
+import { OPEN_CALLS } from "../../runtime/progress.ts";
 import { FaultEvidence } from "../runs/added-seeds.ts";
 import { type AimedReport, PairCoverage } from "../search/aimed.ts";
 import type { Account } from "../../run/service.ts";
@@ -58,7 +59,12 @@ export type UnknownReport = {
 export type PlansReport = { readonly faults: number; readonly unstruck: { readonly [code: string]: number } };
 
 /** Something that a scenario declares, and that its runs did not test. Without `isUnknown`, it is only a remark. */
-export type Gap = { readonly text: string; readonly isUnknown: boolean };
+export type Gap = {
+  readonly text: string;
+  readonly isUnknown: boolean;
+  /** It is about what the runs did see, such as an error. */
+  readonly isNote?: true;
+};
 
 export type ScenarioReport = {
   readonly name: string;
@@ -411,7 +417,7 @@ function addUnknown(unknowns: Map<string, UnknownReport>, line: RunLine): void {
   const found = line.properties.find(({ verdict }) => verdict === "unknown");
   const property = found?.name ?? "unknown";
   const reason = found?.reason ?? line.reason ?? "no reason was recorded";
-  const told = `${property} ${reason.replace(/\d+/g, "#")}`;
+  const told = `${property} ${reason.split(`\n${OPEN_CALLS}`)[0]!.replace(/\d+/g, "#")}`;
   const key = unknowns.has(told) || unknowns.size < UNKNOWNS_MAX ? told : "others";
   const before = unknowns.get(key);
   // Lines come in any order: the first seed by number keeps the report the same for any number of workers.

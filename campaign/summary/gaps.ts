@@ -10,6 +10,7 @@ import { isGiven, readyOperations } from "../../run/definition/optional-parts.ts
 import type { OperationRow } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { alwaysThrows, errorKey } from "../../run/verdict/tested.ts";
+import { isMistake } from "../../run/verdict/text-kinds.ts";
 import { quoted } from "../../runtime/errors.ts";
 import { UNCONFIRMED_PROPERTY } from "../corpus/known-failures.ts";
 import { isKnown } from "../failures/kinds.ts";
@@ -35,6 +36,8 @@ const CALLS_MIN = 10;
 const RUNS_FOR_OVERLAP_MIN = 12;
 /** A run draws only some of the fault kinds. */
 const RUNS_FOR_KINDS_MIN = 20;
+/** An error is rare if it is thrown at most once in this many runs with faults. */
+const RUNS_PER_RARE_ERROR = 4;
 /** Runs with a known failure may be the majority if at least this many others held. */
 const HELD_MIN = 100;
 
@@ -42,7 +45,7 @@ const HELD_MIN = 100;
 const RULES = {
   /** These also hold for an application, and for stored results that have no counts. */
   always: [idleFaults, belowFloors, idleMonitors, knownFailures],
-  counts: [rarestError, errors],
+  counts: [errors, openCalls, rareError],
   /** A run that fails or reaches a limit ends early, so what it left out means nothing. */
   wholeRuns: [workload, operations, thinRuns],
   ownFaults: [untouchedNodes, disks, faultKinds],
@@ -64,6 +67,7 @@ export function gapsOf(report: ScenarioReport, conclusion: Conclusion): Gap[] {
 }
 
 const remark = (text: string): Gap => ({ text, isUnknown: false });
+const note = (text: string): Gap => ({ text, isUnknown: false, isNote: true });
 const grave = (text: string): Gap => ({ text, isUnknown: true });
 
 function gap(what: string, remedy: string, accept: string | null, isUnknown = false): Gap {
@@ -130,20 +134,33 @@ function operations({ name, runs, tested, scenario, minds }: Account): Gap[] {
 }
 
 function errors({ name, tested, minds }: Account): Gap[] {
-  return tested.errors.flatMap((each) => (minds("errors", each.f) ? remark(thrownText(name, each, "without")) : []));
+  return tested.errors.flatMap((each) => (minds("errors", each.f) ? note(thrownText(name, each, "without")) : []));
+}
+
+function openCalls({ name, failed, tested, minds }: Account): Gap[] {
+  const lists = Object.entries({ without: tested.openCalls ?? [], with: tested.openCallsWithFaults ?? [] });
+  return lists.flatMap(([faults, all]) => {
+    const minded = all.filter(({ f }) => minds("errors", f));
+    if (minded[0] === undefined || failed > 0) return [];
+    const counts = minded.map(({ f, times }) => `${times} ${times === 1 ? "call" : "calls"} of ${f}()`).join(", ");
+    const example = `${runLabel(minded[0], quoted)}: ${minded[0].error}`;
+    return note(`${counts} had not returned at the end of runs of ${name} ${faults} faults (${example})`);
+  });
 }
 
 /** Faults make a correct system throw too, but its usual errors are frequent. */
-function rarestError({ name, failed, tested, minds }: Account): Gap[] {
+function rareError({ name, failed, tested, minds }: Account): Gap[] {
   const named = tested.errors.map(errorKey);
   const all = (tested.errorsWithFaults ?? []).filter((it) => minds("errors", it.f) && !named.includes(errorKey(it)));
   const more = all.length > 1 ? ", and report.json has other errors" : "";
-  return all[0] === undefined || failed > 0 ? [] : [remark(thrownText(name, all[0], "with") + more)];
+  const timesMax = Math.max(1, tested.runsWithFaults / RUNS_PER_RARE_ERROR);
+  const rare = all.find(({ error, times }) => times <= timesMax || isMistake(error));
+  return rare === undefined || failed > 0 ? [] : [note(thrownText(name, rare, "with") + more)];
 }
 
 function thrownText(name: string, { f, error, times, seed }: TestedReport["errors"][number], faults: string): string {
   const often = times === 1 ? "once" : `${times} times`;
-  return `${quoted(f)} of ${name} threw ${often} in runs ${faults} faults (${runLabel({ seed }, quoted)}: ${error})`;
+  return `${quoted(f)} of ${name} threw this error ${often} in runs ${faults} faults (${runLabel({ seed }, quoted)}: ${error})`;
 }
 
 /** If they are few, the aggregate has counted them as held, with their reasons. */

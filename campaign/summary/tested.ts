@@ -11,9 +11,11 @@ type Example = Tested["errors"][number] & { readonly seed: string };
 type LoopExample = { readonly seed: string; readonly error: string };
 
 /** The account of a scenario: the sums over its seeds. Each error has the first seed that shows it. */
-export type TestedReport = Omit<Tested, "errors" | "errorsWithFaults"> & {
+export type TestedReport = Omit<Tested, "errors" | "errorsWithFaults" | "openCalls" | "openCallsWithFaults"> & {
   readonly errors: readonly Example[];
   readonly errorsWithFaults?: readonly Example[];
+  readonly openCalls?: readonly Example[];
+  readonly openCallsWithFaults?: readonly Example[];
 };
 
 export type UntestedReport = {
@@ -52,6 +54,8 @@ export class TestedSum {
   readonly #sums: Sums = new Map();
   readonly #errors: Examples = new Map();
   readonly #errorsWithFaults: Examples = new Map();
+  readonly #openCalls: Examples = new Map();
+  readonly #openCallsWithFaults: Examples = new Map();
   readonly #loops: Examples = new Map();
   /** By operation: the error of the run in which it threw most often outside faults. */
   readonly #failures: Examples = new Map();
@@ -63,13 +67,15 @@ export class TestedSum {
     const faults = { connectionBroke, clientWasHit };
     addTo(this.#sums, { restarts, monitors, channels, notes, faults, ...omitted }, { skipsZero: isCorpus });
     if (isCorpus) return;
-    const { errors = [], errorsWithFaults = [], ...counts } = tested ?? {};
+    const { errors = [], errorsWithFaults = [], openCalls = [], openCallsWithFaults = [], ...counts } = tested ?? {};
     // A thin run is no evidence of a write.
     const mayHaveWritten = failedWrites === undefined && tested?.thinRuns !== 1;
     const totals = { failedWrites, mayHaveWritten, little: untested !== undefined, strict: untested?.isStrict };
     addTo(this.#sums, { tested: tested && counts, reasons: untested?.reasons, totals });
     for (const each of errors) addExample(this.#errors, errorKey(each), { ...each, seed });
     for (const each of errorsWithFaults) addExample(this.#errorsWithFaults, errorKey(each), { ...each, seed });
+    for (const each of openCalls) addExample(this.#openCalls, each.f, { ...each, seed });
+    for (const each of openCallsWithFaults) addExample(this.#openCallsWithFaults, each.f, { ...each, seed });
     for (const [reason, error] of Object.entries(untested?.errors ?? {}))
       addExample(this.#loops, reason, { f: reason, error, times: 1, seed });
     for (const [f, { error, threw, duringFaults }] of Object.entries(tested?.operations ?? {})) {
@@ -103,7 +109,9 @@ export class TestedSum {
       if (sums.operations[f]!.succeeded === 0 || sums.writes === 0) Object.assign(sums.operations[f]!, { error, seed });
     const errors = ranked(this.#errors).slice(0, ERRORS_MAX);
     const errorsWithFaults = ranked(this.#errorsWithFaults).reverse().slice(0, ERRORS_MAX);
-    return { ...sums, errors, ...(errorsWithFaults.length > 0 && { errorsWithFaults }) };
+    const open = { openCalls: ranked(this.#openCalls), openCallsWithFaults: ranked(this.#openCallsWithFaults) };
+    const optional = Object.entries({ errorsWithFaults, ...open }).filter(([, examples]) => examples.length > 0);
+    return { ...sums, errors, ...Object.fromEntries(optional) };
   }
 
   #never(): NeverReport {

@@ -18,7 +18,7 @@ import { notRunLines, skippedLines } from "./not-run.ts";
 import { faultCounts, MISS_REASONS, statisticsLines } from "./statistics.ts";
 import { counted, grouped } from "./style.ts";
 import { unknownLines } from "./unknowns.ts";
-import { gapRemarks } from "./untested.ts";
+import { gapRemarks, noteLines } from "./untested.ts";
 import { verdictLines } from "./verdict.ts";
 import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
 import { ACTION_ROW } from "../../run/actions/actions.ts";
@@ -76,7 +76,7 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
   ];
 }
 
-/** Everything that was left out, skipped or tested little: in one line, unless verbose. */
+/** Everything that was left out, skipped or tested little: in one line after that of the notes, unless verbose. */
 export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: SummaryWish): readonly string[] {
   const { scenarios, unreached } = report;
   const gaps = [
@@ -95,7 +95,8 @@ export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: Sum
       ? []
       : [`untested: ${counted(unreached.length, "rare situation")} that no run reached (see --verbose)`]),
   ];
-  return isVerbose ? gaps : oneLine(gaps);
+  const notes = noteLines(scenarios, false);
+  return isVerbose ? gaps : [...oneLine(notes), ...oneLine(gaps.filter((line) => !notes.includes(line)))];
 }
 
 /** A field that a codec cannot carry is often in every type of message, and one example is enough. */

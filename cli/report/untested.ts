@@ -12,16 +12,25 @@ export type Remarked = Pick<ScenarioReport, "name" | "runs" | "failed" | "gaps" 
 
 /** The gaps that leave the verdict as it is, the gravest first. Every kind of report prints these lines. */
 export function gapRemarks(scenarios: readonly Remarked[], hasAll = false): string[] {
-  const lines = scenarios.flatMap(({ name, gaps = [] }) => {
-    const texts = gaps.flatMap(({ text, isUnknown }) => (isUnknown ? [] : text));
-    const more = hasAll ? 0 : texts.length - REASONS_MAX;
-    return more > 1 ? [...texts.slice(0, REASONS_MAX), `${more} more gaps of ${name}, in report.json`] : texts;
-  });
   return [
-    ...lines.map((text) => `tested little: ${text}`),
+    ...noteLines(scenarios, hasAll),
+    ...remarksOf(scenarios, hasAll, false).map((text) => `tested little: ${text}`),
     ...untestedLines(scenarios, hasAll),
     ...neverLines(scenarios),
   ];
+}
+
+/** The calls that threw or did not return, and that failed no run. */
+export function noteLines(scenarios: readonly Remarked[], hasAll: boolean): string[] {
+  return remarksOf(scenarios, hasAll, true).map((text) => `note: ${text}`);
+}
+
+function remarksOf(scenarios: readonly Remarked[], hasAll: boolean, areNotes: boolean): string[] {
+  return scenarios.flatMap(({ name, gaps = [] }) => {
+    const texts = gaps.flatMap(({ text, isUnknown, isNote = false }) => (isUnknown || isNote !== areNotes ? [] : text));
+    const more = hasAll ? 0 : texts.length - REASONS_MAX;
+    return more > 1 ? [...texts.slice(0, REASONS_MAX), `${more} more gaps of ${name}, in report.json`] : texts;
+  });
 }
 
 /** A reason that is expected in some runs is a gap only if most runs have it. With `hasAll`, it is always reported. */

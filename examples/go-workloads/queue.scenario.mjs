@@ -4,5 +4,5 @@ import { queue } from "seedbed/workloads";
 export const toy = queue({
   servers: { db: redisServer },
   participant: go("./queue"),
-  stress: true,
+  edition: "0.8",
 });

@@ -3,6 +3,6 @@ import { counter } from "seedbed/workloads";
 export const toy = counter({
   server: "./counter.server.mjs",
   participant: "./counter.participant.mjs",
-  stress: true,
+  edition: "0.8",
   // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },
 });

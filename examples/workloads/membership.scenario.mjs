@@ -2,7 +2,7 @@ import { membership } from "seedbed/workloads";
 
 export const toy = membership({
   participant: "./membership.participant.mjs",
-  stress: true,
+  edition: "0.8",
   survivesMinorityDown: true, // in some runs, one participant stays down after healing
   withinUs: 5_000_000, // a member is dropped after 2 s of silence
 });

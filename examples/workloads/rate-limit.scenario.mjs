@@ -3,7 +3,7 @@ import { rateLimit } from "seedbed/workloads";
 export const toy = rateLimit({
   server: "./rate-limit.server.mjs",
   participant: "./rate-limit.participant.mjs",
-  stress: true,
+  edition: "0.8",
   limit: 5,
   windowUs: 1_000_000,
   guarantee: "fixed-window", // or "sliding-window", "token-bucket", or "any" if you do not know

@@ -3,6 +3,6 @@ import { set } from "seedbed/workloads";
 export const toy = set({
   server: "./set.server.mjs",
   participant: "./set.participant.mjs",
-  stress: true,
+  edition: "0.8",
   // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },
 });

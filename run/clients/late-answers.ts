@@ -14,6 +14,8 @@ const STEP_US = 100_000;
 const EVENTS_MIN = 5_000;
 
 export class LateAnswers {
+  /** Once it is set, a timeout stands even if its call returns. */
+  isClosed = false;
   readonly #open: Set<TimedOut> = new Set();
   /** Each with the process that it has in the amended history. */
   readonly #answered: Map<TimedOut, number> = new Map();

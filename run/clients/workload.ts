@@ -126,9 +126,11 @@ export class Workload {
     return this.#shared.length === 0 && this.#slots.every(isQuiet);
   }
 
-  /** Who waits for what, for a run that is stuck. */
-  waiting(): string[] {
-    return this.#slots.filter((slot) => !isQuiet(slot)).map(describeWait);
+  /** Who waits for what, for a run that is stuck. `hasCall` leaves out the clients that are between two calls. */
+  waiting(hasCall = false): string[] {
+    const isWaiting = (slot: Slot): boolean =>
+      hasCall ? slot.outstanding.size + slot.detached.size > 0 : !isQuiet(slot);
+    return this.#slots.filter(isWaiting).map(describeWait);
   }
 
   /** The errors with which operations keep failing. An error from an earlier phase says nothing about a call that hangs. */
@@ -236,7 +238,7 @@ export class Workload {
     this.late.expect(timedOut);
     const take = (answer: Outcome): void => {
       const outcome = requireOutcome(answer, `client().invoke(${call.operation.f}).late`);
-      if (isInterrupted?.() || outcome.type === "info" || outcome.type === said) return;
+      if (isInterrupted?.() || this.late.isClosed || outcome.type === "info" || outcome.type === said) return;
       if (this.#stage.defers?.(slot.host, () => take(answer))) return;
       // After a `fail`, the client has gone on under the same number.
       const process = said === "fail" ? newProcess(slot) : call.process;

@@ -2,6 +2,7 @@
 import { noWriteReason, writesOf } from "../../checkers/writes.ts";
 import { showValue, suggestion } from "../../nemesis/issue.ts";
 import type { FaultPolicy, FaultsDefinition, FaultVariant } from "../definition/fault-policy.ts";
+import { CALLS_SUCCEED } from "../calls/accounting.ts";
 import { isGiven, lacksOf } from "../definition/optional-parts.ts";
 import { LIMITS } from "../run.ts";
 import {
@@ -132,7 +133,11 @@ function leftOutOf(parts: readonly Part[], { faults, plan }: Definition): Scenar
     const inWhole = { ...part.scenario, ...(plan && { plan }), faults: { ...part.scenario.faults, ...faults } };
     const { leftOut = lacksOf(inWhole as Scenario), settings = {}, nodesAreClients } = part.scenario;
     const own = leftOut.map((gap) => {
-      if (gap.unless === undefined || [HALF_OPEN, OUTSIDERS].includes(gap.unless) || gap.unless in COMMON_SETTINGS)
+      if (
+        gap.unless === undefined ||
+        [HALF_OPEN, OUTSIDERS, CALLS_SUCCEED].includes(gap.unless) ||
+        gap.unless in COMMON_SETTINGS
+      )
         return gap;
       const unless = gap.unless in settings ? `${part.name}.${gap.unless}` : nameOf(part, gap.unless);
       return { what: `${gap.what} in ${part.name}`, unless };

@@ -20,6 +20,7 @@ const text = z.string().min(1);
 const texts = z.array(text);
 const about = { about: z.string() };
 const choices = z.array(z.union([z.boolean(), z.string(), z.number()], "expected a string, a number, true or false"));
+const runNumber = z.string().regex(/^\d+$/, "expected the number of a run");
 
 const setting = z.discriminatedUnion("kind", [
   z.strictObject({
@@ -35,6 +36,7 @@ const setting = z.discriminatedUnion("kind", [
     truePerMillion: z.int().min(0).max(1_000_000).optional(),
     inOlderRepros: z.boolean().optional(),
     inProfile: z.boolean().optional(),
+    inRuns: z.record(runNumber, z.boolean()).optional(),
     requires: z.record(text, choices).optional(),
     ...about,
   }),
@@ -43,6 +45,7 @@ const setting = z.discriminatedUnion("kind", [
     of: choices.min(1),
     others: choices.optional(),
     inOlderRepros: choices.element.optional(),
+    inRuns: z.record(runNumber, choices.element).optional(),
     isLoad: z.boolean().optional(),
     ...about,
   }),

@@ -1,14 +1,15 @@
 /** A loop may begin after a fault by chance. Before it fails a run, the same input is executed without its faults. */
 import type { Loop } from "../../sim/loops.ts";
+import type { CallLog } from "../calls/call-log.ts";
 import type { RunInput, RunOutcome } from "../result.ts";
 import type { SimulationOptions } from "../run-options.ts";
 import type { Scenario } from "../scenario.ts";
 import { ENDLESS_LOOP_PROPERTY } from "./endless-loops.ts";
 
 /** `loops` are those of goroutines that still ran when the verdict was taken. */
-export type Simulated = { readonly outcome: RunOutcome; readonly loops: readonly Loop[] };
+export type Simulated = { readonly outcome: RunOutcome; readonly loops: readonly Loop[]; readonly calls?: CallLog };
 
-type Simulate = (scenario: Scenario, input: RunInput, options: SimulationOptions) => Promise<Simulated>;
+export type Simulate = (scenario: Scenario, input: RunInput, options: SimulationOptions) => Promise<Simulated>;
 
 export async function ignoreLoopsSeenWithoutFaults(
   simulate: Simulate,

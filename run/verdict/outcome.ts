@@ -1,5 +1,6 @@
 /** Turns what a simulated run has left into its outcome: judge.ts decides the verdict, and the rest is copied. */
 import type { Undecided } from "../../runtime/undecided.ts";
+import { callsSucceed } from "../calls/accounting.ts";
 import { invalidVerdict } from "../checks.ts";
 import { insightOf } from "../clients/call-order.ts";
 import { hasFinalOperations } from "../clients/completion.ts";
@@ -56,7 +57,7 @@ function judgeRun(run: Run, { stuck, history, windows }: Ending): Judgement {
     insight: run.order && insightOf(scenario, context, { hints: run.order.hints(), firstFaultUs }),
     properties: control.world.properties,
     liveness: run.liveness,
-    eventually: [...run.eventually.values()],
+    eventually: [...callsSucceed(run), ...run.eventually.values()],
     bounds: run.isOutOfEvents ? [{ name: bounded.property, reason }] : [],
     windows,
     limits,

@@ -2,6 +2,7 @@
 import { countsOf } from "../../checkers/values.ts";
 import { writesOf, writeTest } from "../../checkers/writes.ts";
 import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
+import { CALLS_SUCCEED, openCallsOf } from "../calls/accounting.ts";
 import type { CallFate } from "../clients/call-fates.ts";
 import { lacksOf, isGiven } from "../definition/optional-parts.ts";
 import { LEAK_PROPERTY } from "../leaks.ts";
@@ -60,7 +61,7 @@ export function accountOf(run: Run, facts: Facts): RunAccount {
 }
 
 function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Tested {
-  const { scenario, context, control, workload, watch } = run;
+  const { scenario, context, control, workload, watch, calls } = run;
   const own = workload.fates.filter(({ isOfWorkload }) => isOfWorkload);
   const isWrite = writeTest(
     own.map(({ operation }) => operation),
@@ -72,6 +73,7 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
   const names = declared.map(({ name }) => name);
   if (isGiven(scenario.livenessOperations)) names.push("liveness");
   if (scenario.checksLeaks) names.push(LEAK_PROPERTY);
+  if (verdicts.some(({ name }) => name === CALLS_SUCCEED)) names.push(CALLS_SUCCEED);
   if (control.world.properties.agreement.firsts.size > 0) names.push(AGREE);
   const hasChecked = (property: string): boolean =>
     verdicts.some(
@@ -86,7 +88,14 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
     (context.settings.healing === "all" || context.nodes.length < 3 || endUs < (run.faultsEndUs ?? Infinity));
   const actions = actionFates(run);
   const thrown = [...workload.fates, ...actions].filter(({ isThrown }) => isThrown);
-  const provoked = errorsOf(thrown.filter((call) => !isCalm(call) && !isOutage(call.error ?? "")));
+  // An operation may put the name of its step before the error.
+  const isNews = ({ error }: Tested["errors"][number]): boolean =>
+    ![...calls.expected].some((it) => error.endsWith(it));
+  const provoked = errorsOf(thrown.filter((call) => !isCalm(call) && !isOutage(call.error ?? ""))).filter(isNews);
+  const unprovoked = errorsOf(thrown.filter(isCalm)).filter(isNews);
+  const isNamed = verdicts.some(({ name, verdict }) => name === CALLS_SUCCEED && verdict.kind === "invalid");
+  // Some calls of a participant belong to no operation.
+  const polled = [...calls.throws.values()].map(({ call: { f }, lines: [error = ""], times }) => ({ f, error, times }));
   const writes = own.filter(({ isOk, operation }) => isOk && isWrite(operation)).length;
   return {
     operations: operationRows(run, [...own, ...actions], windows, writes > 0),
@@ -105,7 +114,8 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
     properties: Object.fromEntries(names.map((name) => [name, Number(hasChecked(name))])),
     excused: Object.fromEntries(Object.entries(counts).filter(([name]) => name.startsWith("excused"))),
     thinRuns: Number(isThin),
-    errors: errorsOf(thrown.filter(isCalm)).slice(0, ERRORS_MAX),
+    errors: isNamed ? [] : (unprovoked.length > 0 || !calls.isCalm ? unprovoked : polled).slice(0, ERRORS_MAX),
+    ...openCallsOf(run),
     ...(provoked.length > 0 && { errorsWithFaults: provoked.toReversed().slice(0, ERRORS_MAX) }),
   };
 }

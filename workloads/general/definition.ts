@@ -62,7 +62,7 @@ export type RecordedCall<Functions = UntypedFunctions> = CallOf<Functions> & {
 /** Like NoInfer, which would hide the names of the functions from a mapped type. */
 type Later<T> = [T][T extends unknown ? 0 : never];
 
-/** It needs at least one of `model`, `assert` and `checks`. */
+/** Without an `edition`, it needs at least one of `model`, `assert` and `checks`. */
 export type WorkloadDefinition<Functions = UntypedFunctions, State = Untyped> = Definition<Functions> & {
   /** The functions that may change the system. */
   readonly writes: Generators<Later<Functions>>;
@@ -110,8 +110,8 @@ export function requireWorkload(definition: WorkloadDefinition): void {
     if (name === "start" || name === "atRest")
       complain(`"${name}" is reserved in a participant. Rename the operation.`);
   }
-  if (model === undefined && assert === undefined && checks.length === 0)
-    complain("nothing would be checked. Give it a model, assert or checks.");
+  if (model === undefined && assert === undefined && checks.length === 0 && definition.edition === undefined)
+    complain('nothing would be checked. Give it a model, assert or checks, or edition: "0.8" to check only its calls.');
   const problem = model === undefined ? null : problemWithModel(model, names);
   if (problem !== null) complain(`model: ${problem}`);
 }

@@ -41,6 +41,8 @@ export function workload(definition: WorkloadDefinition): Scenario {
   const generators = { ...definition.writes, ...definition.reads };
   const [names, writes] = [Object.keys(generators), Object.keys(definition.writes)];
   const hasReads = names.length > writes.length;
+  const hasChecks = model !== undefined || assert !== undefined || checks.length > 0;
+  const claim = `the results ${model ? "agree with the model" : "pass the checks"}`;
   const runs = new WeakMap<ScenarioContext, Calls>();
   const callsOf = (context: ScenarioContext): Calls =>
     runs.get(context) ?? runs.set(context, new Calls(definition)).get(context)!;
@@ -50,6 +52,7 @@ export function workload(definition: WorkloadDefinition): Scenario {
     operationNames: names,
     writes,
     signatures: Object.fromEntries(names.map((name) => [name, "…"])),
+    lastWrites: Object.fromEntries(writes.map((f) => [f, (seed: number) => ({ f, value: { $call: 1, seed } })])),
     killsParticipants: false,
     loadMax: LOAD_MAX,
     renew,
@@ -57,7 +60,7 @@ export function workload(definition: WorkloadDefinition): Scenario {
     ...(model && { callsMax: 3 }),
     invoker: (participant, context) => callsOf(context).clientOf(participant, context.settings["probes"] === true),
     scenario: {
-      title: `${names.join(", ")}: the results ${model ? "agree with the model" : "pass the checks"}`,
+      title: `${names.join(", ")}: ${hasChecks ? claim : "no call throws or hangs without a fault"}`,
       settings: { ...(model && { isShort: IS_SHORT }), ...(model && hasReads && { probes: PROBES }) },
       operations: operationsOf(generators, writes),
       livenessOperations: (process) => {
@@ -77,7 +80,10 @@ export function workload(definition: WorkloadDefinition): Scenario {
       },
       checks: [...(model ? [linearizable(model)] : []), ...(assert ? [asserting(assert)] : []), ...checks],
       floors: { operationsMin: model ? 3 : 10, catchUpUsMax: 60_000_000 },
-      leftOut: hasReads ? [] : [{ what: "final reads (reads)" }],
+      leftOut: [
+        ...(hasChecks ? [] : [{ what: "results (model, assert or checks)" }]),
+        ...(hasReads ? [] : [{ what: "final reads (reads)" }]),
+      ],
     },
   });
 }
