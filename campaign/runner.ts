@@ -3,7 +3,7 @@
  * attributed.
  */
 import { installGuards } from "../runtime/guards.ts";
-import { longEvents, onSettings, onSign, type Sign } from "../runtime/progress.ts";
+import { longEvents, onSettings, onSign, progress, type Sign } from "../runtime/progress.ts";
 import { startWatchdog } from "../runtime/long-events.ts";
 import { formatTraceRecord } from "../sim/trace.ts";
 import { loadScenario } from "./catalog.ts";
@@ -42,7 +42,7 @@ let signedMs: { [Each in Sign]?: number } = {};
 onSign((sign) => {
   if (performance.now() - (signedMs[sign] ?? 0) < SIGN_MS) return;
   signedMs[sign] = performance.now();
-  send({ type: sign });
+  send({ type: sign, openCalls: progress.openCalls() });
 });
 
 process.on("message", (message: ToRunner) => {

@@ -10,7 +10,7 @@ import { prepareToAbandon } from "./abandon.ts";
 import { drainBeforeNextStep, heartbeat } from "./barrier.ts";
 import { abandoned, current, unguarded } from "./guards/kit.ts";
 import { processBinding } from "./guards/originals.ts";
-import { longEvents } from "./progress.ts";
+import { longEvents, progress } from "./progress.ts";
 import { type NodeParts, takeFromScopes } from "./scopes.ts";
 import { WATCHDOG_DESCRIPTOR, WATCHDOG_VARIABLE } from "./watchdog.ts";
 
@@ -72,7 +72,7 @@ export function startWatchdog(): void {
   // A patched copy of the tool may run in the same process.
   const door = `seedbed.look.${process.hrtime.bigint()}`;
   const describe = (): string =>
-    `${Math.round(longEvents.abandonedMs + longEvents.longestMs)} ${longEvents.areWatched()} ${current()?.hostName ?? ""}`;
+    `${Math.round(longEvents.abandonedMs + longEvents.longestMs)} ${longEvents.areWatched()} ${current()?.hostName ?? ""}\t${progress.openCalls()}`;
   Object.defineProperty(process, Symbol.for(door), { value: { describe, look: () => unguarded(interrupt) } });
   const workerData = {
     heartbeat,

@@ -10,10 +10,16 @@ export type Sign = "progress" | "time";
 export type RunSettings = { readonly [name: string]: number | boolean | string };
 
 /**
- * Processor time of events of `Host` programs: of those that hung, and of the longest one since. They are watched while
- * such programs are being simulated.
+ * Processor time of events: of those that hung, and of the longest one since. They are watched while the programs under
+ * test are being simulated.
  */
 export const longEvents = { abandonedMs: 0, longestMs: 0, areWatched: (): boolean => false };
+
+/** Describes the calls that the present run is waiting for, in one line. A run that is killed names them. */
+export const progress = { openCalls: (): string => "" };
+
+/** Begins that line in the reason of a killed run. */
+export const OPEN_CALLS = "Open calls: ";
 
 let listener: ((sign: Sign) => void) | null = null;
 let settingsListener: ((seed: string, settings: RunSettings) => void) | null = null;

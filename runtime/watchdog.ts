@@ -8,8 +8,13 @@ export const WATCHDOG_DESCRIPTOR = 4;
 
 const ANSWER_MS_MAX = 2_000;
 
-/** `host` is null between events. The others are from `longEvents`; `longMs` is null if the runner did not answer. */
-type RunnerState = { readonly host: string | null; readonly longMs: number | null; readonly isWatched: boolean };
+/** `host` is null between events. The others are from progress.ts; `longMs` is null if the runner did not answer. */
+type RunnerState = {
+  readonly host: string | null;
+  readonly longMs: number | null;
+  readonly isWatched: boolean;
+  readonly openCalls: string | undefined;
+};
 
 export async function askRunner(runner: ChildProcess): Promise<RunnerState> {
   const pipe = runner.stdio[WATCHDOG_DESCRIPTOR] as Socket;
@@ -17,6 +22,6 @@ export async function askRunner(runner: ChildProcess): Promise<RunnerState> {
     setTimeout(resolve, ANSWER_MS_MAX, "").unref();
     pipe.once("data", (line) => resolve(String(line))).write("?");
   });
-  const [, ms, watched, host] = /(\d+) (\w+) (.*)\n$/.exec(text) ?? [];
-  return { host: host || null, longMs: ms === undefined ? null : Number(ms), isWatched: watched === "true" };
+  const [, ms, watched, host, openCalls] = /(\d+) (\w+) (.*)\t(.*)\n$/.exec(text) ?? [];
+  return { host: host || null, longMs: ms === undefined ? null : Number(ms), isWatched: watched === "true", openCalls };
 }

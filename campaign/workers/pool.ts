@@ -4,13 +4,12 @@
  */
 import { EPISODES_TIME_FACTOR, episodeNumber } from "../../run/episodes/episodes.ts";
 import { hasHung } from "../../run/stuck/hangs.ts";
-import type { RunSettings } from "../../runtime/progress.ts";
-import { isHeapFull, residentBytes } from "../../runtime/spawn.ts";
+import { residentBytes } from "../../runtime/spawn.ts";
 import type { Measurement } from "../coverage/measurement.ts";
 import type { FromRunner, Job, ToRunner } from "./protocol.ts";
 import { RUN_MS_MAX, RunClock } from "./run-clock.ts";
 import { releaseRunner, startRunner, type Use } from "./runner-process.ts";
-import { enforceLimits, type Killed, type RunnerLimits, type WatchedRunner } from "./runner-limits.ts";
+import { enforceLimits, type Killed, killedOf, type RunnerLimits, type WatchedRunner } from "./runner-limits.ts";
 
 export type { Killed, KillReason } from "./runner-limits.ts";
 
@@ -47,8 +46,6 @@ type Runner = WatchedRunner & {
   /** Families of scenarios that it has run: their code is loaded and compiled there. */
   readonly families: Set<string>;
   readonly isEarly: boolean;
-  /** Of the present run. */
-  settings: RunSettings | null;
 };
 
 const WATCH_MS = 100;
@@ -230,12 +227,14 @@ export class Pool {
     }
     if (message.type !== "done" && message.type !== "error") {
       runner.clock.hear(message.type, Date.now());
+      runner.openCalls = message.openCalls;
       return;
     }
     const job = runner.sent.shift();
     if (job === undefined || job.id !== message.id) throw new Error(`a runner returned run ${message.id} out of order`);
     runner.clock = loadingClock();
     runner.settings = null;
+    runner.openCalls = undefined;
     // An abandoned event may have left the state of a module half changed.
     const isSpoiled = message.type === "done" && job.knownLoop === undefined && hasHung(message.summary);
     this.#earlyRunsLeft--;
@@ -261,11 +260,7 @@ export class Pool {
     // The others were not at fault: they go to the front of the queue.
     this.#waiting.unshift(...later);
     runner.sent.length = 0;
-    if (present !== undefined) {
-      const killed = runner.killing ?? { reason: isHeapFull(runner.process) ? "killed: memory" : "killed: crash" };
-      const { settings } = runner;
-      this.#options.onResult(present, { type: "killed", id: present.id, ...killed, ...(settings && { settings }) });
-    }
+    if (present !== undefined) this.#options.onResult(present, { type: "killed", id: present.id, ...killedOf(runner) });
     if (!this.#isClosing && this.#hasWork) this.#feed(this.#spawn());
     this.#settleIfIdle();
   }

@@ -60,7 +60,8 @@ export type FromRunner =
   | { readonly type: "ready" }
   /** `runMsMax`: the limit that the scenario states. */
   | { readonly type: "start"; readonly id: number; readonly runMsMax?: number | undefined }
-  | { readonly type: Sign }
+  /** A runner that exhausts its heap cannot be asked for its open calls. */
+  | { readonly type: Sign; readonly openCalls?: string }
   | { readonly type: "settings"; readonly settings: RunSettings }
   /** What a run executed of the measured code. Its "done" follows. */
   | { readonly type: "coverage"; readonly scripts: readonly ScriptCounts[] }

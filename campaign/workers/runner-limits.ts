@@ -1,6 +1,7 @@
 /** Kills a runner that takes too long or grows too large. That is a backstop, and never a verdict about the system. */
 import type { ChildProcess } from "node:child_process";
-import type { RunSettings } from "../../runtime/progress.ts";
+import { OPEN_CALLS, type RunSettings } from "../../runtime/progress.ts";
+import { isHeapFull } from "../../runtime/spawn.ts";
 import { askRunner } from "../../runtime/watchdog.ts";
 import type { RunClock } from "./run-clock.ts";
 
@@ -12,7 +13,7 @@ export type Killed = {
   readonly advice?: string;
   /** Absent if it was killed before it began. */
   readonly settings?: RunSettings;
-  /** One event of a `Host` program took a noticeable share of its time. */
+  /** One event took a noticeable share of its time. */
   readonly hadLongEvent?: boolean;
   /** What became of its repeat. Absent until that is decided. */
   readonly how?: string;
@@ -23,7 +24,7 @@ export type RunnerLimits = {
   readonly residentMbMax: number;
   /**
    * Gives an endless loop the time and memory that it needs to fail its run. If one is likely, the run also gets more
-   * time to reach it. So does a campaign's first repeat, if it is simulating `Host` programs.
+   * time to reach it. So does a campaign's first repeat, unless it is in one of Seedbed's servers.
    */
   readonly loop?: "possible" | "first" | "likely" | undefined;
 };
@@ -33,6 +34,10 @@ export type WatchedRunner = {
   /** Of the present run. The time before a run, to boot and load a scenario, has its own limit. */
   clock: RunClock;
   isAsked?: boolean;
+  /** Of the present run. */
+  settings: RunSettings | null;
+  /** What the present run last reported. */
+  openCalls?: string | undefined;
   killing: Killed | null;
 };
 
@@ -47,7 +52,8 @@ export async function enforceLimits(runner: WatchedRunner, bytes: number, limits
   runner.isAsked = true;
   // From here on, the pool takes no result.
   if (loop === undefined) runner.killing = { reason: "killed: time" };
-  const { host, longMs, isWatched } = await askRunner(runner.process);
+  const { host, longMs, isWatched, openCalls } = await askRunner(runner.process);
+  if (runner.clock === clock) runner.openCalls = openCalls ?? runner.openCalls;
   runner.isAsked = false;
   // A short limit may pass before the runner has measured anything.
   const isStuck = isWatched && !clock.isAdvancing(nowMs);
@@ -59,6 +65,13 @@ export async function enforceLimits(runner: WatchedRunner, bytes: number, limits
     advice,
     ...((isStuck || clock.isInLongEvent(longMs)) && { hadLongEvent: true }),
   });
+}
+
+/** For a runner that has exited in the midst of a run. */
+export function killedOf({ killing, process, settings, openCalls }: WatchedRunner): Killed {
+  const cause = killing ?? { reason: isHeapFull(process) ? "killed: memory" : "killed: crash" };
+  const killed: Killed = { ...cause, ...(settings && { settings }) };
+  return openCalls ? { ...killed, advice: `${killed.advice ?? ""}\n${OPEN_CALLS}${openCalls}`.trim() } : killed;
 }
 
 function kill(runner: WatchedRunner, killed: Killed): void {

@@ -75,7 +75,8 @@ export type Limits = {
   /**
    * The steps that a guest may make without waiting. More are an endless loop. Default: 5 million.
    * - No steps are counted in a loop that only computes, in one that only calls `time.Since` in Go 1.19, or in a plain
-   *   Go build for `GOOS=js`. A loop of requests waits for each reply, so only `eventsMax` and `runMsMax` bound it.
+   *   Go build for `GOOS=js`. Processor time decides there.
+   * - A loop of requests waits for each reply, so only `eventsMax` and `runMsMax` bound it.
    * - In Node, a promise reaction, microtask or tick counts 1, a clock reading 5, a print or file call 40, and the
    *   error of a file call 200 more. After 50,000 steps, a rejection counts about 40, and each promise that adds to the
    *   pending ones 8.

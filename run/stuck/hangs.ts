@@ -1,13 +1,14 @@
 /**
- * An event of a `Host` program that never ends. Unlike a guest, such a program has no steps to count, so processor time
- * and memory decide. The event is abandoned at an arbitrary point, so the run has no digest, and no check is asked.
+ * An event that never ends, in a `Host` program or in a guest that only computes. It has no steps to count, so processor
+ * time and memory decide. The event is abandoned at an arbitrary point, so the run has no digest, and no check is asked.
  * An event includes its promise reactions, but not a slow call of a monitor.
  */
 import { getHeapStatistics, promiseHooks } from "node:v8";
 import { collectGarbage } from "../../runtime/garbage.ts";
 import { type Look, onLongStep } from "../../runtime/long-events.ts";
-import { longEvents } from "../../runtime/progress.ts";
+import { longEvents, progress } from "../../runtime/progress.ts";
 import { MIB } from "../../runtime/text-file.ts";
+import { describeOpenCalls } from "../calls/accounting.ts";
 import { callsOf } from "../place.ts";
 import type { RunResult } from "../result.ts";
 import type { Run } from "../run.ts";
@@ -40,15 +41,15 @@ export function hasHung(result: Pick<RunResult, "properties">): boolean {
 /** Call it with null when the run has ended. */
 export function watchForHangs(run: Run | null): void {
   onLongStep(run && lookForHangs(run));
+  progress.openCalls = () => (run === null ? "" : describeOpenCalls(run));
   longEvents.areWatched = () => run !== null && isWatched(run);
 }
 
-/** Guests have a rule of their own, and Seedbed's servers are not under test. */
+/** Seedbed's servers are not under test. */
 function isWatched({ control, context, testedNodes }: Run): boolean {
-  const { runningHost: host, loopStepsMax, programs } = control.world;
+  const { runningHost: host, loopStepsMax } = control.world;
   if (loopStepsMax === null) return false;
-  if (host === null) return programs.size === 0;
-  return control.host(host).crashes.guest === null && (testedNodes.includes(host) || !context.nodes.includes(host));
+  return host === null || testedNodes.includes(host) || !context.nodes.includes(host);
 }
 
 function lookForHangs(run: Run): Look {

@@ -4,8 +4,10 @@
  *
  * An asynchronous context (AsyncLocalStorage) is kept from where the timer is made, as Node keeps it.
  */
+import { behavioursOn } from "../../sim/behaviours.ts";
 import type { HostGlobals } from "../../sim/engine.ts";
 import { bindContext } from "./contexts.ts";
+import { ImmediateChain } from "./immediate-chain.ts";
 import { type AnyFunction, current, disguise, nodeRequire, type Owner, perHost, type Replace } from "./kit.ts";
 
 const DELAY_MS_MAX = 2 ** 31 - 1;
@@ -20,6 +22,8 @@ export function delayUsOf(delay: unknown): number {
 type TimerNumbers = { last: number; readonly byId: Map<string, Timeout> };
 
 const knownOf: (owner: HostGlobals) => TimerNumbers = perHost(() => ({ last: 0, byId: new Map() }));
+
+const chainOf: (owner: HostGlobals) => ImmediateChain = perHost(() => new ImmediateChain());
 
 type TimerHandle = { cancel(): void };
 
@@ -110,7 +114,8 @@ class Immediate {
 
   constructor(owner: HostGlobals, callback: AnyFunction, args: unknown[]) {
     const bound = bindContext(() => callback.apply(this, args));
-    this.#armed = owner.after(0, () => {
+    const turnUs = behavioursOn(owner).hastensImmediates ? chainOf(owner).nextTurnUs(owner.monotonicUs()) : 0;
+    this.#armed = owner.after(turnUs, () => {
       this.#armed = null;
       this.#isRefed = null;
       bound();

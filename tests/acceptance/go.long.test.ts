@@ -39,7 +39,7 @@ describe.runIf(has("go"))("the installed package", () => {
   });
 
   test.each([
-    ["func main() { for {} }", "", 2, /unknown: 1 run of quorum: .*killed: time/],
+    ["func main() { for {} }", "SEEDBED_TEST_HANG_MS=1000", 1, /endless-loop\n +an event never ends/],
     ["func main() { oops }", "", 64, /main\.go:2:15: undefined: oops/],
     ["func main() {}", "SEEDBED_GO_BIN=none", 64, /needs Go 1\.19 or later/],
   ])("ends on %j %s with exit code %i", async (main, env, code, message) => {
@@ -48,7 +48,7 @@ describe.runIf(has("go"))("the installed package", () => {
     folder.write({ "s.mjs": scenario!, "client.mjs": client!, "go.mod": "module faulty\n" });
     folder.write({ "main.go": `package main\n${main}\n` });
     const output = await folder.expect(
-      `${env} seedbed campaign s.mjs --seeds 1 --base faulty --workers 1 --run-timeout 2s`,
+      `${env} seedbed campaign s.mjs --seeds 1 --base faulty --workers 1 --no-shrink`,
       code,
     );
     expect(output).toMatch(message);

@@ -10,7 +10,8 @@ const cwd = temporaryFolder();
 fs.cpSync(path.join(repository, "examples/maelstrom"), cwd, { recursive: true });
 afterAll(() => fs.rmSync(cwd, { recursive: true }));
 
-const maelstrom = (flags: string) => seedbed(["maelstrom", "test", "-j", "1", ...flags.split(" ")], { cwd });
+const maelstrom = (flags: string, env = {}) =>
+  seedbed(["maelstrom", "test", "-j", "1", ...flags.split(" ")], { cwd, env });
 const BROADCAST = "-w broadcast --node-count 3 --topology line --time-limit 4 --nemesis partition --seed 1";
 
 test("a failure has the nodes' logs, JUnit and a repro that replays", async () => {
@@ -34,11 +35,11 @@ test("the log flags print a run that held", async () => {
   expect(stderr).toMatch(/n1 receives from n0: .*"gossip"/);
 });
 
-test("an endless loop is unknown", async () => {
+test("an endless loop fails, with its place", async () => {
   fs.writeFileSync(path.join(cwd, "loop.js"), "for (;;);");
-  const { code, stdout } = await maelstrom("-w echo --bin loop.js --run-timeout 500ms");
-  expect(code).toBe(2);
-  expect(stdout).toMatch(/killed: time.*\n {2}Look for an endless loop/);
+  const { code, stdout } = await maelstrom("-w echo --bin loop.js --no-shrink", { SEEDBED_TEST_HANG_MS: "1000" });
+  expect(code).toBe(1);
+  expect(stdout).toMatch(/an event never ends.*loop\.js:1/s);
 });
 
 test("a run with too many messages has advice and the nodes' logs, and no figures", async () => {

@@ -98,7 +98,7 @@ test("a runner in an endless loop ends when its parent is gone", async () => {
   }
 });
 
-test("a slow run ends at its scenario's limit unless the campaign has one, and is not called a loop", async () => {
+test("a slow run ends at its scenario's limit unless the campaign has one, is not called a loop, and names its calls", async () => {
   const killedAt = async (runMsMax?: number): Promise<PoolResult> => {
     const results: PoolResult[] = [];
     const pool = new Pool({ workers: 1, runMsMax, residentMbMax: 900, onResult: (_, result) => results.push(result) });
@@ -108,7 +108,8 @@ test("a slow run ends at its scenario's limit unless the campaign has one, and i
     return results[0]!;
   };
   const limits = vi.spyOn(RunClock.prototype, "advice");
-  expect(await killedAt()).toMatchObject({ reason: "killed: time", advice: expect.stringMatching(/^The run is slow/) });
+  const advice = expect.stringMatching(/^The run is slow.*\nOpen calls: client c1 waits for noop since/);
+  expect(await killedAt()).toMatchObject({ reason: "killed: time", advice });
   expect(await killedAt(1)).toMatchObject({ reason: "killed: time" });
   expect(limits.mock.contexts.map((clock) => (clock as RunClock).limitMs)).toEqual([3_000, 1]);
   limits.mockRestore();

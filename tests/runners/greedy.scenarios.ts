@@ -50,6 +50,7 @@ export const offHeap: Scenario = greedy("off-heap", async () => {
 export const slow: Scenario = scenario({
   ...syncLoop,
   name: "slow",
+  client: () => ({ invoke: () => new Promise(() => {}) }),
   node: () => async (host) => {
     for (;;) await host.timers.sleep(1);
   },

@@ -6,6 +6,7 @@ const { execute } = await import("../../run/execute.ts");
 const { scenario } = await import("../../run/scenario.ts");
 const { validVerdict } = await import("../../run/checks.ts");
 const { knownLoopOf } = await import("../../run/stuck/hangs.ts");
+const { CALM, immediatesScenario, reasonOf } = await import("./stuck.fixture.ts");
 const { cpuUsage } = process;
 
 function compute(ms: number): void {
@@ -63,6 +64,11 @@ test.each(Object.keys(LOOPS))(
     expect(await calm()).toEqual(before);
   },
 );
+
+test("a guest's loop that only computes fails with its frame", async () => {
+  const { result } = await execute(immediatesScenario("computes"), CALM);
+  expect(reasonOf(result, "endless-loop")).toMatch(/^an event never ends\n.*\n +in .*computes .*immediates\.cjs:\d+/);
+});
 
 test("a slow monitor, a slow check and several long callbacks are no loop", async () => {
   const act = (host) => {

@@ -4,7 +4,7 @@ import type { ScenarioDefinition } from "../../run/scenario.ts";
 import { run } from "../../run/execute.ts";
 import type { GuestOptions } from "../../runtime/guests/boot.ts";
 import { guest } from "../../runtime/guests/guest.ts";
-import { INPUT, reasonOf, stuckScenario } from "./stuck.fixture.ts";
+import { CALM, immediatesScenario, INPUT, reasonOf, stuckScenario } from "./stuck.fixture.ts";
 
 const limits = { loopStepsMax: 200_000 };
 
@@ -55,4 +55,26 @@ test.each(["logs", "reads", "awaits", "retries", "recurses", "chains", "ticks", 
 
 test("a busy wait for a time ends", async () => {
   expect((await run(scenarioOf("waits"), INPUT)).verdict).toBe("held");
+});
+
+test.each([
+  ["leaks", "failed"],
+  ["waits", "held"],
+  ["chunks", "held"],
+])("a chain of immediates that %s ends with the verdict %s", async (mode, verdict) => {
+  const result = await run(immediatesScenario(mode), CALM);
+  expect(result.verdict).toBe(verdict);
+  expect(result.events).toBeLessThan(400_000);
+  if (verdict === "failed") expect(reasonOf(result, "liveness")).toContain("client n1 waits for use");
+});
+
+test("a Host program may poll for a timer with immediates", async () => {
+  const use = (host) => {
+    let hasFired = false;
+    host.timers.after(20_000, () => (hasFired = true));
+    const poll = (resolve) => (hasFired ? resolve() : setImmediate(poll, resolve));
+    return new Promise(poll);
+  };
+  const scenario = immediatesScenario("", (host) => ({ use: () => use(host) }));
+  expect((await run(scenario, CALM)).verdict).toBe("held");
 });

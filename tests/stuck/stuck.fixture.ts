@@ -4,6 +4,7 @@ import type { RunInput, RunResult } from "../../run/result.ts";
 import { type Scenario, type ScenarioDefinition, scenario } from "../../run/scenario.ts";
 import { guestClient } from "../../runtime/guests/guest.ts";
 import type { Program } from "../../sim/host.ts";
+import { type WorkloadDefinition, workload } from "../../workloads/index.ts";
 
 export const INPUT: RunInput = {
   seed: "1",
@@ -29,5 +30,18 @@ export function stuckScenario(program: Program, more: Partial<ScenarioDefinition
     faults: { kinds: ["kill"] },
     checks: [{ name: "any", check: ({ history }) => validVerdict("any", history.length) }],
     ...more,
+  });
+}
+
+export const CALM: RunInput = { seed: "1", settings: { chaosUs: 1_000_000 }, plan: { format: 1, faults: [] } };
+
+/** One participant, by default immediates.cjs in this mode. */
+export function immediatesScenario(MODE: string, participant?: WorkloadDefinition["participant"]): Scenario {
+  return workload({
+    edition: "0.8",
+    stress: false,
+    participant: participant ?? { file: new URL("./immediates.cjs", import.meta.url), env: { MODE } },
+    participants: 1,
+    writes: { use: () => [] },
   });
 }

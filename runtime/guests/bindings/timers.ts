@@ -1,18 +1,14 @@
 /** libuv's one timer and its check phase, over the timers of the host. Node's own timer lists run on top. */
-import type { Timer } from "../../../sim/host.ts";
+import { behavioursOn } from "../../../sim/behaviours.ts";
+import type { Host, Timer } from "../../../sim/host.ts";
+import { eventHooks } from "../../event-hooks.ts";
+import { ImmediateChain } from "../../guards/immediate-chain.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 
 /** Where Node counts the immediates that wait (src/env.h, ImmediateInfo). */
 const COUNT = 0;
 const REFERENCED = 1;
-
-/**
- * A program that waits in a loop of immediates must see the clock move, or it would wait forever: after so many turns in
- * a row each one takes time.
- */
-const TURNS_FREE = 1_000;
-const TURN_US = 100;
 
 export type TimerCallbacks = {
   /** Runs what is due; the time of the next one, negative when it keeps no process alive, or 0. */
@@ -26,7 +22,6 @@ export function makeTimers({ host, internals, waiting }: Boot): TimersBinding {
   const { clearAsyncIdStack } = internals.requireBuiltin("internal/async_hooks");
   let callbacks: TimerCallbacks | null = null;
   let pending: Timer | null = null;
-  let isImmediateDue = false;
   const nowMs = (): number => Math.floor(host.clock.monotonicUs() / 1000);
   const immediateInfo = new Uint32Array(3);
   const timeoutInfo = new Int32Array(1);
@@ -47,23 +42,9 @@ export function makeTimers({ host, internals, waiting }: Boot): TimersBinding {
     if (immediateInfo[COUNT]! > 0) scheduleImmediates();
     if (nextMs !== 0) schedule(Math.abs(nextMs) - nowMs());
   };
-  let turns = 0;
-  let turnedUs = 0;
-  const turnUs = (): number => {
-    const nowUs = host.clock.monotonicUs();
-    turns = nowUs <= turnedUs + 2 * TURN_US ? turns + 1 : 0;
-    turnedUs = nowUs;
-    return turns > TURNS_FREE ? TURN_US : 0;
-  };
-  const scheduleImmediates = (): void => {
-    if (isImmediateDue) return;
-    isImmediateDue = true;
-    host.timers.after(turnUs(), () => {
-      isImmediateDue = false;
-      goingOn(() => callbacks!.processImmediate(), scheduleImmediates);
-      if (immediateInfo[COUNT]! > 0) scheduleImmediates();
-    });
-  };
+  const scheduleImmediates: () => void = turnsOf(host, immediateInfo, () =>
+    goingOn(() => callbacks!.processImmediate(), scheduleImmediates),
+  );
   /** An error leaves the callbacks behind it undone: they are for the next event, if the program outlives the error. */
   const goingOn = <T>(run: () => T, again: () => void): T => {
     try {
@@ -91,4 +72,32 @@ export function makeTimers({ host, internals, waiting }: Boot): TimersBinding {
       callbacks = given;
     },
   };
+}
+
+/** Returns the function that schedules the next turn of the loop, unless one is due already. */
+function turnsOf(host: Host, immediateInfo: Uint32Array, runImmediates: () => void): () => void {
+  const chain = new ImmediateChain();
+  let nextTurn: Timer | null = null;
+  let isTurning = false;
+  const schedule = (): void => {
+    nextTurn ??= host.timers.after(chain.nextTurnUs(host.clock.monotonicUs()), () => {
+      nextTurn = null;
+      isTurning = true;
+      runImmediates();
+      if (immediateInfo[COUNT]! > 0) schedule();
+    });
+  };
+  // Only once the promises have run is it known whether the chain goes on.
+  const followChain = (): void => {
+    if (isTurning) chain.turned(immediateInfo[COUNT]!);
+    else chain.woken();
+    if (!isTurning && nextTurn !== null && chain.isWaiting) {
+      nextTurn.cancel();
+      nextTurn = null;
+      schedule();
+    }
+    isTurning = false;
+  };
+  if (behavioursOn(host).hastensImmediates) eventHooks().afterEvent.push(followChain);
+  return schedule;
 }
