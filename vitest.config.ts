@@ -35,7 +35,7 @@ const guests = runsGuests(process.versions.node)
  * loaded and compiled: that is most of the time of a short test.
  */
 const isolated = [
-  "cli/{commands/!(init),report/dashboard/board,vitest/hold}.test.ts",
+  "cli/commands/!(check|corpus|init).test.ts",
   "runtime/{barrier,packages,real/**/*}.test.ts",
   "sim/machine.test.ts",
   "tests/{engines/invariants,guards/*}.test.ts",
@@ -96,6 +96,7 @@ const config: ViteUserConfig = defineConfig({
           include: [`${folders}/**/*.test.ts`],
           exclude: [foreign, long, ...isolated, ...hosting, ...others, ...guests],
           ...sharing,
+          setupFiles: ["tests/setup/guards.ts"],
         },
       },
       {
