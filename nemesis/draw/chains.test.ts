@@ -14,21 +14,28 @@ const OPTIONS = {
   endUs: 4_600_000,
 };
 
+/** The plans without episodes, by their options. Most tests share them. */
+const swarms = new Map();
+
 /** For each seed with faults: what the episode added to the swarm's plan, and what it kept of it. */
 function drawn(episodes, options = {}) {
   const all = { ...OPTIONS, ...options };
-  return Array.from({ length: 50 }, (_, seed) => {
-    const draw = (more) => generatePlan(new Random(`${seed}`, "plan"), { ...all, ...more });
-    const swarm = new Set(draw({}).faults.map((fault) => JSON.stringify(fault)));
-    const plan = parsePlan(draw({ episodes: { perMillion: 1_000_000, ...episodes } }), {
-      ...all,
-      hosts: [...all.nodes, ...all.clients],
-    });
-    const isOfSwarm = (fault) => swarm.has(JSON.stringify(fault));
-    const { faults } = draw({ episodes: { perMillion: 1_000_000, ...episodes } });
-    expect(plan.faults).toEqual(faults);
-    return { added: faults.filter((fault) => !isOfSwarm(fault)), kept: faults.filter(isOfSwarm), swarm: swarm.size };
-  }).filter(({ swarm }) => swarm > 0);
+  const draw = (seed, more) => generatePlan(new Random(`${seed}`, "plan"), { ...all, ...more });
+  const key = JSON.stringify(options);
+  const swarmOf = (_, seed) => new Set(draw(seed, {}).faults.map((fault) => JSON.stringify(fault)));
+  if (!swarms.has(key)) swarms.set(key, Array.from({ length: 50 }, swarmOf));
+  return swarms
+    .get(key)
+    .map((swarm, seed) => {
+      const isOfSwarm = (fault) => swarm.has(JSON.stringify(fault));
+      const plan = draw(seed, { episodes: { perMillion: 1_000_000, ...episodes } });
+      const { faults } = plan;
+      expect(parsePlan(structuredClone(plan), { ...all, hosts: [...all.nodes, ...all.clients] }).faults).toEqual(
+        faults,
+      );
+      return { added: faults.filter((fault) => !isOfSwarm(fault)), kept: faults.filter(isOfSwarm), swarm: swarm.size };
+    })
+    .filter(({ swarm }) => swarm > 0);
 }
 
 test("a recovery hits one node again, after its first fault has ended", () => {

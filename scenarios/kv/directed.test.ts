@@ -22,9 +22,11 @@ test.each([kvDeafLeader, kvMuteLeader])("no process of $name reads twice in a ro
   for (let i = 0; i < 3; i += 1) {
     const { workload } = resolveInput(scenario, { seed: `writes/${i}` });
     const last = new Map<number, string>();
-    for (const { process, f } of workload) {
-      expect([last.get(process), f]).not.toEqual(["get", "get"]);
+    const repeated = workload.filter(({ process, f }) => {
+      const before = last.get(process);
       last.set(process, f);
-    }
+      return before === "get" && f === "get";
+    });
+    expect(repeated).toEqual([]);
   }
 });

@@ -5,10 +5,15 @@ import { DecodeError } from "./decode-error.ts";
 import { sizeOfText, sizeOfText32 } from "./sizes.ts";
 import { compareText } from "./text.ts";
 
+// The unit "binary" of fast-check has the same range, but spends a second on a table of all code points.
+const codePoint = fc
+  .oneof(fc.integer({ min: 0, max: 0xd7ff }), fc.integer({ min: 0xe000, max: 0x10ffff }))
+  .map((code) => String.fromCodePoint(code));
+
 it("reads back any text, short or long, ASCII or not", () => {
   const text = fc.oneof(
     fc.string({ maxLength: 80 }),
-    fc.string({ unit: "binary", maxLength: 80 }),
+    fc.string({ unit: codePoint, maxLength: 80 }),
     fc.constantFrom("\ud800", "a\udc00b", "\ud83dé"), // halves of surrogate pairs
     fc.nat(5_000).map((length) => "seedbed ".repeat(length).slice(0, length)),
   );

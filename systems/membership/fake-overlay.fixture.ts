@@ -8,26 +8,33 @@ const LOOK_US = 5_000;
 export class Topology {
   readonly recommended: { readonly self: string; readonly peer: string }[] = [];
   readonly checked: { readonly self: string; readonly peer: string }[] = [];
-  readonly #links: Set<string> = new Set();
+  /** The sorted view of each node. A change replaces the array, as overlays keep the one that they have seen. */
+  readonly #views: Map<string, readonly string[]> = new Map();
 
   link(a: string, b: string): void {
-    this.#links.add(`${a}>${b}`);
-    this.#links.add(`${b}>${a}`);
+    this.claim(a, b);
+    this.claim(b, a);
   }
 
   /** One direction only: `a` has `b` in its view. */
   claim(a: string, b: string): void {
-    this.#links.add(`${a}>${b}`);
+    this.#views.set(a, [...new Set([...this.neighboursOf(a), b])].sort());
   }
 
   unlink(a: string, b: string): void {
-    this.#links.delete(`${a}>${b}`);
-    this.#links.delete(`${b}>${a}`);
+    this.#views.set(
+      a,
+      this.neighboursOf(a).filter((peer) => peer !== b),
+    );
+    this.#views.set(
+      b,
+      this.neighboursOf(b).filter((peer) => peer !== a),
+    );
   }
 
   /** Takes a node out of everybody's view, and everybody out of its own. */
   isolate(node: string): void {
-    for (const link of this.#links) if (link.split(">").includes(node)) this.#links.delete(link);
+    for (const other of [...this.neighboursOf(node), ...this.#views.keys()]) this.unlink(node, other);
   }
 
   ring(names: readonly string[]): void {
@@ -36,9 +43,8 @@ export class Topology {
     });
   }
 
-  neighboursOf(node: string): string[] {
-    const own = [...this.#links].filter((link) => link.startsWith(`${node}>`));
-    return own.map((link) => link.slice(node.length + 1)).sort();
+  neighboursOf(node: string): readonly string[] {
+    return this.#views.get(node) ?? [];
   }
 
   overlayOf(host: Host): Overlay {
