@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sweep } from "../tests/sweep.ts";
 import { FAULT_KINDS } from "./kinds/registry.ts";
 import { type PlanContext, PlanError, parsePlan, undeclaredTriggers } from "./parse-plan.ts";
 import type { Plan } from "./plan.ts";
@@ -245,7 +246,7 @@ test("anything at all is either a plan or a PlanError with a path that exists", 
         expect(error).toBeInstanceOf(PlanError);
       }
     }),
-    { numRuns: 300 },
+    { numRuns: sweep(100, 300) },
   );
 });
 

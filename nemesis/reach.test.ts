@@ -3,6 +3,7 @@ import { validVerdict } from "../run/checks.ts";
 import { execute } from "../run/execute.ts";
 import { resolveInput } from "../run/resolve.ts";
 import { scenario } from "../run/scenario.ts";
+import { sweep } from "../tests/sweep.ts";
 
 const SEEDS = Array.from({ length: 30 }, (_, i) => String(i));
 
@@ -23,7 +24,7 @@ const make = (faults, more = {}) =>
 /** "kind host" for each injected fault, and each host that was left down. */
 async function hits(subject, input = {}) {
   const found = new Set();
-  for (const seed of SEEDS) {
+  for (const seed of SEEDS.slice(0, sweep(20, 30))) {
     const { result, nodes } = await execute(subject, { seed, ...input }, { untilUs: 6_000_000 });
     for (const { kind, struck } of result.input.plan.faults)
       for (const host of struck?.hosts ?? []) found.add(`${kind} ${host}`);

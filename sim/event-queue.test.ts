@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sweep } from "../tests/sweep.ts";
 import { EventQueue, type QueuedEvent } from "./event-queue.ts";
 
 type Naive = { id: number; timeUs: number; tie: number; sequence: number; name: number };
@@ -61,7 +62,7 @@ test("agrees with a sorted list under pushes, pops, cancellations and moves", ()
         expect(event.kind).toBe(expected.name);
       }
     }),
-    { numRuns: 200 },
+    { numRuns: sweep(60, 200) },
   );
 });
 

@@ -6,9 +6,10 @@ import { expect, test } from "vitest";
 import { execute, run } from "../run/execute.ts";
 import { PURPOSE } from "../sim/kernel.ts";
 import { scenarioOf, testNeutrality } from "./neutrality.ts";
+import { sweep } from "./sweep.ts";
 
 // Short runs: neutrality.long.test.ts has whole ones.
-const SHORT = { chaosUs: 1_000_000, nodes: 3 };
+const SHORT = { chaosUs: 1_000_000, nodes: 3, ...sweep({ clients: 2 }, {}) };
 testNeutrality(
   [
     ["kv", "neutral/1"],

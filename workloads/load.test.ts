@@ -13,6 +13,7 @@ import { resolveInput } from "../run/resolve.ts";
 import { resolveSettings } from "../run/settings.ts";
 import { redisServer } from "../runtime/guests/emulators.ts";
 import { jsonCodec } from "../systems/kit/json-codec.ts";
+import { sweep } from "../tests/sweep.ts";
 import { queue, uniqueIds } from "./index.ts";
 
 /** A queue in one participant's memory. Enqueuing costs `steps` events, and the worker takes four jobs a second. */
@@ -77,7 +78,8 @@ test.each([true, false])(
       generate: () => (host.clock.monotonicUs() < 5.6e6 ? "refused" : host.random.uint32()),
     });
     const settings = { storm: "pauses", chaosUs: 5e6, hasVolleys, hasFaults: false, loadFactor: 1 };
-    for (const seed of "123") expect((await run(uniqueIds({ participant }), { seed, settings })).verdict).toBe("held");
+    for (const seed of sweep("1", "123"))
+      expect((await run(uniqueIds({ participant }), { seed, settings })).verdict).toBe("held");
   },
 );
 

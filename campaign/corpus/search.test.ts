@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sweep } from "../../tests/sweep.ts";
 import { NEIGHBOURS_DEFAULT } from "./neighbours.ts";
 import { CorpusSearch } from "./search.ts";
 
@@ -95,7 +96,7 @@ test("the result of each entry is the same with any number of workers", () => {
     const runs = [kept("a", a), kept("b", b, { known: "why", kinds: ["p: open", "p: own"] }), kept("c", c)];
     expect(search(runs, { workers }).entries).toEqual(search(runs).entries);
   });
-  fc.assert(property, { seed: 76, numRuns: 60 });
+  fc.assert(property, { seed: 76, numRuns: sweep(15, 60) });
 });
 
 test("a known entry excuses its kind while a neighbour reproduces it, whatever the budget of the others", () => {

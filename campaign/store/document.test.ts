@@ -3,6 +3,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import * as fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
+import { sweep } from "../../tests/sweep.ts";
 import { readTextFile } from "./document.ts";
 import { demandUniqueKeys, parseJson } from "../../runtime/json-document.ts";
 import { findJsonProblem } from "../../runtime/json-syntax.ts";
@@ -47,7 +48,7 @@ test("every proper prefix of a document is reported as cut off", () => {
     fc.property(documents, fc.nat(), (text, n) => {
       expect(findJsonProblem(text.slice(0, 1 + (n % (text.length - 1))), 500)?.cause).toContain("cut off?");
     }),
-    { seed: 1, numRuns: 1000 },
+    { seed: 1, numRuns: sweep(300, 1000) },
   );
 });
 
@@ -60,7 +61,7 @@ test("a problem is found exactly where JSON.parse throws", () => {
       if (findJsonProblem(text, 500) === null) expect(() => JSON.parse(text)).not.toThrow();
       else expect(() => JSON.parse(text)).toThrow(SyntaxError);
     }),
-    { seed: 1, numRuns: 3000 },
+    { seed: 1, numRuns: sweep(1000, 3000) },
   );
 });
 

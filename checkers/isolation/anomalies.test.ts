@@ -7,6 +7,7 @@ import { describe, expect, it } from "vitest";
 import { DEFAULT_BUDGET } from "../budget.ts";
 import type { EventType, HistoryEvent, PlainJson } from "../history.ts";
 import { type CheckerOptions, OptionError } from "../named-checker.ts";
+import { sweep } from "../../tests/sweep.ts";
 import { generateTransactions } from "./generate.ts";
 import { anomaliesForbiddenBy, boundaryOf, impossibleModels, MODELS, modelName } from "./lattice.ts";
 import { transactionCheckers } from "./registry.ts";
@@ -670,7 +671,7 @@ describe("generated histories", () => {
           expect(transactionCheckers.get(level)!.check(events, {}, DEFAULT_BUDGET).kind).toBe("valid");
         }
       }),
-      { numRuns: 60 },
+      { numRuns: sweep(12, 60) },
     );
   });
 

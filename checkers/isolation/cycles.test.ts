@@ -54,7 +54,7 @@ describe("cycle search against every simple cycle", () => {
         for (const type of found) expect(all).toContain(type);
         expect(boundaryOf(found)).toEqual(boundaryOf(all));
       }),
-      { numRuns: sweep(375, 1500) },
+      { numRuns: sweep(200, 1500) },
     );
   });
 
@@ -70,7 +70,7 @@ describe("cycle search against every simple cycle", () => {
           }
         }
       }),
-      { numRuns: 500 },
+      { numRuns: sweep(200, 500) },
     );
   });
 });

@@ -4,6 +4,7 @@ import { describe, expect, it } from "vitest";
 import { hasPublicData, publicData } from "../../tests/public-data.ts";
 import { DEFAULT_BUDGET } from "../budget.ts";
 import type { HistoryEvent, PlainJson } from "../history.ts";
+import { sweep } from "../../tests/sweep.ts";
 import { readAwdit, readAwditEvents } from "./awdit-format.ts";
 import { checkIsolation, ISOLATION_LEVELS, type IsolationLevel } from "./isolation.ts";
 import { buildRecords } from "./records-builder.ts";
@@ -154,7 +155,7 @@ describe("saturation", () => {
           expect(checkIsolation(records, level, DEFAULT_BUDGET).holds).toBe(holdsByBruteForce(events, level));
         }
       }),
-      { numRuns: 200 },
+      { numRuns: sweep(80, 200) },
     );
   });
 });

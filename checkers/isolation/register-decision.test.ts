@@ -10,7 +10,7 @@ import { build, drawnTxn, isPossible, MODELS } from "./register-orders.fixture.t
 import { transactionCheckers } from "./registry.ts";
 import { sweep } from "../../tests/sweep.ts";
 
-const RUNS = Number(process.env["SEEDBED_DECISION_RUNS"] ?? sweep(50, 150));
+const RUNS = Number(process.env["SEEDBED_DECISION_RUNS"] ?? sweep(25, 150));
 
 describe("rw-register against the definitions", () => {
   it.each(MODELS)("%s", (model, isSnapshot, kind) => {

@@ -1,3 +1,4 @@
+import { sweep } from "../../tests/sweep.ts";
 import { describeScale } from "./register-scale.fixture.ts";
 
-describeScale(400, 8);
+describeScale(sweep(200, 400), sweep(4, 8));

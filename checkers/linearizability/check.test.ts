@@ -14,7 +14,9 @@ import { sweep } from "../../tests/sweep.ts";
 /** More cases on demand: 100,000 for each algorithm were run once. */
 const GIVEN = Number(process.env["SEEDBED_CASES"] || 0);
 const RUNS = GIVEN || sweep(150, 500);
-const RUNS_SPECIAL = GIVEN || sweep(300, 2000);
+/** Some models rarely have an invalid history, so all are drawn, and only so many of each verdict are searched. */
+const SEARCHED = GIVEN || sweep(40, RUNS);
+const RUNS_SPECIAL = GIVEN || sweep(120, 2000);
 
 /** A history as it is judged, and how often each answer came: a test that sees one answer only proves little. */
 function tally(): { valid: number; invalid: number } {
@@ -33,10 +35,10 @@ describe("the generic search", () => {
       fc.assert(
         fc.property(randomHistory(one.model, one.call, one.options), (operations) => {
           const expected = isLinearizable(operations, one.model);
+          if (++seen[expected ? "valid" : "invalid"] > SEARCHED) return;
           const model = one.refine?.(operations) ?? one.model;
           const verdict = checkLinearizability(operations, { ...model, keyOf: () => "" });
           expect(verdict.kind).toBe(expected ? "valid" : "invalid");
-          seen[expected ? "valid" : "invalid"] += 1;
           if (verdict.kind === "valid") expectOrder(operations, verdict.linearization, one);
         }),
         { numRuns: RUNS },
@@ -63,7 +65,7 @@ describe("the generic search with many open operations", () => {
     fc.assert(
       fc.property(randomHistory(model, call), fc.constantFrom(29, 33, 70), (operations, count) => {
         const expected = isLinearizable(operations, model);
-        seen[expected ? "valid" : "invalid"] += 1;
+        if (++seen[expected ? "valid" : "invalid"] > SEARCHED) return;
         const verdict = checkLinearizability(withIdlers(operations, count), model, { isShrinking: false });
         expect(verdict.kind).toBe(expected ? "valid" : "invalid");
       }),
@@ -81,7 +83,7 @@ describe("the generic search with many open operations", () => {
       checkLinearizability(some, model, { isShrinking: false, budget: { stepsMax, bytesMax: 1e9 } }).kind;
     const long = operations.filter((some) => some.length >= 6 && kindOf(some, 60) === "valid");
     expect(long.length).toBeGreaterThan(2);
-    for (const some of long) {
+    for (const some of long.slice(0, sweep(3, long.length))) {
       // All of one class, so that the model is asked no more often than without them.
       const crowd = withIdlers(some, 10_000).map((one) => (one.id < 1000 ? one : { ...one, input: [100, 200] }));
       expect(kindOf(crowd, 100)).toBe("unknown");

@@ -13,9 +13,11 @@ const meter = () => new Meter(DEFAULT_BUDGET);
 const ranks = fc.array(fc.oneof(fc.nat(9), fc.constantFrom(Infinity, Number.NaN)), { minLength: 16, maxLength: 16 });
 
 test.each(CASES)("right, wrong and random hints give the verdict of brute force: $name", ({ model, call, options }) => {
-  const seen = new Set<string>();
+  const seen = { valid: 0, invalid: 0 };
   const property = fc.property(randomHistory(model, call, options), ranks, (operations, drawn) => {
     const expected = isLinearizable(operations, model) ? "valid" : "invalid";
+    // Some models rarely have an invalid history, so all are drawn, and only the first of each verdict are checked.
+    if (++seen[expected] > sweep(20, Infinity)) return;
     const { linearization = operations.map(({ id }) => id) } = checkPartition(operations, model, meter(), false);
     const right = ({ id }) => (linearization.includes(id) ? linearization.indexOf(id) : Infinity);
     const wrong = ({ id, isPending }) => (isPending && linearization.includes(id) ? Number.NaN : -right({ id }));
@@ -25,8 +27,7 @@ test.each(CASES)("right, wrong and random hints give the verdict of brute force:
       const order = decision.linearization?.map((id) => operations.find((each) => each.id === id));
       if (order) expect(findFault(order, operations, model, meter())).toBeUndefined();
     }
-    seen.add(expected);
   });
   fc.assert(property, { numRuns: sweep(150, 2000) });
-  expect(seen.size).toBe(2);
+  expect(Math.min(seen.valid, seen.invalid)).toBeGreaterThan(0);
 });

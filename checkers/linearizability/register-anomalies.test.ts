@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { sweep } from "../../tests/sweep.ts";
 import { isLinearizable } from "./brute-force.ts";
 import { checkLinearizability } from "./check.ts";
 import { kvModel } from "./models/register.ts";
@@ -75,7 +76,7 @@ describe("the anomalies of a register", () => {
         else counts.invalid++;
         counts.named += Number(isNamed);
       });
-      fc.assert(property, { numRuns: 1000, seed: 7 });
+      fc.assert(property, { numRuns: sweep(400, 1000), seed: 7 });
       expect(counts.named).toBeGreaterThan(counts.invalid * 0.7);
     });
   }

@@ -7,6 +7,7 @@ import { readHistory } from "../formats/read-history.ts";
 import type { Operation, PlainJson } from "../history.ts";
 import { kvModel } from "../linearizability/models/register.ts";
 import type { Verdict } from "../verdict.ts";
+import { sweep } from "../../tests/sweep.ts";
 import { accessesOf } from "./accesses.ts";
 import { checkSequential } from "./check.ts";
 import { searchInterleaving } from "./search.ts";
@@ -106,8 +107,8 @@ describe("sequential consistency of registers", () => {
         expect(hasOrder(serial)).toBe(true);
       }
     });
-    fc.assert(agrees, { seed: 7, numRuns: Number(process.env["SEQUENTIAL_CASES"] ?? 1_000) });
-    expect(Math.min(counts.valid, counts.invalid)).toBeGreaterThan(200);
+    fc.assert(agrees, { seed: 7, numRuns: Number(process.env["SEQUENTIAL_CASES"] ?? sweep(300, 1_000)) });
+    expect(Math.min(counts.valid, counts.invalid)).toBeGreaterThan(sweep(60, 200));
   });
 
   it("finds the order of a long history whose readers lag behind", () => {

@@ -56,7 +56,7 @@ test("every plan that is drawn can be parsed, stays in the chaos phase and names
         if (fault.atUs !== undefined) expect(startUs + fault.forUs).toBeLessThanOrEqual(options.endUs + 2);
       }
     }),
-    { numRuns: sweep(75, 300) },
+    { numRuns: sweep(40, 300) },
   );
 });
 
@@ -70,7 +70,7 @@ test("adding a kind to a scenario moves no fault of another kind", () => {
       const left = after.faults.map((fault) => JSON.stringify(fault));
       for (const fault of before.faults) expect(left).toContain(JSON.stringify(fault));
     }),
-    { numRuns: sweep(50, 200) },
+    { numRuns: sweep(30, 200) },
   );
 });
 
@@ -78,15 +78,16 @@ test("clients are killed in plans that kill nodes, where the scenario wants it; 
   const clients = ["c1", "c2"];
   const namesClient = ({ hosts }: { readonly hosts?: readonly string[] }): boolean =>
     hosts?.[0]?.startsWith("c") === true;
+  const count = sweep(60, 200);
   let killed = 0;
-  for (const [i, before] of plans(200, { ...OPTIONS, clients }).entries()) {
+  for (const [i, before] of plans(count, { ...OPTIONS, clients }).entries()) {
     const after = generatePlan(new Random(`seed/${i}`, "plan"), { ...OPTIONS, clients, killsClients: true });
     const added = after.faults.filter((fault) => fault.kind === "kill" && namesClient(fault));
     expect(after.faults.filter((fault) => !added.includes(fault))).toEqual(before.faults);
     if (added.length > 0) killed += 1;
   }
-  expect(killed).toBeGreaterThan(40);
-  expect(killed).toBeLessThan(120);
+  expect(killed).toBeGreaterThan(0.2 * count);
+  expect(killed).toBeLessThan(0.6 * count);
 });
 
 test("the same seed draws the same plan", () => {
@@ -94,19 +95,20 @@ test("the same seed draws the same plan", () => {
 });
 
 test("over many seeds every kind is drawn, is left out by about half of the plans, and some plans are empty", () => {
-  const drawn = plans(1_500);
+  const scale = sweep(0.4, 1);
+  const drawn = plans(1_500 * scale);
   for (const kind of FAULT_KINDS) {
     const having = drawn.filter((plan) => plan.faults.some((fault) => fault.kind === kind)).length;
-    expect(having, kind).toBeGreaterThan(20);
-    expect(having, kind).toBeLessThan(1_000);
+    expect(having, kind).toBeGreaterThan(20 * scale);
+    expect(having, kind).toBeLessThan(1_000 * scale);
   }
   const empty = drawn.filter((plan) => plan.faults.length === 0).length;
-  expect(empty).toBeGreaterThan(15);
-  expect(empty).toBeLessThan(120);
+  expect(empty).toBeGreaterThan(15 * scale);
+  expect(empty).toBeLessThan(120 * scale);
 });
 
 test("the usual plan has 5 to 12 faults, more than half of its time inside a fault window, and quiet time between", () => {
-  const drawn = plans(600);
+  const drawn = plans(sweep(150, 600));
   const counts = drawn.map((plan) => plan.faults.length);
   expect(quantile(counts, 0.5)).toBeGreaterThanOrEqual(6);
   expect(quantile(counts, 0.5)).toBeLessThanOrEqual(11);

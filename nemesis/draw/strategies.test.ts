@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { Random } from "../../sim/random.ts";
+import { sweep } from "../../tests/sweep.ts";
 import type { GenerateOptions } from "./stage.ts";
 import { FAULT_KINDS } from "../kinds/registry.ts";
 import { parsePlan } from "../parse-plan.ts";
@@ -18,7 +19,7 @@ const OPTIONS: GenerateOptions = {
 };
 
 function faultsOf(strategy: Strategy, options: GenerateOptions = OPTIONS): Fault[] {
-  const seeds = Array.from({ length: 100 }, (_, i) => new Random(`seed/${i}`, "plan"));
+  const seeds = Array.from({ length: sweep(25, 100) }, (_, i) => new Random(`seed/${i}`, "plan"));
   return seeds.flatMap((random) => drawPlan(strategy, random, options).faults);
 }
 

@@ -6,6 +6,7 @@ import { compose } from "../compose/compose.ts";
 import { run } from "../execute.ts";
 import { watchMonitors } from "../monitors.ts";
 import { type ScenarioDefinition, scenario } from "../scenario.ts";
+import { sweep } from "../../tests/sweep.ts";
 
 /** Each node beats `beats` times in each boot, and a monitor listens. */
 function cluster(beats: number, more: Partial<ScenarioDefinition> = {}) {
@@ -31,7 +32,7 @@ const operations = () => [{ process: 0, afterUs: 0, f: "ping", value: null }];
 test("a cluster without a client has no client hosts, holds under faults, and replays", async () => {
   const faulted = cluster(1, { faults: { kinds: EVERY_KIND, intensityPerMille: 4000 } });
   expect((await describeScenario(faulted)).hosts.clients.names).toEqual([]);
-  for (let seed = 0; seed < 30; seed++) {
+  for (let seed = 0; seed < sweep(8, 30); seed++) {
     const result = await run(faulted, { seed: String(seed) });
     expect(result).toMatchObject({ verdict: "held", input: { settings: { clients: 0 }, workload: [] } });
     expect((await run(faulted, result.input)).digest).toBe(result.digest);

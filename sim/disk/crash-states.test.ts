@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Kernel, PURPOSE } from "../kernel.ts";
+import { sweep } from "../../tests/sweep.ts";
 import { type Change, ChangeRecorder } from "./changes.ts";
 import { CrashStates, type Fates, KEPT, LOST, tearOf } from "./crash-states.ts";
 import { judgeFile, partialLengths } from "./durability.ts";
@@ -15,7 +16,7 @@ import { type Disk, DiskError } from "../host.ts";
 
 const SECTOR = 16;
 const STATES_MAX = 400;
-const RUNS = Number(process.env["SEEDBED_PROPERTY_RUNS"] ?? 40);
+const RUNS = Number(process.env["SEEDBED_PROPERTY_RUNS"] ?? sweep(20, 40));
 
 const file = fc.constantFrom("/a", "/a", "/b", "/d/a");
 const directory = fc.constantFrom("/d", "/e", "/d/e");

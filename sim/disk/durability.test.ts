@@ -177,7 +177,7 @@ describe("a power loss", () => {
           rig.powerLoss();
           expect(rig.disk.durableView()).toEqual(view);
         }),
-        { numRuns: sweep(400, 800) },
+        { numRuns: sweep(150, 800) },
       );
     });
   }

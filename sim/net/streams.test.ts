@@ -190,15 +190,15 @@ describe("a connection under faults", () => {
             net.on("n2", () => server.connection!.end());
           });
           await net.runTo(startUs + 120_000_000);
-          const expected = Array.from({ length: 40 * 1_500 }, (_, i) => Math.floor(i / 1_500));
+          const expected = Buffer.concat(Array.from({ length: 40 }, (_, n) => piece(n)));
           for (const end of [client, server]) {
             expect(end.error).toBe(null);
             expect(end.calls.filter((call) => call !== "drain")).toEqual(["end", "close"]);
-            expect(Buffer.from(end.bytes).equals(Buffer.from(expected))).toBe(true);
+            expect(Buffer.from(end.bytes).equals(expected)).toBe(true);
           }
         },
       ),
-      { numRuns: sweep(15, 60) },
+      { numRuns: sweep(8, 60) },
     );
   });
 

@@ -1,5 +1,6 @@
 /** The law checker must fail on types that are wrong: one for each law, most of them bugs that were once published. */
 import { describe, expect, it } from "vitest";
+import { sweep } from "../../tests/sweep.ts";
 import type { CrdtType } from "./crdt.ts";
 import { gCounter, gCounterIncrement, gCounterValue } from "./types/counters.ts";
 import { checkLaws, type LawSubject } from "./laws.ts";
@@ -40,7 +41,7 @@ function setSubject(
 }
 
 describe("the law checker", () => {
-  it("passes the set as it is", () => expect(firstBroken(setSubject({}), 200)).toBeNull());
+  it("passes the set as it is", () => expect(firstBroken(setSubject({}), sweep(30, 200))).toBeNull());
 
   it("finds a merge that keeps what both sides hold (riak_dt 82)", () => {
     const merge = (state: OrSet<string>, other: OrSet<string>): void => {

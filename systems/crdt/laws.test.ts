@@ -32,7 +32,7 @@ import type { MvOp } from "./types/mv-store.ts";
 import type { MapOp } from "./types/or-map.ts";
 import { sweep } from "../../tests/sweep.ts";
 
-const CASES = Number(process.env["CRDT_CASES"] ?? sweep(150, 300));
+const CASES = Number(process.env["CRDT_CASES"] ?? sweep(40, 300));
 const ONLY = process.env["CRDT_TYPE"];
 
 function law<S, O>(name: string, subject: LawSubject<S, O>, steps = Number(process.env["CRDT_STEPS"] ?? 60)): void {

@@ -54,7 +54,7 @@ test.each([
           if (!isOld) expect(warnings).toEqual([]);
         },
       },
-      { sectorBytes, checksMax: sweep(400, 10_000), recoveryChecksMax: sweep(200, 10_000) },
+      { sectorBytes, checksMax: sweep(150, 10_000), recoveryChecksMax: sweep(60, 10_000) },
     );
     expect(verdict, text).toBe("held");
   },

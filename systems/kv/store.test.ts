@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { crc32 } from "../kit/checksum.ts";
+import { sweep } from "../../tests/sweep.ts";
 import { type Command, encodeCommand, type Write } from "./command.ts";
 import type { SessionLimits } from "./sessions.ts";
 import { type CommandResult, KvStore } from "./store.ts";
@@ -153,5 +154,5 @@ test("a store that is restored, when new or when behind, answers later commands 
       expect(copy.store.snapshot()).toEqual(original.store.snapshot());
     }
   });
-  fc.assert(property);
+  fc.assert(property, { numRuns: sweep(30, 100) });
 });

@@ -5,6 +5,7 @@ import { Control } from "../../sim/control.ts";
 import { Clock } from "../crdt/causal/clock.ts";
 import { Journal } from "../kit/journal.ts";
 import { inProgram } from "../kit/program.fixture.ts";
+import { sweep } from "../../tests/sweep.ts";
 import { namesUpTo } from "./fake-overlay.fixture.ts";
 import { FILE_KIND, labelled } from "./files.ts";
 import { makeEntry } from "./kv/entry.ts";
@@ -53,8 +54,8 @@ const DETECTORS: readonly DetectorOptions[] = [
 
 describe("membership", () => {
   for (const detector of DETECTORS) {
-    it(`brings twelve nodes together, and tells all of them of one that dies (${detector.kind})`, () =>
-      simulate({ nodes: 12, detector }, async ({ control, names, nodes }) => {
+    it(`brings all nodes together, and tells all of them of one that dies (${detector.kind})`, () =>
+      simulate({ nodes: sweep(8, 12), detector }, async ({ control, names, nodes }) => {
         await control.run(90_000_000);
         for (const name of names) expect(nodes.get(name)!.routes.reachableNodes()).toEqual([...names].sort());
         control.powerLoss("n5");

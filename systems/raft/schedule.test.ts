@@ -31,7 +31,7 @@ function expectMarks({ marks }: Totals, names: readonly string[]): void {
   for (const mark of names) expect({ mark, count: marks.get(mark) ?? 0 }).not.toEqual({ mark, count: 0 });
 }
 
-const SEEDS = sweep(600, 3_000);
+const SEEDS = sweep(400, 3_000);
 
 test("random schedules keep every property of the paper's figure 3, and reads fresh", () => {
   const totals = runSeeds(SEEDS, false);

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { DiskError } from "../../sim/host.ts";
 import { crc32 } from "../kit/checksum.ts";
 import { type DiskHost, readFile } from "../kit/files.ts";
+import { sweep } from "../../tests/sweep.ts";
 import { Chunks } from "./chunks.ts";
 import { TestRandom } from "./cluster.fixture.ts";
 import { CrashError, FakeDisk } from "./fake-disk.fixture.ts";
@@ -140,7 +141,7 @@ async function workUntil(seed: number, steps: number, at: number): Promise<{ dis
 
 test("whatever was acknowledged is there after a crash at any operation, by a kill or by a loss of power", async () => {
   const steps = 30;
-  for (const seed of [1, 2, 3]) {
+  for (const seed of sweep([1], [1, 2, 3])) {
     const total = await countOperations(seed, steps);
     for (let at = 1; at <= total; at += 1) {
       const crashed = await workUntil(seed, steps, at);
@@ -156,7 +157,7 @@ test("whatever was acknowledged is there after a crash at any operation, by a ki
 }, 30_000);
 
 test("a restart after a kill at any operation rewrites one segment at most, and the log goes on from there", async () => {
-  const [seed, steps] = [6, 30];
+  const [seed, steps] = [6, sweep(20, 30)];
   const total = await countOperations(seed, steps);
   for (let at = 1; at <= total; at += 1) {
     const crashed = await workUntil(seed, steps, at);
@@ -189,7 +190,7 @@ test("a recovered storage goes on to write the same log and snapshots as one tha
     const { hardState, snapshot, entries } = await open(disk);
     return { files, state: [hardState, snapshot?.index, entries.map(({ checksum }) => checksum)] };
   };
-  for (let seed = 1; seed <= 20; seed += 1) {
+  for (let seed = 1; seed <= sweep(7, 20); seed += 1) {
     for (const steps of [10, 20, 30]) {
       const original = await after(seed, steps, () => false);
       const restarted = await after(seed, steps, (step) => step % (1 + (seed % 7)) === 0);

@@ -12,6 +12,7 @@ import { kv } from "../../scenarios/kv/kv.ts";
 import { main } from "../../cli/program.ts";
 import { COMMANDS, FLAGS } from "../../cli/words.ts";
 import { OPERATIONS } from "../../sim/disk/service-queue.ts";
+import { sweep } from "../sweep.ts";
 import { blocksOf, pageNames, readPage, repository } from "./pages.ts";
 
 test("every link of every page leads to a file", () => {
@@ -49,11 +50,13 @@ function anchorsOf(page: string): string[] {
 }
 
 test("every link to a section leads to a heading", () => {
+  const anchors = new Map<string, string[]>();
   const broken = pageNames().flatMap((name) =>
     [...readPage(name).matchAll(/\]\((?!https?:)([^)#\s]*)#([^)]+)\)/g)]
       .filter(([, file, anchor]) => {
         const target = file === "" ? name : path.join(path.dirname(name), file!);
-        return !anchorsOf(readPage(target)).includes(anchor!);
+        if (!anchors.has(target)) anchors.set(target, anchorsOf(readPage(target)));
+        return !anchors.get(target)!.includes(anchor!);
       })
       .map(([link]) => `${name}: ${link}`),
   );
@@ -149,8 +152,10 @@ test("no page names a flag that does not exist", () => {
   expect(foreign).toEqual([]);
 });
 
+const MANUAL = new Map(pageNames().flatMap((page) => (/^docs\/(?!api)/.test(page) ? [[page, readPage(page)]] : [])));
+
 test.each(Object.entries(COMMON_SETTINGS))("the setting %s is described on the right page", (name, setting) => {
-  const pages = pageNames().filter((page) => /^docs\/(?!api)/.test(page) && readPage(page).includes(`\`${name}\``));
+  const pages = [...MANUAL.keys()].filter((page) => MANUAL.get(page).includes(`\`${name}\``));
   if (isCorrection(name, setting)) expect(pages).toEqual(["docs/reference/store.md"]);
   else expect(pages).toContain("docs/simulation/scenarios.md");
 });
@@ -191,7 +196,7 @@ test("trace.md has every action that the sources write", () => {
 
 test("trace.md has every action of runs under all faults, and their lines begin as it says", async () => {
   const seen = new Set<string>();
-  for (const seed of ["1", "2", "3"]) {
+  for (const seed of sweep(["1", "2"], ["1", "2", "3"])) {
     const settings = { chaosUs: 1_500_000, transport: seed === "1" ? "connections" : "datagrams" };
     for (const { action } of (await execute(kv, { seed, settings }, { isTracing: true })).trace) seen.add(action);
   }

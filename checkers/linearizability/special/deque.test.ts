@@ -11,7 +11,7 @@ import { findMisplaced, type SearchRest } from "./special.ts";
 import { sweep } from "../../../tests/sweep.ts";
 
 /** More cases on demand: 25,000 of each mix were run once. */
-const RUNS = Number(process.env["SEEDBED_CASES"] || 0) || sweep(250, 1000);
+const RUNS = Number(process.env["SEEDBED_CASES"] || 0) || sweep(120, 1000);
 
 function mixOf(...names: readonly string[]): fc.Arbitrary<Call> {
   return fc.constantFrom(...names).map((f) => ({ f, input: f.startsWith("push") ? "fresh" : null }));

@@ -1,12 +1,15 @@
 /** What fitted plans promise, and that their chances come out as the record says. */
 import { expect, test } from "vitest";
 import { Random } from "../../../sim/random.ts";
+import { sweep } from "../../../tests/sweep.ts";
 import { CONDITIONS } from "./conditions.ts";
 import { CHANCES } from "./chances.ts";
 import { generatePlan } from "../generate.ts";
 import { parsePlan } from "../../parse-plan.ts";
 
+/** The shares need this many plans. What holds for each plan can do with fewer. */
 const PLANS = 500;
+const SOME_PLANS = sweep(100, PLANS);
 const host = (peers, more) => ({
   timeoutsUs: [500_000, 8_000_000],
   points: [{ on: "message", name: "stream", gapUs: 50_000 }],
@@ -29,7 +32,7 @@ const stage = {
 };
 const ALL = ["kill", "pause", "partition", "reset", "blackhole", "delay", "hold", "disk-slow"];
 
-function plans({ kinds = ALL, clientKinds = ALL, spared, conditions, isExtended } = {}) {
+function plans({ kinds = ALL, clientKinds = ALL, spared, conditions, isExtended, count = PLANS } = {}) {
   const fitting = {
     profile,
     busyUntilUs: stage.endUs,
@@ -39,7 +42,7 @@ function plans({ kinds = ALL, clientKinds = ALL, spared, conditions, isExtended 
     isExtended,
   };
   const options = { ...stage, kinds, clientKinds, spared, fitting };
-  return Array.from({ length: PLANS }, (_, seed) => generatePlan(new Random(`${seed}`, "plan"), options).faults);
+  return Array.from({ length: count }, (_, seed) => generatePlan(new Random(`${seed}`, "plan"), options).faults);
 }
 
 const [usual, conditioned] = [plans(), plans({ conditions: CONDITIONS })];
@@ -47,10 +50,8 @@ const expectShare = (all, has, perMillion) =>
   expect(all.filter(has).length / all.length).toBeCloseTo(perMillion / 1e6, 1);
 const isBurst = (faults) => faults.length >= 10 && faults.every(({ kind }) => kind === "kill");
 
-function without(faults, others) {
-  const texts = new Set(others.map((each) => JSON.stringify(each)));
-  return faults.filter((each) => !texts.has(JSON.stringify(each)));
-}
+const textsOf = (faults) => faults.map((each) => JSON.stringify(each));
+const usualTexts = usual.map(textsOf);
 
 test("bursts of crashes, triggers and offline hosts are as frequent as the record says", () => {
   expectShare(usual, isBurst, CHANCES.crashBurst);
@@ -74,8 +75,9 @@ test.each([
   ["slow-resets", ({ kind }) => kind === "delay" || kind === "reset"],
 ])("%s is added to its share of plans, and moves no other fault", (name, isIts) => {
   const changed = plans({ conditions: [name] });
-  expect(usual.flatMap((faults, i) => without(faults, changed[i]))).toEqual([]);
-  const added = changed.map((faults, i) => without(faults, usual[i]));
+  const changedTexts = changed.map(textsOf);
+  expect(usualTexts.flatMap((texts, i) => texts.filter((text) => !changedTexts[i].includes(text)))).toEqual([]);
+  const added = changed.map((faults, i) => faults.filter((_, j) => !usualTexts[i].includes(changedTexts[i][j])));
   expectShare(added, (faults) => faults.length > 0, CHANCES.conditions[name]);
   expect(added.flat().every(isIts)).toBe(true);
 });
@@ -93,9 +95,10 @@ test("some holds between commands just outlast a timeout, after a reset", () => 
 
 test("plans are valid, start after start-up, and use only the allowed kinds on hosts that are not spared", () => {
   const context = { hosts: ["db", "c1", "c2"], groups: [], targets: ["holder"], kinds: ALL };
-  for (const faults of conditioned.slice(0, 200)) parsePlan({ format: 1, faults }, context);
+  for (const faults of conditioned.slice(0, sweep(50, 200))) parsePlan({ format: 1, faults }, context);
   expect(conditioned.flat().every(({ atUs, when }) => (atUs ?? when.afterUs) >= stage.startUs)).toBe(true);
-  const narrow = plans({ kinds: ["pause"], clientKinds: ["reset", "kill"], spared: ["c2"], conditions: CONDITIONS });
+  const allowed = { kinds: ["pause"], clientKinds: ["reset", "kill"], spared: ["c2"] };
+  const narrow = plans({ ...allowed, conditions: CONDITIONS, count: SOME_PLANS });
   const hits = narrow.flat().map(({ kind, hosts, when, refuses }) => {
     const [target] = hosts[0] === "trigger" ? [when.target] : hosts;
     return `${refuses ? "refusal" : kind} ${target}`;
@@ -104,6 +107,6 @@ test("plans are valid, start after start-up, and use only the allowed kinds on h
 });
 
 test("an extended run that may have no outage keeps its usual faults", () => {
-  const calm = { kinds: ["delay"], clientKinds: ["delay"] };
+  const calm = { kinds: ["delay"], clientKinds: ["delay"], count: SOME_PLANS };
   expect(plans({ ...calm, conditions: CONDITIONS, isExtended: true })).toEqual(plans(calm));
 });

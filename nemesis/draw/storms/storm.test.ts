@@ -3,7 +3,9 @@ import { Random } from "../../../sim/random.ts";
 import { generatePlan } from "../generate.ts";
 import { parsePlan } from "../../parse-plan.ts";
 import { movedTo, Triggers } from "../../execute/triggers.ts";
+import { sweep } from "../../../tests/sweep.ts";
 
+const PLANS = sweep(9, 30);
 const THEMES = ["chase", "blackouts", "restarts", "churn", "pauses", "failovers"];
 const KINDS = "kill power-loss pause partition reset loss delay duplicate reorder hold disk-slow".split(" ");
 const [nodes, clients] = [
@@ -21,7 +23,7 @@ const fitting = { profile: { hosts: { n1: host, clients: host } }, busyUntilUs: 
 function plans(theme, more) {
   const storm = theme && { theme, hasNoise: true, hasLostReplies: true };
   const options = { ...known, nodes, clients, startUs: 600_000, endUs: 10e6, fitting, storm, ...more };
-  return Array.from({ length: 30 }, (_, seed) => generatePlan(new Random(`${seed}`, "plan"), options));
+  return Array.from({ length: PLANS }, (_, seed) => generatePlan(new Random(`${seed}`, "plan"), options));
 }
 const faultsOf = (...args) => plans(...args).flatMap(({ faults }) => faults.filter(({ layer }) => layer));
 
@@ -29,7 +31,7 @@ test.each(THEMES)("%s gives valid plans, also without a profile or without time"
   for (const more of [{ clientKinds: KINDS }, { fitting: undefined }, { fitting: undefined, endUs: 600_001 }])
     for (const plan of plans(theme, more)) expect(parsePlan(plan, known)).toEqual(plan);
   for (const more of [{}, { fitting: undefined }])
-    expect(faultsOf(theme, more).filter(({ layer }) => layer === theme).length).toBeGreaterThan(100);
+    expect(faultsOf(theme, more).filter(({ layer }) => layer === theme).length).toBeGreaterThan((PLANS * 10) / 3);
 });
 
 test("a storm keeps to the kinds and hosts that the scenario allows", () => {

@@ -15,7 +15,7 @@ const TYPE = crdtRecord({
 });
 type Edit = (fields: crdt.Editors<typeof TYPE.fields>, n: number) => unknown;
 const create = () => new CrdtDocument(TYPE);
-const RUNS = { seed: 1, numRuns: sweep(20, 500) };
+const RUNS = { seed: 1, numRuns: sweep(6, 500) };
 const EDITS: Edit[] = [
   ({ text }, n) => text.insert(n % (text.length + 1), "😀a".slice(n % 4)),
   ({ text }, n) => text.delete(0, Math.min(n % 3, text.length)),

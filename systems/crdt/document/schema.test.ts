@@ -88,7 +88,7 @@ test("devices that add fields at any time behave like twins that always had all,
       expect(JSON.stringify(pair[0].read())).toBe(JSON.stringify(replayed.pair[1].read()));
     }
   });
-  fc.assert(property, { seed: 1, numRuns: sweep(15, 500) });
+  fc.assert(property, { seed: 1, numRuns: sweep(6, 500) });
   expect(Math.min(counts.widened, counts.refused)).toBeGreaterThan(20);
 }, 600_000);
 

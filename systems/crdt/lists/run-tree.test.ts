@@ -2,6 +2,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { DotContext } from "../causal/dot-context.ts";
+import { sweep } from "../../../tests/sweep.ts";
 import { RunIndex } from "./run-index.ts";
 import { RunTree, type TreeNode } from "./run-tree.ts";
 
@@ -63,7 +64,7 @@ describe("the run tree", () => {
         while (isDraining && model.length > 0) tree.remove(model.splice((model.length * 3) % model.length, 1)[0]!);
         checkTree(tree, model);
       }),
-      { numRuns: 40 },
+      { numRuns: sweep(12, 40) },
     );
   });
 });
@@ -98,7 +99,7 @@ describe("the run index", () => {
           );
         }
       }),
-      { numRuns: 40 },
+      { numRuns: sweep(12, 40) },
     );
   });
 });
@@ -133,7 +134,7 @@ describe("the causal context", () => {
           expect(context.hasRange(actor, 5, 9)).toBe([5, 6, 7, 8, 9].every((n) => model.has(`${actor}${n}`)));
         }
       }),
-      { numRuns: 300 },
+      { numRuns: sweep(100, 300) },
     );
   });
 });

@@ -8,6 +8,7 @@ import { Clock } from "../causal/clock.ts";
 import { equalStates } from "../crdt.ts";
 import { type OrSet, type OrSetOp, orSet } from "../types/or-set.ts";
 import { integerCodec } from "../value-codec.ts";
+import { sweep } from "../../../tests/sweep.ts";
 import {
   type Cluster,
   checkRecords,
@@ -97,7 +98,7 @@ describe("keyed replicas", { timeout: 60_000 }, () => {
 
   it("keep what was acknowledged through kills and power losses", () =>
     simulateKeyed({ seed: "power", faultPerMillion: 50_000, copies: 0 }, async (cluster) => {
-      await crashInTurn(cluster, 6);
+      await crashInTurn(cluster, sweep(3, 6));
       await settle(cluster);
     }));
 
@@ -212,7 +213,7 @@ describe("the Merkle tree", () => {
         expect(tree.digestOf(0, 0)).toBe(fresh.digestOf(0, 0));
         expect(tree.digestOf(0, 0) === EMPTY).toBe(script.length === 0);
       }),
-      { numRuns: 100, seed: 7 },
+      { numRuns: sweep(30, 100), seed: 7 },
     );
   });
 
@@ -230,7 +231,7 @@ describe("the Merkle tree", () => {
         const keys = [...ours, ...theirs].map(([key]) => key).filter((key) => a.get(key) !== b.get(key));
         expect(new Set(indices)).toEqual(new Set(keys.map(bucketOf)));
       }),
-      { numRuns: 100, seed: 8 },
+      { numRuns: sweep(30, 100), seed: 8 },
     );
   });
 });

@@ -9,6 +9,7 @@ import { Clock } from "../causal/clock.ts";
 import { encodeState, equalStates } from "../crdt.ts";
 import { type OrSet, type OrSetOp, orSet } from "../types/or-set.ts";
 import { integerCodec } from "../value-codec.ts";
+import { sweep } from "../../../tests/sweep.ts";
 import {
   type Cluster,
   checkRecords,
@@ -86,7 +87,7 @@ describe("replicas", { timeout: 120_000 }, () => {
 
   it("keep what was acknowledged through kills and power losses", () =>
     simulateSets({ seed: "power", faultPerMillion: 50_000, copies: 0 }, async (cluster) => {
-      await crashInTurn(cluster, 6);
+      await crashInTurn(cluster, sweep(3, 6));
       await settle(cluster);
     }));
 
@@ -228,7 +229,7 @@ describe("frames and messages", () => {
           expect(read).toEqual(payloads.slice(0, read.length));
         },
       ),
-      { numRuns: 200 },
+      { numRuns: sweep(60, 200) },
     );
   });
 

@@ -3,12 +3,13 @@ import { createHash } from "node:crypto";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { checkLaws, type HistoryUpdate, type LawSubject } from "../laws.ts";
+import { sweep } from "../../../tests/sweep.ts";
 import { merkleRegister } from "./merkle-register.ts";
 import { type MoveOp, moveTree, TREE_ROOT, TREE_TRASH } from "./move-tree.ts";
 import { sha256, toHex } from "./sha256.ts";
 import { integerCodec, textCodec } from "../value-codec.ts";
 
-const CASES = Number(process.env["CRDT_CASES"] ?? 200);
+const CASES = Number(process.env["CRDT_CASES"] ?? sweep(60, 200));
 const ONLY = process.env["CRDT_TYPE"];
 
 function law<S, O>(name: string, subject: LawSubject<S, O>): void {

@@ -132,9 +132,9 @@ describe("trimming the movable tree", () => {
         for (const other of others) expect(equalStates(tree, first!.trimmed, other.trimmed)).toBe(true);
         expect(read(first!.trimmed)).toEqual(read(first!.whole));
       }),
-      { numRuns: sweep(200, 600), seed: 4 },
+      { numRuns: sweep(80, 600), seed: 4 },
     );
-    expect(trims).toBeGreaterThan(sweep(100, 300));
+    expect(trims).toBeGreaterThan(sweep(40, 300));
   });
 
   it("merges trimmed states commutatively, associatively and idempotently", () => {
@@ -154,7 +154,7 @@ describe("trimming the movable tree", () => {
         expect(bytes(join(a!, a!))).toEqual(bytes(a!));
         expect(bytes(decodeState(tree, bytes(a!)))).toEqual(bytes(a!));
       }),
-      { numRuns: 300, seed: 5 },
+      { numRuns: sweep(80, 300), seed: 5 },
     );
   });
 

@@ -3,6 +3,7 @@ import { expect, it } from "vitest";
 import { simulate } from "../../../tests/membership/simulation.ts";
 import { startRoutes } from "../route/routes.ts";
 import { ROUTE_DEFAULTS } from "../route/options.ts";
+import { sweep } from "../../../tests/sweep.ts";
 import { startGm } from "./gm.ts";
 import { GM_DEFAULTS } from "./options.ts";
 import { startProbe } from "./probe.ts";
@@ -24,7 +25,7 @@ it("asks every lost node once in a sweep, from every node, whichever sweep it is
       for (const name of names) topology.isolate(name);
       for (const part of parts) topology.ring(part);
       await run(2_000_000);
-      for (let sweep = 0; sweep < 3; sweep++) {
+      for (let round = 0; round < sweep(2, 3); round++) {
         topology.recommended.length = 0;
         await run(OPTIONS.sweepUs);
         for (const [part, others] of [parts, [...parts].reverse()]) {

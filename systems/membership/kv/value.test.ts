@@ -4,6 +4,7 @@ import { describe, expect, it } from "vitest";
 import { Clock } from "../../crdt/causal/clock.ts";
 import { checkLaws, type Draw } from "../../crdt/laws.ts";
 import { counter, putOver } from "../../crdt/types/registers.ts";
+import { sweep } from "../../../tests/sweep.ts";
 import { entropyCodec, type EntropyMessage } from "./message.ts";
 import { joinEntries, type KvEntry, makeEntry, readEntry, stateOf } from "./entry.ts";
 import { SET } from "./field.ts";
@@ -44,6 +45,7 @@ describe("the value of a key", () => {
       fc.property(fc.array(fc.nat({ max: 63 }), { maxLength: 60, size: "max" }), (script) => {
         expect(checkLaws({ type: kvMap, propose, view }, script)).toBeNull();
       }),
+      { numRuns: sweep(30, 100) },
     );
   });
 
