@@ -5,7 +5,7 @@
  * A violation is recorded, never thrown: the system's bugs end in a verdict, not in an exception of ours.
  */
 import { Agreement } from "./agreement.ts";
-import type { Refusal } from "./engine.ts";
+import type { DenialKind, Refusal } from "./engine.ts";
 import type { PlainData } from "./host.ts";
 
 export type Violation = {
@@ -27,8 +27,7 @@ export type Uncaught = {
 
 /** An add-on or API that Seedbed refused, or a name that did not resolve. */
 export type Denial = {
-  /** "optional": a refused add-on that its importer lists among its optional dependencies. */
-  readonly kind: "refused" | "optional" | "unresolved";
+  readonly kind: DenialKind;
   /** The message of the refusal, or the name. */
   readonly what: string;
   readonly host: string;

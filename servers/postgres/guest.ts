@@ -5,6 +5,7 @@ import * as path from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { runAs } from "../../runtime/guards.ts";
+import { current } from "../../runtime/guards/kit.ts";
 import { type InstalledPackage, requirePackages } from "../../runtime/packages.ts";
 import { ownProgram } from "../../runtime/spawn.ts";
 import type { Program } from "../../sim/host.ts";
@@ -28,6 +29,9 @@ export type PostgresGuestOptions = GuestOptions & {
   readonly engine?: PostgresEngine;
 };
 
+/** For the line `untested:` of a pass. */
+const NO_OVERLAP = 'concurrent transactions, which never overlap on PGlite (engine: "installed")';
+
 /**
  * A Postgres server. Pass its flags in `argv` (docs/servers/postgres.md). Throws UsageError if its engine is not
  * installed.
@@ -38,7 +42,11 @@ export function postgres({ engine = "pglite", ...options }: PostgresGuestOptions
   if (engine !== "pglite")
     throw new UsageError(`postgres(): engine must be "pglite", "seedbed" or "installed", not ${quoted(engine)}.`);
   const argv = ["--image", runAs(null, prepareImage), ...(options.argv ?? [])];
-  return keepingData(guest(postgresServer, { ...options, argv }));
+  const server = guest(postgresServer, { ...options, argv });
+  return keepingData((host) => {
+    current()?.deny?.("untested", NO_OVERLAP);
+    return server(host);
+  });
 }
 
 /** Returns the guest's path of the image. It lies among the packages, whose files a guest can read. */

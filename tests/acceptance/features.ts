@@ -305,6 +305,8 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   },
   postgres: async (project) => {
     expect(await project.expect("seedbed run postgres.scenario.mjs --seed 1")).toContain("answer 42");
+    const summary = await project.expect("seedbed campaign postgres.scenario.mjs --seed 1 --workers 1");
+    expect(summary).toMatch(/untested: .*never overlap on PGlite \(engine: "installed"\)/);
   },
   postgresEngine: async (project) => {
     const scenario = project.read("postgres.scenario.mjs").replace("postgres({", 'postgres({ engine: "seedbed",');
