@@ -61,9 +61,10 @@ export class RealConnection implements Connection {
     });
     socket.on("error", (cause) => {
       this.#error ??= toNetError(cause, "ECONNRESET");
-      // Node would discard what it has read during a pause.
-      const unread: Buffer | null = socket.read();
-      if (unread !== null) this.#tell(() => onData(unread));
+      // Node would discard what it has read during a pause. From Node 26 on, each call returns only one of its buffers.
+      const unread: Buffer[] = [];
+      for (let bytes = socket.read(); bytes !== null; bytes = socket.read()) unread.push(bytes);
+      if (unread.length > 0) this.#tell(() => onData(Buffer.concat(unread)));
     });
     socket.on("close", () => this.#tell(() => handlers.onClose?.(this.#error)));
   }

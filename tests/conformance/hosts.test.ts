@@ -38,8 +38,8 @@ test.each<[string, Step[], ...string[]]>([
   ],
   [
     "a reset during a pause",
-    [pause, write, ["a", (a) => a.connection.reset()], ["b", (b) => b.connection.resume()]],
-    "<ECONNABORTED>|x<ECONNRESET>",
+    [pause, write, write, write, ["a", (a) => a.connection.reset()], ["b", (b) => b.connection.resume()]],
+    "<ECONNABORTED>|xxx<ECONNRESET>",
   ],
 ])("both hosts agree on %s", async (_, steps, ...results) => {
   expect((await expectAgreement([...connecting(), ...steps])).map((it) => it.replaceAll("<open>", ""))).toEqual(

@@ -1,7 +1,7 @@
 /**
  * `npm run test:majors [-- A..B]`: the same seeds on every supported major of Node, with one worker and with two, the
  * latter in another order: every digest must be the same, and the tests of SUITES must pass on each. Exit 1 on any
- * difference. With `--quick`, it only compares a few digests between the running and the newest major.
+ * difference. With `--quick`, it only compares a few digests between the running and the newest major, and tests the production host on the newest.
  */
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
@@ -18,11 +18,12 @@ const SEEDS_DEFAULT = "1..10";
 
 /**
  * Tests whose answer depends on the Node that runs them, as arguments of vitest: frozen digests, what the guards make of
- * Node's own functions, and published packages on Node's own library.
+ * Node's own functions, the production host, and published packages on Node's own library.
  */
 const FILTERS = {
   golden: ["tests/golden"],
   guards: ["--project", "!long", "tests/guards"],
+  host: ["--project", "!long", "tests/conformance"],
   guests: ["tests/guests/packages.long", "-t", "every package outlives"],
 } as const;
 type Suite = keyof typeof FILTERS;
@@ -85,17 +86,23 @@ function campaign(node: NodeBinary, workers: number, seeds: string, names: reado
   };
 }
 
+function outcomeText(hasPassed: boolean | undefined): string {
+  return hasPassed === undefined ? "not run" : hasPassed ? "pass" : "FAIL";
+}
+
 function main(seeds: string, isQuick: boolean): number {
   const [running, newest] = [Number.parseInt(process.versions.node, 10), MAJORS.at(-1)!];
   const majors = isQuick ? [running === newest ? MAJORS[0] : running, newest] : MAJORS;
-  const suites = isQuick ? [] : SUITES;
+  const suites: readonly Suite[] = isQuick ? ["host"] : SUITES;
   const passed = new Map<string, boolean>();
   const rows: Row[] = [];
   const starter = writeStarter();
   const names = [...(isQuick ? QUICK.names : scenarioNames()), path.join(starter, "register.scenario.ts")];
   for (const major of majors) {
     const node = nodeOf(major);
-    for (const suite of suites) passed.set(`${suite} ${node.version}`, passes(node, suite));
+    // A push runs the suites on the running Node anyway.
+    if (!isQuick || major !== running)
+      for (const suite of suites) passed.set(`${suite} ${node.version}`, passes(node, suite));
     for (const workers of isQuick ? [2] : [1, 2]) {
       rows.push(campaign(node, workers, seeds, workers === 1 ? names : names.toReversed()));
       process.stderr.write(`Node ${node.version}, ${workers} workers: ${rows.at(-1)!.seconds.toFixed(0)} s\n`);
@@ -108,7 +115,7 @@ function main(seeds: string, isQuick: boolean): number {
   const body = rows.map(({ node, workers, column, seconds }) => [
     node.version,
     String(workers),
-    ...suites.map((suite) => (passed.get(`${suite} ${node.version}`) === true ? "pass" : "FAIL")),
+    ...suites.map((suite) => outcomeText(passed.get(`${suite} ${node.version}`))),
     String(column.digests.size),
     seconds.toFixed(1),
     String([...column.digests].filter(([run, digest]) => digest !== null && first.get(run) === digest).length),
