@@ -120,6 +120,21 @@ test("in a repository, the workflow goes to the root and runs in the starter's f
 });
 
 test.each([
+  ["node_modules/.modules.yaml", "layoutVersion: 5\npackageManager: pnpm@10.4.1\n", "pnpm@10"],
+  ["node_modules/.modules.yaml", '{\n  "packageManager": "pnpm@11.0.0"\n}', "pnpm@11"],
+  ["package.json", '{ "packageManager": "pnpm@9.15.0+sha512.00" }', "pnpm@9"],
+  ["package.json", '{ "packageManager": "bun@1.3.0" }', "pnpm"],
+])("the workflow installs with the version of pnpm that %s records", (name, text, manager) => {
+  const root = temporary();
+  for (const folder of [".git", "node_modules"]) fs.mkdirSync(path.join(root, folder));
+  for (const [file, content] of Object.entries({ "package.json": "{}", "pnpm-lock.yaml": "", [name]: text }))
+    fs.writeFileSync(path.join(root, file), content);
+  printed(root);
+  const workflow = parse(fs.readFileSync(path.join(root, ".github/workflows/seedbed.yml"), "utf8"));
+  expect(workflow.jobs.campaign.steps[2]).toEqual({ run: `npx --yes ${manager} install` });
+});
+
+test.each([
   [["pnpm-workspace.yaml", "pnpm-lock.yaml"], { run: "npx --yes pnpm install" }],
   [["yarn.lock"], { run: expect.stringContaining("yarn install") }],
   [["package-lock.json"], { run: "npm ci" }],

@@ -106,7 +106,16 @@ function workflowFile(starter: Starter, folder: string): { [name: string]: strin
   const place = { folder: fromRoot(folder), project: fromRoot(project) };
   const words = ["seedbed", ...place.folder.split(/\W+/), starter === REGISTER ? "" : starter.name].filter(Boolean);
   const file = path.join(root, ".github", "workflows", `${words.join("-")}.yml`);
-  return { [path.relative(folder, file)]: workflowOf(starter, place, installIn(project)) };
+  return { [path.relative(folder, file)]: workflowOf(starter, place, withOwnVersion(installIn(project), project)) };
+}
+
+/** Without a version, npx fetches the newest package manager, which may refuse what the project's own installs. */
+function withOwnVersion(install: string | undefined, project: string): string | undefined {
+  // pnpm records its version at each installation, in the same form as the manifest's field.
+  const files = ["package.json", "node_modules/.modules.yaml"].map((name) => path.join(project, name));
+  const text = files.flatMap((file) => (fs.existsSync(file) ? fs.readFileSync(file, "utf8") : [])).join("\n");
+  const [, name, major] = /\bpackageManager"?\s*:\s*["']?(pnpm|bun)@(\d+)/.exec(text) ?? [];
+  return name === undefined ? install : install?.replace(`--yes ${name} `, `--yes ${name}@${major} `);
 }
 
 function workspaceOf(folder: string): string | null {
