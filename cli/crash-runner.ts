@@ -2,7 +2,8 @@
 import type { CrashReport } from "../run/crash/report.ts";
 import { formatDuration } from "../runtime/duration.ts";
 import { UsageError } from "../runtime/errors.ts";
-import { isHeapFull, processorMs, spawnRunner } from "../runtime/spawn.ts";
+import { deathOf } from "../runtime/last-words.ts";
+import { processorMs, spawnRunner } from "../runtime/spawn.ts";
 import type { CrashJob, CrashMessage, StuckBoot } from "./crash/messages.ts";
 
 export type Supervision = {
@@ -52,9 +53,15 @@ function attempt(job: CrashJob, { timeoutMs, onProgress }: Supervision): Promise
       else if (message.type === "report") resolve(message.report);
       else reject(message.isUsage ? new UsageError(message.message) : new Error(message.message));
     });
-    child.on("error", reject).on("close", (code, signal) => {
-      if (boot > 0 && isHeapFull(child)) resolve({ boot, reason: `it needs more than ${HEAP_MB} MiB of memory` });
-      else reject(new Error(`the process of the crash check ended with ${signal ?? `exit code ${code}`}`));
+    child.on("error", reject).on("close", async (code, signal) => {
+      const { isOutOfMemory, lines } = await deathOf(child);
+      if (boot > 0 && isOutOfMemory) resolve({ boot, reason: `it needs more than ${HEAP_MB} MiB of memory` });
+      else
+        reject(
+          new Error(
+            `the process of the crash check ended with ${signal ?? `exit code ${code}`}\n${lines.slice(1).join("\n")}`.trim(),
+          ),
+        );
     });
     child.send(job, () => {});
   }).finally(() => {

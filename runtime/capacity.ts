@@ -13,19 +13,36 @@ export function defaultWorkers(
   read: typeof textOf = textOf,
   memoryBytes: number = os.totalmem(),
 ): number {
-  const fitting = (bytes: number): number => (bytes > 0 ? (bytes / MIB - PARENT_MB) / RESIDENT_MB_MAX : cores);
-  const limits = [cores, fitting(memoryBytes)];
-  for (const [, controllers, group] of read("/proc/self/cgroup").matchAll(/^\d+:([^:]*):(.*)$/gm)) {
-    // A container may see its own group at the root of the mount, although the path is the host's.
-    for (const names = group!.split("/"); names.length > 0; names.pop()) {
-      const file = (name: string): string => read(`/sys/fs/cgroup/${controllers}${names.join("/")}/${name}`);
-      const [quota, period = file("cpu.cfs_period_us")] = (file("cpu.max") || file("cpu.cfs_quota_us")).split(" ");
-      // Without a limit, a file is absent or contains "max" or -1.
-      if (Number(quota) > 0 && Number(period) > 0) limits.push(Number(quota) / Number(period));
-      for (const name of ["max", "high", "limit_in_bytes"]) limits.push(fitting(Number(file(`memory.${name}`))));
-    }
+  const limits = [cores, workersMbMax(read, memoryBytes) / RESIDENT_MB_MAX];
+  for (const file of controlGroups(read)) {
+    const [quota, period = file("cpu.cfs_period_us")] = (file("cpu.max") || file("cpu.cfs_quota_us")).split(" ");
+    if (Number(quota) > 0 && Number(period) > 0) limits.push(Number(quota) / Number(period));
   }
   return Math.max(1, Math.floor(Math.min(...limits)));
+}
+
+/** The memory that all workers together may have, within that of the machine and of its control groups. */
+export function workersMbMax(read: typeof textOf = textOf, memoryBytes: number = os.totalmem()): number {
+  const ofGroups = controlGroups(read).flatMap((file) =>
+    ["max", "high", "limit_in_bytes"].map((name) => Number(file(`memory.${name}`))),
+  );
+  return Math.min(...[memoryBytes, ...ofGroups].filter((bytes) => bytes > 0)) / MIB - PARENT_MB;
+}
+
+/** How many processes Linux has killed for lack of memory since it booted; 0 elsewhere. */
+export function kernelMemoryKills(): number {
+  return Number(/^oom_kill (\d+)$/m.exec(textOf("/proc/vmstat"))?.[1] ?? 0);
+}
+
+/** Each reads the files of one group or of an ancestor. Without a limit, a file is absent or contains "max" or -1. */
+function controlGroups(read: typeof textOf): ((name: string) => string)[] {
+  return [...read("/proc/self/cgroup").matchAll(/^\d+:([^:]*):(.*)$/gm)].flatMap(([, controllers, group]) =>
+    // A container may see its own group at the root of the mount, although the path is the host's.
+    group!.split("/").map((_, i, names) => {
+      const folder = `/sys/fs/cgroup/${controllers}${names.slice(0, i + 1).join("/")}`;
+      return (name: string): string => read(`${folder}/${name}`);
+    }),
+  );
 }
 
 function textOf(file: string): string {

@@ -7,6 +7,7 @@ import * as fs from "node:fs";
 import type { Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 import { setFlagsFromString } from "node:v8";
+import { keepLastWords } from "./last-words.ts";
 import { WATCHDOG_DESCRIPTOR, WATCHDOG_VARIABLE } from "./watchdog.ts";
 
 export type SpawnOptions = {
@@ -60,18 +61,14 @@ export function spawnRunner(options: SpawnOptions): ChildProcess {
     ...(options.execPath === undefined ? {} : { execPath: options.execPath }),
     ...(env === undefined ? {} : { env: { ...process.env, ...env } }),
     serialization: "json",
-    // What a system prints must not mix with results; a crash report of the engine is of no use to the user either.
-    stdio: ["ignore", "ignore", "ignore", "ipc", ...(hasWatchdog ? ["pipe" as const] : [])],
+    // What a system prints must not mix with results. Its standard error only explains its death.
+    stdio: ["ignore", "ignore", "pipe", "ipc", ...(hasWatchdog ? ["pipe" as const] : [])],
     // A Ctrl-C in the terminal reaches the parent alone, which then ends its runners itself.
     detached: process.platform !== "win32",
   });
   (child.stdio?.[WATCHDOG_DESCRIPTOR] as Socket | undefined)?.on("error", () => {}).unref();
+  keepLastWords(child);
   return child;
-}
-
-/** Whether a runner has ended because its heap was full, in which case V8 aborts the process. */
-export function isHeapFull({ exitCode, signalCode }: ChildProcess): boolean {
-  return signalCode === "SIGABRT" || signalCode === "SIGTRAP" || exitCode === 134;
 }
 
 /** For a process that simulates, next to others on all cores. */

@@ -4,7 +4,8 @@
  */
 import type { ChildProcess } from "node:child_process";
 import { OVERLAY_VARIABLE } from "../../runtime/loader/overlay.mjs";
-import { isHeapFull, processorMs, residentBytes, spawnRunner } from "../../runtime/spawn.ts";
+import { deathOf } from "../../runtime/last-words.ts";
+import { processorMs, residentBytes, spawnRunner } from "../../runtime/spawn.ts";
 import type { ScenarioRef } from "../catalog.ts";
 import type { FromRunner, Outcome, Request } from "./protocol.ts";
 import { SWITCH_VARIABLE, type SwitchOptions } from "./switch.ts";
@@ -100,8 +101,8 @@ export class Subject {
         release();
         resolve(message);
       };
-      const onExit = (code: number | null, killer: string | null): void => {
-        if (isHeapFull(child)) end("memory", `the heap grew beyond ${HEAP_MB_MAX} MiB`);
+      const onExit = async (code: number | null, killer: string | null): Promise<void> => {
+        if ((await deathOf(child)).isOutOfMemory) end("memory", `the heap grew beyond ${HEAP_MB_MAX} MiB`);
         else end("error", `the process ended with ${killer ?? `exit code ${code}`}`);
       };
       const watch = setInterval(() => {

@@ -3,9 +3,11 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
+import { workersMbMax } from "../../runtime/capacity.ts";
 import { tierFlags } from "../../runtime/spawn.ts";
 import { Pool } from "./pool.ts";
 import type { Job } from "./protocol.ts";
+import { repeatMbMax } from "./runner-limits.ts";
 
 /** A runner that answers its jobs in turn with its process; seed "crash" ends it, seed "flags" asks for those of its engine. */
 const RUNNER = `
@@ -14,6 +16,8 @@ process.send({ type: "ready" });
 process.on("message", ({ job }) => {
   turn = turn.then(() => new Promise((then) => setTimeout(then, 20))).then(() => {
     if (job.input.seed === "crash") process.exit(1);
+    if (job.input.seed === "abort") { console.error("an assertion \\x1b[2Jfailed"); process.abort(); }
+    if (job.input.seed === "heap") { console.error("FATAL ERROR: Reached heap limit Allocation failed - JavaScript heap out of memory"); process.abort(); }
     const digest = job.input.seed === "flags" ? process.execArgv.join(" ") : String(process.pid);
     process.send({ type: "done", id: job.id, summary: { digest, properties: [] }, wallMs: 0, cpuMs: 0, details: null });
   });
@@ -72,6 +76,25 @@ test("a runner that ends takes its own run with it and no other", async () => {
   const results = await run(["1", "crash", "3", "4", "5", "6", "7"], 2);
   expect(results[1]).toBe("killed: crash");
   expect(results.filter((pid) => /^\d+$/.test(pid))).toHaveLength(6);
+});
+
+test("a dead runner is described by its last words, and not by its signal", async () => {
+  const results = [];
+  const onResult = (_job, { reason, advice }) => void results.push({ reason, advice });
+  const pool = new Pool({ workers: 1, runMsMax: 30_000, residentMbMax: 900, entry, onResult });
+  await pool.run([jobOf(0, "abort"), jobOf(1, "heap")]);
+  pool.close();
+  expect(results.map(({ reason }) => reason)).toEqual(["killed: crash", "killed: memory"]);
+  expect(results[0].advice).toMatch(
+    /^The process ended with SIGABRT\. Its last output:\n {2}an assertion \\\w+\[2Jfailed/,
+  );
+});
+
+test("a repeat gets more memory than a run, but not more than the container has", () => {
+  const container = (file: string) =>
+    ({ "/proc/self/cgroup": "0::/", "/sys/fs/cgroup//memory.max": "2147483648" })[file] ?? "";
+  expect(repeatMbMax(900, workersMbMax(container, 64e9))).toBe(1_848);
+  expect([500, 64_000].map((availableMb) => repeatMbMax(900, availableMb))).toEqual([900, 2_948]);
 });
 
 test("jobs are made when runners will soon be free for them, and none after the waiting ones were dropped", async () => {

@@ -9,7 +9,14 @@ import type { Measurement } from "../coverage/measurement.ts";
 import type { FromRunner, Job, ToRunner } from "./protocol.ts";
 import { RUN_MS_MAX, RunClock } from "./run-clock.ts";
 import { releaseRunner, startRunner, type Use } from "./runner-process.ts";
-import { enforceLimits, type Killed, killedOf, type RunnerLimits, type WatchedRunner } from "./runner-limits.ts";
+import {
+  enforceLimits,
+  type Killed,
+  killedOf,
+  noteDeath,
+  type RunnerLimits,
+  type WatchedRunner,
+} from "./runner-limits.ts";
 
 export type { Killed, KillReason } from "./runner-limits.ts";
 
@@ -155,7 +162,7 @@ export class Pool {
     };
     this.#runners.add(runner);
     child.on("message", (message: FromRunner) => this.#onMessage(runner, message));
-    child.on("exit", () => this.#onExit(runner));
+    child.on("exit", () => void noteDeath(runner, runner.sent.length > 0).then(() => this.#onExit(runner)));
     child.on("error", () => this.#onExit(runner));
     if (measurement !== undefined)
       child.send({ type: "measure", selection: measurement.selection } satisfies ToRunner, () => {});

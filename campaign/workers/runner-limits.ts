@@ -1,7 +1,8 @@
 /** Kills a runner that takes too long or grows too large. That is a backstop, and never a verdict about the system. */
 import type { ChildProcess } from "node:child_process";
+import { workersMbMax } from "../../runtime/capacity.ts";
+import { deathOf } from "../../runtime/last-words.ts";
 import { OPEN_CALLS, type RunSettings } from "../../runtime/progress.ts";
-import { isHeapFull } from "../../runtime/spawn.ts";
 import { askRunner } from "../../runtime/watchdog.ts";
 import type { RunClock } from "./run-clock.ts";
 
@@ -44,10 +45,15 @@ export type WatchedRunner = {
 /** An array that grows needs its old and its new storage at once. */
 export const LOOP_MB = 2_048;
 
+/** Beyond the container's memory, the kernel would choose what to kill, and may choose the campaign itself. */
+export function repeatMbMax(residentMbMax: number, availableMb: number = workersMbMax()): number {
+  return Math.max(residentMbMax, Math.min(residentMbMax + LOOP_MB, availableMb));
+}
+
 export async function enforceLimits(runner: WatchedRunner, bytes: number, limits: RunnerLimits): Promise<void> {
   const [{ clock }, { residentMbMax, loop }, nowMs] = [runner, limits, Date.now()];
-  if (bytes > (residentMbMax + (loop === undefined ? 0 : LOOP_MB)) * 1024 * 1024)
-    return kill(runner, { reason: "killed: memory" });
+  const mbMax = loop === undefined ? residentMbMax : repeatMbMax(residentMbMax);
+  if (bytes > mbMax * 1024 * 1024) return kill(runner, { reason: "killed: memory" });
   if (runner.isAsked === true || !clock.isOver(nowMs)) return;
   runner.isAsked = true;
   // From here on, the pool takes no result.
@@ -68,10 +74,19 @@ export async function enforceLimits(runner: WatchedRunner, bytes: number, limits
 }
 
 /** For a runner that has exited in the midst of a run. */
-export function killedOf({ killing, process, settings, openCalls }: WatchedRunner): Killed {
-  const cause = killing ?? { reason: isHeapFull(process) ? "killed: memory" : "killed: crash" };
+export function killedOf({ killing, settings, openCalls }: WatchedRunner): Killed {
+  const cause = killing ?? { reason: "killed: crash" };
   const killed: Killed = { ...cause, ...(settings && { settings }) };
   return openCalls ? { ...killed, advice: `${killed.advice ?? ""}\n${OPEN_CALLS}${openCalls}`.trim() } : killed;
+}
+
+/** For a runner that has exited. If it died by itself in a run, its last words decide the reason. */
+export async function noteDeath(runner: WatchedRunner, wasBusy: boolean): Promise<void> {
+  if (!wasBusy || runner.killing !== null) return;
+  // It gets no further job while they are read.
+  runner.killing = { reason: "killed: crash" };
+  const { isOutOfMemory, lines } = await deathOf(runner.process);
+  runner.killing = isOutOfMemory ? { reason: "killed: memory" } : { reason: "killed: crash", advice: lines.join("\n") };
 }
 
 function kill(runner: WatchedRunner, killed: Killed): void {
