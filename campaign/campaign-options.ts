@@ -48,6 +48,8 @@ export type CampaignOptions = {
   readonly isVerifyingAll?: boolean;
   /** False disables the monitors. Default: true. */
   readonly hasMonitors?: boolean;
+  /** Find the functions of imported packages that are not called, for `tested.functions`. It slows the first runs. */
+  readonly countsCalls?: boolean;
   /** The runs use a fixed plan. If none of its faults is injected in a scenario, the verdict is unknown. */
   readonly isPlanGiven?: boolean;
   /** Which runs are validated against the specification of their scenario. Default: a sample. */
@@ -90,6 +92,7 @@ export type RunningOptions = Pick<
   | "newPerRunMin"
   | "isVerifyingAll"
   | "hasMonitors"
+  | "countsCalls"
   | "validation"
 >;
 

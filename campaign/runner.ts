@@ -14,7 +14,7 @@ import { execute } from "../run/execute.ts";
 import type { FailureDetails, FromRunner, Job, ToRunner } from "./workers/protocol.ts";
 import type { RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
-import { importedPackages } from "../runtime/guest-scripts.ts";
+import { importedPackages, ownModules } from "../runtime/guest-scripts.ts";
 
 startWatchdog();
 // For good: to install them for each run costs milliseconds, and between runs they pass through.
@@ -76,15 +76,17 @@ async function runJob(job: Job): Promise<void> {
     const wallMs = Number((process.hrtime.bigint() - start) / 1000n) / 1000;
     const { user, system } = process.cpuUsage(cpu);
     const { input: _input, ...summary } = outcome.result;
-    if (importedPackages.size > 0 && collector === null && summary.tested !== undefined) {
+    if (collector !== null && selection !== null) send({ type: "coverage", scripts: collector.take(selection) });
+    if (importedPackages.size > 0 && (job.countsCalls === true || collector !== null) && summary.tested !== undefined) {
       const counts =
         scenario.faults.hasActions && !scenario.script && !input.workload && !job.isDisturbed && !job.isTracing;
-      Object.assign(summary.tested, (await import("./coverage/calls.ts")).measureCalls(counts ? scenario.name : null));
+      const { measureCalls } = await import("./coverage/calls.ts");
+      Object.assign(summary.tested, measureCalls(counts ? scenario.name : null, collector?.latest));
     }
     for (const each of importedPackages.values()) each.exports = undefined;
+    ownModules.clear();
     const failed = input.workload === undefined ? [] : failedOperations(outcome);
     const isWanted = job.isTracing || outcome.result.verdict !== "held";
-    if (collector !== null && selection !== null) send({ type: "coverage", scripts: collector.take(selection) });
     send({
       type: "done",
       id: job.id,

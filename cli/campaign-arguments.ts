@@ -248,6 +248,7 @@ export function optionsOf(args: CampaignArguments): RunningOptions {
     ...(args.until === undefined ? {} : { newPerRunMin: newPerRunOf(args.until) }),
     isVerifyingAll: args.verifyDeterminism,
     hasMonitors: args.monitors,
+    countsCalls: args.verbose,
     validation: validationMode(args.validate),
   };
 }

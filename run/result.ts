@@ -98,7 +98,10 @@ export type OperationRow = {
 export type Tested = {
   /** The names after the first 100 of a run share the row "(other operations)". An action has "actions.NAME". */
   readonly operations: { readonly [f: string]: OperationRow };
-  /** Only in a campaign. For each public function of an imported package, as "PACKAGE NAME": 0 if it was not called. */
+  /**
+   * Only in a campaign with `--verbose` or `--coverage`. For each public function of an imported package, as
+   * "PACKAGE NAME": 0 if it was not called.
+   */
   readonly functions?: Counts;
   /** The runs that `functions` covers: the first few of each worker. */
   readonly measuredRuns?: number;

@@ -19,6 +19,8 @@ export type ImportedPackage = { readonly name: string; readonly file: string; ex
 /** Both are by the path of a file in the guest. */
 export const importedPackages: Map<string, ImportedPackage> = new Map();
 export const guestScriptsByName: Map<string, GuestScript> = new Map();
+/** The paths of the modules outside of packages that guests have loaded. A worker clears it after each run. */
+export const ownModules: Set<string> = new Set();
 
 const scripts = new Map<string, GuestScript>();
 let mapUrlOf: ((script: GuestScript) => string) | null = null;

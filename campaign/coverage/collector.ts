@@ -13,6 +13,8 @@ export class Collector {
   #parsed: Debugger.ScriptParsedEventDataType[] = [];
   /** The scripts that hold selected files, by script id. `offset`: where their code begins, after a guest's wrapper. */
   readonly #scripts = new Map<string, { readonly key: string; readonly offset: number }>();
+  /** What the last call of `take` has read, of all scripts. */
+  latest: readonly Profiler.ScriptCoverage[] = [];
 
   constructor() {
     this.#session.connect();
@@ -29,10 +31,8 @@ export class Collector {
   /** What was executed since the last call. The selection must be the same in every call. */
   take(selection: Selection): ScriptCounts[] {
     const counts = this.#newScripts(selection);
-    for (const { scriptId, functions } of post<Profiler.TakePreciseCoverageReturnType>(
-      this.#session,
-      "Profiler.takePreciseCoverage",
-    ).result) {
+    this.latest = post<Profiler.TakePreciseCoverageReturnType>(this.#session, "Profiler.takePreciseCoverage").result;
+    for (const { scriptId, functions } of this.latest) {
       const script = this.#scripts.get(scriptId);
       if (script === undefined) continue;
       const steps = stepsOf(functions.flatMap(({ ranges }) => ranges));

@@ -91,6 +91,7 @@ const job = z.strictObject({
   }),
   hasMonitors: z.boolean(),
   hasStates: flag,
+  countsCalls: flag,
   isDeepChecking: z.boolean(),
   isSampling: flag,
   isDisturbed: flag,

@@ -19,6 +19,7 @@ export function jobOf(run: PlannedRun, options: RunningOptions, isGuided: boolea
     input: run.input,
     hasMonitors,
     hasStates: isGuided || newPerRunMin !== undefined,
+    ...(options.countsCalls === true && { countsCalls: true }),
     isDeepChecking: false,
     isTracing: false,
     isValidating: isValidated(isWanted ? "all" : validation, scenario, nameOf(run).seed, runCount),

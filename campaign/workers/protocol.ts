@@ -14,6 +14,7 @@ export type Job = {
   readonly input: RunInput;
   readonly hasMonitors: boolean;
   readonly hasStates?: boolean;
+  readonly countsCalls?: boolean;
   /** With deep checks, for the second execution of a sampled run. */
   readonly isDeepChecking: boolean;
   readonly isSampling?: boolean;
