@@ -4,6 +4,7 @@ import { UsageError } from "../../runtime/errors.ts";
 import { flowsText, parseFlows } from "./file.ts";
 import { routeOfStep } from "./flow.ts";
 import { parseResponse } from "./http.ts";
+import { valuesIn } from "./html.ts";
 import { Session } from "./session.ts";
 
 const fileOf = (...steps) => JSON.stringify({ format: 1, flows: [{ name: "a", steps }] });
@@ -107,4 +108,14 @@ test("a response is read once it is complete, and not before", () => {
   );
   fc.assert(property, { seed: 2, numRuns: 30 });
   expect(parseResponse(Buffer.from("SSH-2.0\r\n\r\n"), "GET", false)).toBe("the response is not HTTP");
+});
+
+test("a page is read as a browser reads it", () => {
+  const html = `<a href="/a?x=1&copy=2">Caf&eacute; <b title="a > b">menu</b></a><xmp><input name=text></xmp>
+    <table><form action="/b"><tr><td><input type=hidden name=token value="&lpar;1&rpar;"></form></table>`;
+  expect(valuesIn(html, "/")).toMatchObject({
+    link: { "Café menu": "/a?x=1&copy=2" },
+    forms: [{ action: "/b", hidden: [["token", "(1)"]] }],
+  });
+  expect(Object.keys(valuesIn(html, "/").input)).toEqual(["token"]);
 });

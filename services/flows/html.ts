@@ -1,3 +1,4 @@
+import { type DefaultTreeAdapterTypes, parse } from "parse5";
 import type { PlainJson } from "../../checkers/history.ts";
 import { entriesOf } from "./form.ts";
 
@@ -6,13 +7,10 @@ export type Form = { readonly action: string; readonly hidden: [name: string, va
 /** The values of an HTML page that a flow can refer to. Of several with one name, the first counts. */
 export type PageValues = Record<"input" | "meta" | "link" | "form", { [name: string]: string }>;
 
-/** A comment, an element whose content is not markup, or a start tag. */
-const TAG =
-  /<!--.*?(?:-->|$)|<(script|style|textarea|title)[\s>].*?(?:<\/\1|$)|<([a-z][^\s/>]*)((?:=\s*"[^"]*"|=\s*'[^']*'|[^>])*)>?/gis;
-const ATTRIBUTE = /([^\s/=]+)(?:\s*=\s*(?:"([^"]*)"|'([^']*)'|(\S*)))?/g;
+type Node = DefaultTreeAdapterTypes.Node;
+
 /** Those that template engines write when they escape a value. */
 const ENTITIES = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'", nbsp: "\u00a0" };
-const LINK_CHARS_MAX = 5_000;
 
 /** Links and the actions of forms become paths. `path` is the page's own. `passwords` are the names of such inputs. */
 export function valuesIn(
@@ -28,11 +26,8 @@ export function valuesIn(
     const url = URL.canParse(target, origin) ? new URL(target, origin) : null;
     return url?.protocol.startsWith("http") ? url.pathname + url.search : target;
   };
-  for (const { 0: whole, 2: element, 3: rest = "", index } of html.matchAll(TAG)) {
-    const pairs = [...rest.matchAll(ATTRIBUTE)].map(([, name, ...value]) => [
-      name!.toLowerCase(),
-      unescaped(value.join("")),
-    ]);
+  for (const element of nodesIn(parse(html, { scriptingEnabled: false }))) {
+    if (!("tagName" in element)) continue;
     const {
       id,
       name,
@@ -41,26 +36,36 @@ export function valuesIn(
       content = "",
       href,
       rel,
-      type,
+      type = "",
       action = "",
-    } = Object.fromEntries(pairs.reverse());
+    } = Object.fromEntries(element.attrs.map((each) => [each.name, each.value]));
     const add = (values: PageValues["input"], found: string, ...keys: (string | undefined)[]): void => {
       for (const key of keys) if (key) values[key] ??= found;
     };
-    const tag = element?.toLowerCase();
+    const tag = element.tagName;
     if (tag === "input") add(input, value, name ?? id);
-    if (tag === "input" && /^password$/i.test(type)) passwords.push(name ?? id);
+    if (tag === "input" && /^password$/i.test(type)) passwords.push(name ?? id ?? "");
     if (tag === "meta") add(meta, content, name, property);
     if (tag === "form") add(form, pathOf(action), String(forms.length), id, name);
     if (tag === "form") forms.push({ action: pathOf(action), hidden: [] });
     if (tag === "input" && name && /^hidden$/i.test(type)) forms.at(-1)?.hidden.push([name, value]);
     if (href === undefined) continue;
     if (tag === "base") base = pathOf(href);
-    const inner = tag === "a" ? html.slice(index + whole.length, index + LINK_CHARS_MAX).split(/<\/?a[\s>]/i)[0]! : "";
-    const text = unescaped(inner.replace(/<[^<>]*>/g, "")).replace(/\s+/g, " ");
+    const texts = tag === "a" ? [...nodesIn(element)].map((each) => ("value" in each ? each.value : "")) : [];
+    const text = texts.join("").replace(/\s+/g, " ");
     if (tag === "a" || tag === "link") add(link, pathOf(href), text.trim(), id, rel);
   }
   return { input, meta, link, form, forms, passwords };
+}
+
+/** In the order of the document, and without recursion, since a page may nest deeply. */
+function* nodesIn(root: Node): Generator<Node> {
+  const pending = [root];
+  for (let node = pending.pop(); node !== undefined; node = pending.pop()) {
+    yield node;
+    const parent = "content" in node ? node.content : node;
+    if ("childNodes" in parent) for (const child of parent.childNodes.toReversed()) pending.push(child);
+  }
 }
 
 /** The hidden inputs of the form with this action that fits `body` best. An input with several values is left out. */
