@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { failuresOf } from "./coverage.ts";
 import { troubleLines, unservedLines } from "./found.ts";
+import { requireLoadable } from "./scenario-text.ts";
 
 const looked = (more) => ({
   hosts: { api: { port: 80 } },
@@ -45,4 +46,18 @@ test.each([
 ])("the service is blamed for %j: %s", (request, isBlamed) => {
   const spoken = { api: { speaks: "http", requests: [request], crashes: [] } };
   expect(failuresOf(looked({ spoken, replayed: [] })).length > 0).toBe(isBlamed);
+});
+
+test("a scenario that could not be loaded is not written", () => {
+  const draftAt = (address) => ({
+    application: {
+      name: "app",
+      hosts: { api: { entry: "./a.js", port: 80 }, db: { server: "postgres", at: [address] } },
+      requests: { "GET /": {} },
+    },
+  });
+  expect(() => requireLoadable(draftAt("!la-ehol!:5432"))).toThrow(
+    /^No scenario was written.*"!la-ehol!:5432".*\n.*--env/,
+  );
+  requireLoadable(draftAt("db.internal:5432"));
 });

@@ -27,7 +27,7 @@ import { writesIn } from "../../services/discovery/unsent.ts";
 import { projectFilesOf, sourcesOf } from "../../services/project/project-files.ts";
 import { programsOf, relative, withDeclaredReplicas } from "../../services/project/programs.ts";
 import { existingFile, projectOf, REAL_PROCESSES, unstartedIn } from "../../services/project/project.ts";
-import { scenarioText } from "./scenario-text.ts";
+import { requireLoadable, scenarioText } from "./scenario-text.ts";
 import { migrated, postgresLines, type Setup } from "../../services/project/setup.ts";
 
 export type PrepareArguments = {
@@ -189,6 +189,7 @@ export function prepare(
     if (keys.at(-2) === "env" && text === flagged[name]) return hidden[name]!;
     return keys.some((key) => /^(?:env|argv|headers|body|gap)$/.test(key)) ? keeper.inText(text, name) : text;
   });
+  requireLoadable(safe);
   const texts = { [file]: scenarioText(safe), ...(generated === null ? {} : { [own]: generated }) };
   writeGenerated(texts);
   say(Object.keys(texts).map((each) => `wrote ${path.relative(process.cwd(), each)}`));

@@ -3,6 +3,8 @@ import { SERVERS } from "../../servers/kinds.ts";
 import { SQL_EXAMPLE } from "../../servers/query.ts";
 import type { Application, Missing } from "../../services/probe/looked.ts";
 import type { Processes } from "../../services/processes/definition.ts";
+import { requireApplication } from "../../services/definition-schema.ts";
+import { UsageError } from "../../runtime/errors.ts";
 import { escapeControls } from "../../runtime/printable.ts";
 
 export type Draft = {
@@ -16,6 +18,19 @@ export type Draft = {
   /** What is written by one request is read by another. */
   readonly remembers: { readonly write: string; readonly read: string; readonly keeps: "last" | "all" } | null;
 };
+
+/** Throws UsageError for a draft whose scenario could not be loaded, as after a connection to a malformed address. */
+export function requireLoadable({ application }: Draft): void {
+  try {
+    requireApplication(application);
+  } catch (error) {
+    if (!(error instanceof TypeError)) throw error;
+    const advice = "If a variable is the cause, give it a value with --env NAME=VALUE.";
+    throw new UsageError(
+      `No scenario was written, because it would be invalid: ${error.message.split("\n")[0]}\n${advice}`,
+    );
+  }
+}
 
 export function scenarioText({ application, env, failing, missing, remembers }: Draft): string {
   const { name, hosts, requests = {}, routes = {}, setup = [], jobs = [], ...others } = application;

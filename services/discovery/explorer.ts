@@ -13,7 +13,7 @@ import { Journal } from "./journal.ts";
 import { type Role, roleOf } from "./order.ts";
 import { type Entity, PERSON, Pool } from "./pool.ts";
 import { nameOf, type Route, resourceOf } from "./routes.ts";
-import { type Attempt, type Encoding, isAccepted, isDenied, search, type Target } from "./search.ts";
+import { type Attempt, type Encoding, isAccepted, isConflict, isDenied, search, type Target } from "./search.ts";
 import type { Sources } from "./sources.ts";
 import { IDENTITY, identityHeaders, isWrapperIn, knownValues, type Situation } from "./supply.ts";
 import { enlarged, type Supply, valuesOf } from "./values.ts";
@@ -33,6 +33,8 @@ export type Visit = {
   readonly about?: Entity;
   /** It should name another object of the same kind, such as a parent. */
   readonly hasPeer?: boolean;
+  /** It sends a new address and name instead of the account's own. */
+  readonly hasNewIdentity?: boolean;
   /** It sends large amounts. */
   readonly isLarge?: boolean;
   /** The only value for a field of this name, if there is one. */
@@ -136,6 +138,9 @@ export class Explorer {
     });
     const { scheme } = attempt.target;
     if (scheme !== null && !isDenied(attempt.outcome)) this.#schemes = distinct([scheme, ...this.#schemes]);
+    // What looks like an update of the account may create another one.
+    if (role === "update" && kind === "user" && !visit.hasNewIdentity && isConflict(attempt.outcome))
+      return this.visit(route, { ...visit, hasNewIdentity: true });
     if (!isAccepted(attempt.outcome)) return { ...attempt, created: undefined };
     if (guess !== null && !guess.isEmpty) this.#fields.set(route, guess.fields);
     if (guess !== null && !guess.isEmpty && (role === "create" || role === "sign-up"))

@@ -64,6 +64,14 @@ export function isDenied({ response }: Outcome): boolean {
   return response.status >= 400 && DENIAL.test(response.text.slice(0, 300));
 }
 
+/** Whether a value that must be unique was taken. */
+export function isConflict({ request, response }: Outcome): boolean {
+  if (response.status === null || response.status < 400) return false;
+  return (
+    response.status === 409 || complaintsIn(response.text, request.path).some(({ verdict }) => verdict === "taken")
+  );
+}
+
 function isSentToLogin({ status, headers }: Outcome["response"] & { readonly status: number }): boolean {
   return status === 302 && headers.some(([name, value]) => name === "location" && /\/(?:log|sign)-?in\?\w/.test(value));
 }

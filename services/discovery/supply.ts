@@ -18,6 +18,7 @@ export type Situation = {
   readonly sources: Sources;
   readonly outsideIds: readonly string[];
   readonly hasPeer?: boolean;
+  readonly hasNewIdentity?: boolean;
   readonly given?: ((name: string) => string | undefined) | undefined;
   /** References to the tokens and codes that responses have held, by their plain names. */
   readonly secrets: ReadonlyMap<string, string>;
@@ -55,7 +56,9 @@ export function knownValues(situation: Situation, path: readonly string[]): Retu
     // Another address would lock the account out of its next login.
     const isAccount = PERSON.test(resourceOf(route.path)) || /\/account$/.test(route.path);
     if (role === "update")
-      return isAccount && own.length > 0 ? { values: own.slice(0, 1), isFinal: true } : { values: [] };
+      return isAccount && own.length > 0 && !situation.hasNewIdentity
+        ? { values: own.slice(0, 1), isFinal: true }
+        : { values: [] };
     if (role !== "credentials" && ABOUT_SELF.test(route.path)) return { values: own.slice(0, 1) };
     const isForOther = other !== null && (ABOUT_OTHERS.test(route.path) || TAKER.test(name));
     return { values: isForOther ? identityOf(other, /mail/.test(name) ? "email" : "username").slice(0, 1) : [] };

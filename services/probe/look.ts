@@ -83,7 +83,8 @@ async function lookOnce(probe: Probe, findings: Findings, request: LookRequest):
   const { client } = request;
   const { trouble, layout, control } = probe;
   const isProgram = (host: string | null): boolean => layout.programs.some(({ name }) => name === host);
-  const printed = control.world.prints.filter(({ host }) => isProgram(host)).map(({ text }) => text);
+  const output = control.world.prints.filter(({ host }) => isProgram(host)).map(({ text }) => text);
+  const printed = output.length === 0 && trouble !== null ? loggedBy(probe) : output;
   const operations = client === null ? null : await operationsOf(probe, client);
   const early = jobsIn(probe);
   const spoken: { [program: string]: Spoken } = {};
@@ -127,6 +128,22 @@ async function lookOnce(probe: Probe, findings: Findings, request: LookRequest):
     // Last, since it runs timers early.
     unreached: { ...unreached, ...(request.flows && (await delayedWrites(probe, early, WORKING_US / 1000))) },
   };
+}
+
+/** The last lines of the text files that the programs have written, each after its file's name. */
+function loggedBy({ layout, control }: Probe): string[] {
+  const files = layout.programs.flatMap(({ name }) => control.host(name).disk.visibleFiles());
+  // Only the last lines are shown, so logs come last.
+  const isLog = ({ path }: { readonly path: string }): number => Number(/log|err/i.test(path));
+  return files
+    .toSorted((x, y) => isLog(x) - isLog(y))
+    .flatMap(({ path, bytes }) => {
+      const lines = bytes.includes(0) ? [] : Buffer.from(bytes).toString().split("\n");
+      return lines
+        .filter((line) => line.trim() !== "")
+        .slice(-PRINTED_MAX)
+        .map((line) => `${path}: ${line}`);
+    });
 }
 
 /** Other methods have the right to keep something. */

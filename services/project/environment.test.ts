@@ -109,6 +109,21 @@ test("a value that an example only describes is filled in", () => {
   expect(read({ ".env.example": example, "a.js": "port" }).env).toEqual(env);
 });
 
+test.each([
+  ["POSTGRESQL_PORT=<db-port>", "5432"],
+  ["REDIS_PORT=<port2>", "6379"],
+  ["PORT=<your port>", "3000"],
+  ["POSTGRESQL_HOST=<db-host>", "localhost"],
+  ["MONGO_URI=<uri>", "mongodb://app@localhost/app"],
+  ["DATABASE_URL=<fill me in>", "postgres://app@localhost/app"],
+  ["API=http://<host>:<port>/v1", "http://localhost:3000/v1"],
+  ["DB_USER=<user>", "app"],
+  ["JWT_SECRET=<secret>", expect.stringMatching(/^[^<]{64}$/)],
+  ["MAIL_FROM=Shop <shop@example.com>", "Shop <shop@example.com>"],
+])("the blank in the example %s is filled in by its name", (line, value) => {
+  expect(Object.values(read({ ".env.example": line }).env)).toEqual([value]);
+});
+
 test("without any such file, the variables of Docker Compose count, without their secrets", () => {
   const services =
     "services:\n  db: { image: postgres, environment: { A: 1 } }\n  api:\n    build: .\n    environment:\n";

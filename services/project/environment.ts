@@ -13,6 +13,8 @@ import { withoutPasswords, withoutSecrets } from "./secrets.ts";
 const OWN_SECRET =
   /(?:JWT|COOKIE|SESSION|TOKEN|WEBHOOK|SIGNING)_(?:\w+_)?SECRET$|^(?:APP_|AUTH_|BETTER_AUTH_)?SECRET(?:_KEY)?$/;
 const OWN_KEY = /JWT_(?:\w+_)?(PUBLIC|PRIVATE)_KEY(_BASE64)?$/;
+/** Such as `<db-port>`, but not the address in `Shop <mail@example.com>`. */
+const BLANK = /<[\w .'-]+>/g;
 const OWN_SECRET_LENGTH = 64;
 /** Configurations of knex and Sequelize, which have a section for each value of NODE_ENV. */
 const STAGED = ["knexfile", "config/config", "config/database"].flatMap((stem) =>
@@ -145,7 +147,29 @@ function usable(name: string, value: string): string {
   const [, url] = urls.find(([scheme]) => value.startsWith(`${scheme}://`)) ?? [];
   if (url !== undefined && !value.includes("$") && !URL.canParse(value) && /[<[{]|:[a-z_]*port\b/i.test(value))
     return url;
+  if (value.search(BLANK) >= 0 && !value.includes("</")) return withoutBlanks(name, value);
   if (value === "" || /[\d$]/.test(value)) return value;
   if (name === "PORT") return "3000";
   return /EXPIRES_IN$/.test(name) ? "1h" : value;
+}
+
+/** Fills each blank by what it or its variable is called. Empty for a secret that `completed` makes up. */
+function withoutBlanks(name: string, value: string): string {
+  const isWhole = value.replace(BLANK, "") === "";
+  if (isWhole && (OWN_SECRET.test(name) || OWN_KEY.test(name))) return "";
+  const about = `${name} ${value}`.toLowerCase();
+  // A database that is not named is taken for Postgres.
+  const kind =
+    Object.entries(SERVERS).find(([key]) => key !== "http" && about.includes(key.slice(0, 5)))?.[1] ??
+    (/(?<![a-z])(?:pg|db|database)/.test(about) ? SERVERS.postgres : undefined);
+  const fills: readonly (readonly [RegExp, string])[] = [
+    [/(?<!trans|sup|ex|im|re|pass)port$/, String(kind?.port ?? 3000)],
+    [/(?:host(?:name)?|server|domain)$/, "localhost"],
+    [/(?:ur[li]|origin|dsn|connection.string)$/, Object.values(kind?.urls ?? {})[0] ?? "http://localhost:3000"],
+    [/e?mail(?:.address)?$/, "app@example.com"],
+    [/expires.in$/, "1h"],
+    [/(?:size|count|limit|number|seconds|minutes|rounds|ttl)$/, "10"],
+  ];
+  const fillFor = (words: string): string | undefined => fills.find(([each]) => each.test(words.toLowerCase()))?.[1];
+  return value.replace(BLANK, (blank) => (isWhole ? fillFor(name) : undefined) ?? fillFor(blank.slice(1, -1)) ?? "app");
 }
