@@ -99,6 +99,7 @@ const CORRECTIONS = {
     isCommon: true,
     behaviours: {
       // Guests.
+      servesBackEnds: "Guests can compress, make key pairs, sign and replace members, and get one type of refusal.",
       // Runs.
       excusesDamagedMembers: "A damaged node that refuses to start need not serve as a client, or report its state.",
       hastensImmediates:

@@ -32,12 +32,6 @@ export type Engine = {
 /** The `code` point after each reading of a clock by a Node guest. Those of Go are named after functions. */
 export const CLOCK_POINT = "clock";
 
-/**
- * "optional" is a refused add-on that its importer lists among its optional dependencies. "untested" is a behaviour that
- * one of Seedbed's servers does not have.
- */
-export type DenialKind = "refused" | "optional" | "unresolved" | "untested";
-
 /** What Seedbed has refused to do for a Node guest. */
 export type Refusal = {
   readonly cause: string;
@@ -68,7 +62,9 @@ export type HostGlobals = {
   /** Whether the run has a host of this name. */
   readonly hasHost?: ((name: string) => boolean) | undefined;
   /** Records something that the host's program asked for and did not get. It does not change the run. */
-  readonly deny?: (kind: DenialKind, what: string, refusal?: Refusal) => void;
+  readonly deny?: (kind: "refused" | "optional" | "unresolved", what: string, refusal?: Refusal) => void;
+  /** Records what no run can test with this server of Seedbed's, for the line `untested:`. */
+  readonly leaveOut?: (what: string) => void;
   /** A Node or Go program begins. Returns null if the run does not look for stuck guests. */
   readonly startGuest?: (kind: "service" | "script") => LoopWatch | null;
   /** Offers a `code` point, and returns the length of the pause that begins there, or 0. Absent if none is awaited. */

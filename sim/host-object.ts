@@ -273,6 +273,7 @@ export class SimulatedHost {
       listTimersWith: (delaysUs) => {
         this.#guestDelaysUs = delaysUs;
       },
+      leaveOut: (what) => void this.#world.properties.leftOut.add(what),
       deny: (kind, what, refusal) => {
         const { properties, eventCount: eventIndex, nowUs: lastUs } = this.#world;
         properties.deny({ kind, what, refusal, host: this.#parts.name, eventIndex, lastUs, bootUs });

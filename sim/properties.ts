@@ -5,7 +5,7 @@
  * A violation is recorded, never thrown: the system's bugs end in a verdict, not in an exception of ours.
  */
 import { Agreement } from "./agreement.ts";
-import type { DenialKind, Refusal } from "./engine.ts";
+import type { Refusal } from "./engine.ts";
 import type { PlainData } from "./host.ts";
 
 export type Violation = {
@@ -27,17 +27,18 @@ export type Uncaught = {
 
 /** An add-on or API that Seedbed refused, or a name that did not resolve. */
 export type Denial = {
-  readonly kind: DenialKind;
+  /** "optional": a refused add-on that its importer lists among its optional dependencies. */
+  readonly kind: "refused" | "optional" | "unresolved";
   /** The message of the refusal, or the name. */
   readonly what: string;
   readonly host: string;
   readonly refusal?: Refusal | undefined;
   /** The latest event in which it happened. */
   readonly eventIndex: number;
-  readonly firstUs: number;
-  readonly lastUs: number;
+  readonly firstUs?: number | undefined;
+  readonly lastUs?: number | undefined;
   /** When the boot began in which it happened last. */
-  readonly bootUs: number;
+  readonly bootUs?: number | undefined;
 };
 
 const VIOLATIONS_MAX = 100;
@@ -53,6 +54,8 @@ export class Properties {
   readonly marks: Map<string, number> = new Map();
   /** One for each host and subject. */
   readonly denials: Map<string, Denial> = new Map();
+  /** What Seedbed's own servers in this run cannot show. */
+  readonly leftOut: Set<string> = new Set();
   /** Called at each recorded violation; the run may want to stop. */
   onViolation: () => void = () => {};
   /** Called at each recorded uncaught error. */
@@ -68,7 +71,7 @@ export class Properties {
     this.onUncaught();
   }
 
-  deny(denial: Omit<Denial, "firstUs">): void {
+  deny(denial: Denial): void {
     const key = `${denial.host} ${denial.what}`;
     const earlier = this.denials.get(key);
     if (earlier === undefined && this.denials.size >= VIOLATIONS_MAX) return;

@@ -9,14 +9,8 @@ import type { Measurement } from "../coverage/measurement.ts";
 import type { FromRunner, Job, ToRunner } from "./protocol.ts";
 import { RUN_MS_MAX, RunClock } from "./run-clock.ts";
 import { releaseRunner, startRunner, type Use } from "./runner-process.ts";
-import {
-  enforceLimits,
-  type Killed,
-  killedOf,
-  noteDeath,
-  type RunnerLimits,
-  type WatchedRunner,
-} from "./runner-limits.ts";
+import type { Killed, RunnerLimits, WatchedRunner } from "./runner-limits.ts";
+import { enforceLimits, killedOf, noteDeath } from "./runner-limits.ts";
 
 export type { Killed, KillReason } from "./runner-limits.ts";
 

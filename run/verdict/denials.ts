@@ -65,10 +65,10 @@ export function stalledByRefusal(
 ): Undecided | undefined {
   if (failed.length === 0 || !failed.every((name) => PROGRESS.includes(name))) return undefined;
   const hasOpenCalls = failed.some((name) => name !== CRASH_LOOP_PROPERTY);
-  for (const denial of [...denials.values()].toSorted((x, y) => y.lastUs - x.lastUs)) {
+  for (const denial of [...denials.values()].toSorted((x, y) => y.eventIndex - x.eventIndex)) {
     const { kind, refusal, host } = denial;
     if (kind !== "refused" || refusal === undefined) continue;
-    const hasExitedAt = (atUs: number): boolean => exits.some((exit) => exit.host === host && exit.timeUs === atUs);
+    const hasExitedAt = (atUs?: number): boolean => exits.some((exit) => exit.host === host && exit.timeUs === atUs);
     if (failed.includes(CRASH_LOOP_PROPERTY) && hasExitedAt(denial.firstUs) && hasExitedAt(denial.lastUs))
       return unsupported(refusal, `the program on ${host} ended.`);
     if (hasOpenCalls && blocksCalls(denial, calls))
@@ -78,7 +78,7 @@ export function stalledByRefusal(
 }
 
 /** Whether the refusal came during a call that failed, and a client has been unable to go on since. */
-function blocksCalls({ firstUs, lastUs, bootUs }: Denial, calls: readonly CallFate[]): boolean {
+function blocksCalls({ firstUs = 0, lastUs = 0, bootUs = 0 }: Denial, calls: readonly CallFate[]): boolean {
   // What a package tries at its start, it tries again at each restart, whichever calls are open then.
   const startLengthUs = Math.max(WORKLOAD_START_US, calls[0]?.startUs ?? 0);
   if (firstUs < startLengthUs && lastUs - bootUs < startLengthUs) return false;

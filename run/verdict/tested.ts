@@ -220,10 +220,9 @@ function testedLittle({ scenario, context }: Run, facts: Facts, loops: ReadonlyM
 }
 
 function omitted({ scenario, control, context, keptDown, watch }: Run, { verdicts }: Facts): Happened {
-  const ofServers = [...control.world.properties.denials.values()].filter(({ kind }) => kind === "untested");
   const leftOut: NonNullable<Run["scenario"]["leftOut"]> = [
     ...(scenario.leftOut ?? lacksOf(scenario)),
-    ...[...new Set(ofServers.map(({ what }) => what))].map((what) => ({ what })),
+    ...[...control.world.properties.leftOut].map((what) => ({ what })),
   ];
   if (leftOut.length === 0) return {};
   const isTested = (unless: string): boolean =>

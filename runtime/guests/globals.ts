@@ -3,8 +3,9 @@
  * assigns to `globalThis` is gone after a restart and unseen by others.
  */
 import { Console } from "node:console";
+import { behavioursOn } from "../../sim/behaviours.ts";
 import { stampMs } from "../guards/clocks.ts";
-import { simulate } from "../guards/kit.ts";
+import { current, simulate } from "../guards/kit.ts";
 import { CHANNEL_NAMES } from "./browser/channels.ts";
 import { GuestError } from "./errors.ts";
 import type { Internal } from "./internals.ts";
@@ -130,7 +131,8 @@ export function completeGlobals(globals: Internal, library: Library, channels: (
   for (const name of HAS_WEB_SOCKET ? [...OF_FETCH, "WebSocket"] : OF_FETCH)
     defineLazily(globals, name, () => undici()[name]);
   for (const name of CHANNEL_NAMES) defineLazily(globals, name, () => channels()[name]);
-  for (const name of COMPRESSION.names) defineLazily(globals, name, () => library.load(COMPRESSION.id)[name]);
+  for (const name of behavioursOn(current()!).servesBackEnds ? COMPRESSION.names : [])
+    defineLazily(globals, name, () => library.load(COMPRESSION.id)[name]);
   const webCrypto = globals["crypto"];
   defineLazily(globals, "SubtleCrypto", () => webCrypto.subtle.constructor);
 }

@@ -44,7 +44,7 @@ export function postgres({ engine = "pglite", ...options }: PostgresGuestOptions
   const argv = ["--image", runAs(null, prepareImage), ...(options.argv ?? [])];
   const server = guest(postgresServer, { ...options, argv });
   return keepingData((host) => {
-    current()?.deny?.("untested", NO_OVERLAP);
+    current()?.leaveOut?.(NO_OVERLAP);
     return server(host);
   });
 }

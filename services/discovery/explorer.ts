@@ -90,11 +90,7 @@ export class Explorer {
       const [stem, key] = role === "sign-up" ? [account!.name, account!.name] : ["", kind];
       const count = this.#tags.get(key) ?? 0;
       this.#tags.set(key, count + 1);
-      tag =
-        stem +
-        (count === 0
-          ? ""
-          : [...count.toString(26)].map((digit) => String.fromCharCode(97 + Number.parseInt(digit, 26))).join(""));
+      tag = stem + lettersOf(count);
     };
     const hasBody = route.method !== "GET" && route.method !== "DELETE";
     if (hasBody) renew();
@@ -294,4 +290,10 @@ export class Explorer {
     const count = this.journal.steps.filter(({ name }) => name === stem || name!.startsWith(`${stem}-`)).length;
     return count === 0 ? stem : `${stem}-${count + 1}`;
   }
+}
+
+/** A count in base 26, for values that may have no digits. Empty for 0. */
+function lettersOf(count: number): string {
+  if (count === 0) return "";
+  return [...count.toString(26)].map((digit) => String.fromCharCode(97 + Number.parseInt(digit, 26))).join("");
 }

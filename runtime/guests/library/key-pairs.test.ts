@@ -2,6 +2,9 @@ import { execFileSync } from "node:child_process";
 import { verify } from "node:crypto";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
+import { validVerdict } from "../../../run/checks.ts";
+import { execute } from "../../../run/execute.ts";
+import { scenario } from "../../../run/scenario.ts";
 import { guest } from "../guest.ts";
 import { projects, runScript } from "../project.fixture.ts";
 import { simulate } from "../run.fixture.ts";
@@ -44,4 +47,29 @@ test("keys that cannot be seeded are refused", async () => {
       () => createECDH("secp224r1").generateKeys(),
     ]) try { attempt(); } catch (error) { console.log(error.name); }`;
   expect((await runScript(project({ "main.js": main }))).lines).toEqual(Array(4).fill("GuestError"));
+});
+
+test("an older repro is still refused compression streams and key pairs", async () => {
+  const main = `setInterval(() => {}, 60000);
+    for (const attempt of [
+      () => new CompressionStream("gzip"),
+      () => new (require("stream/web").CompressionStream)("gzip"),
+      () => require("crypto").generateKeyPairSync("ed25519"),
+      () => crypto.subtle.generateKey("Ed25519", true, ["sign"]),
+    ]) (async () => attempt())().then(() => console.log("works"), (error) => console.log(error.name));`;
+  const program = guest(project({ "main.js": main }));
+  const probing = scenario({
+    name: "probing",
+    title: "a program that falls back",
+    nodeNames: ["n1"],
+    node: () => program,
+    client: () => ({ invoke: async () => ({ type: "ok" }) }),
+    operations: () => [{ process: 0, afterUs: 0, f: "read", value: null }],
+    faults: { kinds: [] },
+    checks: [{ name: "any", check: () => validVerdict("any", 1) }],
+  });
+  const printed = async (hasFixes08: boolean) =>
+    (await execute(probing, { seed: "1", settings: { hasFixes08 } })).prints.map(({ text }) => text).sort();
+  expect(await printed(true)).toEqual(Array(4).fill("works"));
+  expect(await printed(false)).toEqual(["GuardError", "GuardError", "GuestError", "GuestError"]);
 });

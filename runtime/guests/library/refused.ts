@@ -64,3 +64,10 @@ export function refusedModule(id: string): Internal | null {
     new Proxy({}, { get: (_, name) => (isMember(name) ? refusing(`node:${id} ${name}`, instead) : undefined) }),
   );
 }
+
+/** The compression streams of node:stream/web in older repros. */
+export function refusedStreams(real: Internal): Internal {
+  const instead = "it works in a thread: use the streams of node:zlib.";
+  const names = ["CompressionStream", "DecompressionStream"];
+  return Object.fromEntries(names.map((name) => [name, refusing(`node:stream/web ${name}`, instead, real[name])]));
+}

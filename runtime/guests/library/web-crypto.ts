@@ -41,7 +41,7 @@ const BLOCK_BITS: { readonly [hash: string]: number } = {
 };
 
 /** The global `crypto`. `load` gives the boot's own copy of a module of Node. */
-export function makeWebCrypto(load: (id: string) => Internal): Internal {
+export function makeWebCrypto(load: (id: string) => Internal, hasKeyPairs: boolean): Internal {
   let subtle: Internal | undefined;
   const method = (value: unknown): PropertyDescriptor => ({
     value,
@@ -53,7 +53,7 @@ export function makeWebCrypto(load: (id: string) => Internal): Internal {
     const own = load("internal/crypto/webcrypto")["crypto"].subtle;
     const { sign } = own;
     withoutChance(own);
-    seedKeyPairs(own, sign);
+    if (hasKeyPairs) seedKeyPairs(own, sign);
     return own;
   };
   // The guarded methods accept no other receiver than the real object.
