@@ -98,6 +98,12 @@ const CORRECTIONS = {
     release: "0.8.0",
     isCommon: true,
     behaviours: {
+      // Models, states and journals.
+      convertsStrictly: "Results and states show their errors and buffers, and only a null state means removed.",
+      checksModelsStrictly: "A model's sets have no order, and its echoes, predicates and lost keys are checked.",
+      copiesGenerators: "A copy of fast-check's generator draws the same numbers as its original.",
+      ignoresForeignState: "A `state` that is evidently not meant for Seedbed is not compared.",
+      awaitsJournalApply: "The `apply` of `openJournal` may return a promise.",
       // Guests.
       servesBackEnds: "Guests can compress, make key pairs, sign and replace members, and get one type of refusal.",
       // Runs.

@@ -12,6 +12,7 @@ export type {
   Program,
 } from "../../sim/host.ts";
 export { DATAGRAM_BYTES_MAX, DiskError, NetError } from "../../sim/host.ts";
+export { jsonCodec } from "../../systems/kit/json-codec.ts";
 export { type JsonJournal, type JsonJournalOptions, openJournal } from "../../systems/kit/json-journal.ts";
 export { type Rpc, type RpcClient, RpcError, type RpcHandlers, type RpcOptions, rpc } from "../../systems/kit/rpc.ts";
 export type { DataFormat } from "./directory.ts";

@@ -30,6 +30,8 @@ export type JournalOptions = {
   absorb(record: Uint8Array): boolean;
   /** Records that hold everything that was absorbed, and everything for which `append` was called. */
   snapshot(): Iterable<Uint8Array>;
+  /** Called before each snapshot. If it gives false, the journal is not compacted this time. */
+  beforeSnapshot?(): boolean | Promise<boolean>;
   /** Replaces the loading through `absorb`. It gets the names in the folder, and may reject to leave them unchanged. */
   load?(names: readonly string[]): Promise<void>;
   /** A frame that ends the snapshot of this number, and is added to its journal after each sync. */
@@ -72,6 +74,8 @@ export class Journal {
         }
         await host.disk.syncDir(folder);
       }
+      const isReady = options.beforeSnapshot?.();
+      if (typeof isReady === "object") await isReady;
       const pair = await beginPair(host, options, (numbers.at(-1) ?? 0) + 1);
       await removePairs(host, folder, numbers);
       return new Journal(host, options, pair);
@@ -93,11 +97,14 @@ export class Journal {
     if (this.#isWriting) return;
     this.#isWriting = true;
     while (this.#waiting.length > 0) {
+      const { bytes, snapshotBytes } = this.#pair;
+      const isLarge = bytes > Math.max(this.#options.bytesMax, snapshotBytes);
+      const answer = isLarge && (this.#options.beforeSnapshot?.() ?? true);
+      const isDue = typeof answer === "object" ? await answer : answer;
       const batch = this.#waiting;
       this.#waiting = [];
-      const { bytes, snapshotBytes } = this.#pair;
       // A snapshot holds what waits, too, so it takes the place of writing that.
-      if (bytes > Math.max(this.#options.bytesMax, snapshotBytes)) await this.#compact();
+      if (isDue) await this.#compact();
       else await this.#write(concatenate(batch.map((waiting) => waiting.bytes)));
       for (const { done } of batch) done();
     }

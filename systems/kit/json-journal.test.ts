@@ -136,16 +136,17 @@ test("a mistaken callback is refused before any file changes", () =>
     const common = [undefined, async () => [], () => Promise.reject(new Error("late")), async function* () {}];
     const mistakes = [
       ...[...common, () => ({ a: 1 }), () => '["a"]', () => null, () => {}, () => 5].map((snapshot) => ({ snapshot })),
-      ...[...common, function* () {}].map((apply) => ({ apply })),
+      ...[undefined, common[2], async function* () {}, function* () {}].map((apply) => ({ apply })),
     ];
     for (const mistake of mistakes) {
-      await expect(openList(host, mistake)).rejects.toThrow(new RegExp(`^${Object.keys(mistake)}.*records are kept`));
+      const expected = mistake.apply === common[2] ? "late" : new RegExp(`^${Object.keys(mistake)}.*records are kept`);
+      await expect(openList(host, mistake)).rejects.toThrow(expected);
       expect(await filesOf(host)).toEqual(files);
     }
   }));
 
 const used = [].values();
-test.each([{ apply: () => Promise.resolve() }, { snapshot: () => used }])(
+test.each([{ snapshot: () => used }])(
   "a mistake that shows only later stops compaction, although the program survives the error: %o",
   (mistake) =>
     inProgram(async (host) => {
@@ -159,6 +160,53 @@ test.each([{ apply: () => Promise.resolve() }, { snapshot: () => used }])(
       expect(errors[0]).toBeInstanceOf(TypeError);
       expect((await openList(host)).all).toEqual(["a".repeat(50)]);
     }),
+);
+
+const NEVER = new Promise(() => {});
+test.each([
+  ["is declared async", (all) => async (one) => void all.push(one)],
+  [
+    "returns a notification",
+    (all, { timers }) =>
+      (one) =>
+        all.push(one) && timers.sleep(20_000),
+  ],
+  [
+    "changes the state late",
+    (all, { timers, random }) =>
+      (one) =>
+        timers.sleep(random.below(9_000)).then(() => all.push(one)),
+  ],
+  [
+    "changes the state after the wait has ended",
+    (all, { timers }) =>
+      (one) =>
+        timers.sleep(1_500_000).then(() => all.push(one)),
+  ],
+  ["returns a promise that never settles", (all) => (one) => all.push(one) && NEVER],
+])("an apply that %s loses no record, and keeps their order", (name, applyTo) =>
+  inProgram(async (host) => {
+    const records = Array.from({ length: 24 }, (_, i) => `${i}`);
+    for (const batch of [records.slice(0, 12), records.slice(12)]) {
+      const all: string[] = [];
+      const { append, warnings } = await openList(host, {
+        apply: applyTo(all, host),
+        snapshot: () => all,
+        bytesMax: 0,
+      });
+      for (const one of batch) {
+        void append(one);
+        await host.timers.sleep(2_000);
+      }
+      await host.timers.sleep(3_000_000);
+      expect(warnings).toHaveLength(/never|has ended/.test(name) ? 1 : 0);
+    }
+    const { all } = await openList(host);
+    expect(all).toEqual(records);
+    // Each boot takes one snapshot, so a higher number shows a compaction.
+    const isCompacted = !(await host.disk.list("/journal")).includes("snapshot-3");
+    expect(isCompacted || /never|has ended/.test(name)).toBe(true);
+  }),
 );
 
 test("each kind of record can have its own type of result", () =>

@@ -1,6 +1,7 @@
 /** A `Journal` for users' systems: its records are JSON, and their state changes only once a record is durable. */
 import { behavioursOn } from "../../sim/behaviours.ts";
 import { type Host, JOURNAL_STEP } from "../../sim/host.ts";
+import { ApplyTurns } from "./apply-turns.ts";
 import { discardPromise, mismatch, withFolders } from "./demands.ts";
 import { Journal } from "./journal.ts";
 import { FORMAT, loadSealed, sealOf } from "./sealed-journal.ts";
@@ -10,8 +11,9 @@ import { warnOfUnknown } from "./unknown-options.ts";
 /** The options of `openJournal`. */
 export type JsonJournalOptions<Entry, Result = unknown> = {
   /**
-   * Changes your state by a copy of one record, synchronously. It is called in order: for the stored records during
-   * `openJournal`, and then for each appended one once that is durable. An error or a promise crashes the host.
+   * Changes your state by a copy of one record. It is called in order: for the stored records during `openJournal`,
+   * and then for each appended one once that is durable. An error crashes the host. If it returns a promise, the next
+   * record waits up to 1 s for that, no snapshot is taken meanwhile, and a rejection is that of `append`.
    */
   readonly apply: (record: Entry) => Result;
   /**
@@ -72,10 +74,11 @@ export async function openJournal<Entry, Result>(
   if (!/^\/[^/]+$/.test(folder))
     throw new RangeError(`openJournal(): folder must be like "/journal", but is "${folder}".`);
   if (!(bytesMax >= 0)) throw new RangeError(`openJournal(): bytesMax must be at least 0, but is ${bytesMax}.`);
-  const { guardsJournalCallbacks, sealsJournals } = behavioursOn(host);
-  const { apply, snapshot } = guardsJournalCallbacks ? guarded(options, folder) : options;
+  const { guardsJournalCallbacks, sealsJournals, awaitsJournalApply } = behavioursOn(host);
+  const { apply, snapshot } = guardsJournalCallbacks ? guarded(options, folder, awaitsJournalApply) : options;
   const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
   let loaded: string[] = [];
+  const turns = awaitsJournalApply ? new ApplyTurns(host, folder) : undefined;
   const unapplied = new Set<Uint8Array>();
   const load = async (names: readonly string[]): Promise<void> => {
     loaded = await loadSealed(host, names, { folder, skipsDamage: options.skipsDamage === true });
@@ -93,11 +96,15 @@ export async function openJournal<Entry, Result>(
         else loaded.push(decoder.decode(bytes));
         return true;
       },
+      // The first snapshot is taken when loading has ended.
+      beforeSnapshot: () => turns?.restore(loaded, (json) => apply(JSON.parse(json))) ?? true,
       snapshot: () => {
-        // The first snapshot is taken when loading has ended.
-        for (const json of loaded.splice(0)) apply(JSON.parse(json));
+        const stored = loaded.splice(0);
+        if (turns === undefined) for (const json of stored) apply(JSON.parse(json));
         // Its depth has no limit, because it may wrap records, or hold those that 0.6.0 accepted.
-        const records = Array.from(snapshot(), (one) => strictJson(one, `The records of snapshot() for ${folder}`));
+        const textOf = (one: Entry): string => strictJson(one, `The records of snapshot() for ${folder}`);
+        // Only a boot cannot put off its snapshot. If changes may still be under way, it keeps the stored records.
+        const records = stored.length > 0 && turns?.isComplete() === false ? stored : Array.from(snapshot(), textOf);
         return [...[sealsJournals ? FORMAT : "", ...records].map((text) => encoder.encode(text)), ...unapplied];
       },
     }),
@@ -111,9 +118,15 @@ export async function openJournal<Entry, Result>(
     return new Promise((resolve) =>
       host.spawn("apply", async () => {
         await durable;
-        unapplied.delete(bytes);
-        host.observe(JOURNAL_STEP, () => ({ verb: "apply", folder, json }));
-        resolve(apply(JSON.parse(json)));
+        const task = (): Result => {
+          unapplied.delete(bytes);
+          host.observe(JOURNAL_STEP, () => ({ verb: "apply", folder, json }));
+          const result = apply(JSON.parse(json));
+          resolve(result);
+          return result;
+        };
+        if (turns === undefined) task();
+        else turns.add(task);
       }),
     );
   };
@@ -124,6 +137,7 @@ export async function openJournal<Entry, Result>(
 function guarded<Entry, Result>(
   { apply, snapshot }: JsonJournalOptions<Entry, Result>,
   folder: string,
+  mayBeAsync: boolean,
 ): JsonJournalOptions<Entry, Result> {
   let mistake: TypeError | undefined;
   let previous: unknown;
@@ -132,12 +146,14 @@ function guarded<Entry, Result>(
     throw mistake;
   };
   // Async functions and generators have this tag.
-  if (typeof apply !== "function" || Symbol.toStringTag in apply) refuse("apply", "a synchronous function", apply);
+  const tag = Object(apply)[Symbol.toStringTag];
+  if (typeof apply !== "function" || (tag !== undefined && !(mayBeAsync && tag === "AsyncFunction")))
+    refuse("apply", mayBeAsync ? "a function that is no generator" : "a synchronous function", apply);
   if (typeof snapshot !== "function") refuse("snapshot", "a function", snapshot);
   return {
     apply: (record) => {
       const result = apply(record);
-      return discardPromise(result) ? refuse("apply()", "a synchronous result", result) : result;
+      return !mayBeAsync && discardPromise(result) ? refuse("apply()", "a synchronous result", result) : result;
     },
     snapshot: () => {
       // The program may have survived the error with `onUncaught`.

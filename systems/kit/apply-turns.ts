@@ -1,0 +1,81 @@
+/**
+ * Lets the records of a journal take turns if their `apply` returns promises. Such a promise may stand for a change
+ * that is still under way. It may also wait for a peer or for a later record, so no wait here is endless.
+ */
+import type { Host } from "../../sim/host.ts";
+
+const PATIENCE_US = 1_000_000;
+
+export class ApplyTurns {
+  readonly #host: Host;
+  readonly #folder: string;
+  readonly #waiting: (() => unknown)[] = [];
+  /** The number of promises that have not settled. */
+  #open = 0;
+  #isBlocked = false;
+  #isPatient = true;
+
+  constructor(host: Host, folder: string) {
+    this.#host = host;
+    this.#folder = folder;
+  }
+
+  /** Calls `task` once the promises of all earlier ones have settled. Without any, that is at once. */
+  add(task: () => unknown): void {
+    this.#waiting.push(task);
+    this.#proceed();
+  }
+
+  /** Applies the stored records, which must be none after the first call. Then it is like `isComplete`. */
+  restore(records: readonly string[], apply: (record: string) => unknown): boolean | Promise<boolean> {
+    for (const [i, record] of records.entries()) {
+      const result = apply(record);
+      if (typeof Object(result).then === "function") return this.#restoreInTurns(result, records.slice(i + 1), apply);
+    }
+    return this.isComplete();
+  }
+
+  /** Rejects if a promise does, since the snapshot would lack that record. A late rejection crashes the host. */
+  async #restoreInTurns(first: unknown, rest: readonly string[], apply: (record: string) => unknown): Promise<boolean> {
+    for (let i = -1; i < rest.length; i++) {
+      const result = Promise.resolve(i < 0 ? first : apply(rest[i]!));
+      this.add(() => result);
+      await this.isComplete();
+      if (this.#open === 0) await result;
+      else this.#host.spawn("apply", async () => void (await result));
+    }
+    return this.isComplete();
+  }
+
+  /** Whether the state has all changes that have begun. It is a promise while tasks are taking turns. */
+  isComplete(): boolean | Promise<boolean> {
+    if (!this.#isBlocked) return this.#open === 0;
+    return new Promise<void>((resolve) => this.add(resolve)).then(() => this.isComplete());
+  }
+
+  #proceed(): void {
+    while (!this.#isBlocked && this.#waiting.length > 0) {
+      const result = this.#waiting.shift()!();
+      if (typeof Object(result).then === "function") this.#follow(result);
+    }
+  }
+
+  #follow(promise: unknown): void {
+    this.#open++;
+    const onSettled = (): void => void this.#open--;
+    const settled = Promise.resolve(promise).then(onSettled, onSettled);
+    if (!this.#isPatient) return;
+    this.#isBlocked = true;
+    this.#host.spawn("apply", async () => {
+      this.#isPatient = await new Promise((resolve) => {
+        const timer = this.#host.timers.after(PATIENCE_US, () => resolve(false));
+        void settled.then(() => timer.cancel()).then(() => resolve(true));
+      });
+      const late = `apply() for ${this.#folder} returned a promise that is still pending after 1 s.`;
+      const effect = "Records no longer wait for such promises, and the journal is compacted only while there is none.";
+      if (!this.#isPatient) this.#host.log(`${late} ${effect}`, undefined, "warn");
+      this.#isBlocked = false;
+      this.#proceed();
+    });
+  }
+}
