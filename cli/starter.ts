@@ -4,11 +4,20 @@ import * as path from "node:path";
 import { suggestion } from "../nemesis/issue.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 
-/** `npx tsc` checks types alone: seedbed runs TypeScript as it is. */
-export const COMPILER_SETTINGS = `{
-  "compilerOptions": { "module": "nodenext", "target": "es2023", "strict": true, "noEmit": true, "skipLibCheck": true }
+/**
+ * `npx tsc` checks types alone: seedbed runs TypeScript as it is. TypeScript 7 loads only the types that are named, and
+ * fails if they are not installed.
+ */
+export function compilerSettings(hasNodeTypes: boolean): string {
+  const types = '"types": ["node"],';
+  return `{
+  "compilerOptions": {
+    ${hasNodeTypes ? types : `// To use Node's own API, install @types/node and add: ${types}`}
+    "module": "nodenext", "target": "es2023", "strict": true, "noEmit": true, "skipLibCheck": true
+  }
 }
 `;
+}
 
 const SYSTEM = `/** A register for each key, on one node. It survives crashes, because a write is durable before it is acknowledged. */
 import { type Host, openJournal, rpc } from "seedbed";
@@ -44,6 +53,8 @@ export const registerScenario = keyValue({
   participant: (host) => protocol.client(host, "n1"),
   faults: { also: { servers: ["kill", "power-loss"] } },
   edition: "0.8", // the defaults that this release recommends, such as concurrent calls of one client
+  hasActions: false, // true if a program returns \`actions\` for Seedbed to call
+  hasState: false, // true if replicas return a \`state\` for Seedbed to compare
   aimsFaults: true,
 });
 `;

@@ -3,7 +3,8 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { makeFolder, writeWhole } from "../../campaign/store/store.ts";
-import { COMPILER_SETTINGS, goStarterOf, INSTALLS, REGISTER, type Starter, starterOf, workflowOf } from "../starter.ts";
+import { compilerSettings, goStarterOf, INSTALLS, REGISTER, type Starter, starterOf, workflowOf } from "../starter.ts";
+import { typeScriptStarterOf } from "../model-starter.ts";
 import { shellIn } from "../../runtime/shell.ts";
 import { makeTerminal } from "../terminal.ts";
 
@@ -11,25 +12,23 @@ export type InitArguments = {
   readonly folder: string;
   readonly workload?: string | undefined;
   readonly go?: boolean | undefined;
+  readonly typescript?: boolean | undefined;
   readonly color?: boolean | undefined;
 };
+
+const NODE_TYPES = path.join("node_modules", "@types", "node");
 
 export function initCommand(args: InitArguments): number {
   if (args.folder === "") throw new UsageError("init: the folder name is empty. Omit it to use the working directory.");
   const terminal = makeTerminal(args);
   const folder = path.resolve(args.folder);
-  const starter =
-    args.go === true
-      ? goStarterOf(args.workload, goPackagesFrom(folder))
-      : args.workload === undefined
-        ? REGISTER
-        : starterOf(args.workload);
+  const starter = starterFor(args, folder);
   // The settings of a project around the starter are the project's.
-  const needsSettings = starter === REGISTER && nearestWith("tsconfig.json", folder) === null;
+  const needsSettings = starter.scenario.endsWith(".ts") && nearestWith("tsconfig.json", folder) === null;
   const files: { [name: string]: string } = {
     ...starter.files,
     ...workflowFile(starter, folder),
-    ...(needsSettings && { "tsconfig.json": COMPILER_SETTINGS }),
+    ...(needsSettings && { "tsconfig.json": compilerSettings(nearestWith(NODE_TYPES, folder) !== null) }),
   };
   // The toys of all workloads share it.
   const shared = path.join(folder, "rpc.mjs");
@@ -66,6 +65,13 @@ export function initCommand(args: InitArguments): number {
   const next = `npx seedbed campaign ${starter.scenario} --seeds ${starter === REGISTER ? 200 : 50}`;
   terminal.out(`\nNext: ${folder === process.cwd() ? next : shellIn(args.folder, next)}\n`);
   return EXIT.held;
+}
+
+function starterFor({ workload, go, typescript }: InitArguments, folder: string): Starter {
+  if (go === true && typescript === true) throw new UsageError("init: --go and --typescript exclude each other.");
+  if (go === true) return goStarterOf(workload, goPackagesFrom(folder));
+  if (workload === undefined) return REGISTER;
+  return typescript === true ? typeScriptStarterOf(workload) : starterOf(workload);
 }
 
 /** The path from `folder` to the Go module of the Seedbed that its project has, or will have. */

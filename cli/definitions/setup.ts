@@ -79,6 +79,7 @@ export const STARTING: CommandGroup = {
       flags: {
         workload: text("start from a ready workload, such as key-value, lock or queue, or model for any other API"),
         go: toggle("write the workload's participant in Go: key-value, lock or queue"),
+        typescript: toggle("with --workload model: write TypeScript that uses a Host and rpc, not a Node program"),
       },
       run: async (args) => (await import("../commands/init.ts")).initCommand(args),
     }),
