@@ -24,6 +24,8 @@ export type Valid = {
   readonly linearization?: readonly number[];
   /** Further results of the checker, as structured data. */
   readonly details?: PlainJson;
+  /** Reasons to suspect that the check accepts too much, such as a likely mistake in a model. */
+  readonly warnings?: readonly string[];
 };
 
 export type Invalid = {

@@ -68,6 +68,6 @@ function checkFile(file: string, args: CheckRequest, own: HistoryChecker | undef
 }
 
 function reasonOf(verdict: Verdict): string {
-  if (verdict.kind === "valid") return "";
+  if (verdict.kind === "valid") return (verdict.warnings ?? []).map((text) => `warning: ${text}`).join("\n");
   return verdict.kind === "unknown" ? verdict.reason : verdict.evidence.lines.join("\n");
 }

@@ -24,7 +24,7 @@ import { watchForHangs } from "./stuck/hangs.ts";
 import { ignoreLoopsSeenWithoutFaults, type Simulated } from "./stuck/usual-loops.ts";
 import { outcomeWithout, takeOutcome } from "./verdict/outcome.ts";
 import { type RunError, runErrorOf } from "./verdict/run-error.ts";
-import { watchFractions } from "./warnings.ts";
+import { collectWarnings } from "./warnings.ts";
 import { learnedWarnings } from "./obstacles.ts";
 
 /**
@@ -82,7 +82,7 @@ async function simulate(given: Scenario, input: RunInput, options: SimulationOpt
 
   return withNodeEngine(engineOptionsOf(options), async (engine) => {
     let made: Run | undefined;
-    const unwatch = watchFractions(warnings);
+    const unwatch = collectWarnings(warnings);
     try {
       made = new Run(scenario, parts as WholeInput, options, { ...provided, engine });
       watchForHangs(made);
@@ -101,7 +101,7 @@ async function simulate(given: Scenario, input: RunInput, options: SimulationOpt
 }
 
 function resolveWatched(scenario: Scenario, input: RunInput, warnings: Set<string>): ReturnType<typeof resolveParts> {
-  const unwatch = watchFractions(warnings);
+  const unwatch = collectWarnings(warnings);
   try {
     return resolveParts(scenario, input);
   } finally {

@@ -173,6 +173,8 @@ export type RunResult = {
   readonly tested?: Tested;
   /** Fractions that were passed to random streams, and messages that their codec cannot carry. */
   readonly warnings?: readonly string[];
+  /** The actions that a stored plan has once called, and that no program offers any longer. */
+  readonly missingActions?: readonly string[];
   /** In a run that held: each loop that never waited. */
   readonly notes?: readonly string[];
   /** Only for a run of episodes: what it covered and found. */

@@ -2,9 +2,21 @@
 import { fractions } from "../sim/random.ts";
 import { callingUserCode } from "./place.ts";
 
-/** Names the fractions that the user's code passes to random streams, until the returned function is called. */
-export function watchFractions(warnings: Set<string>): () => void {
-  const [before, seen] = [fractions.listener, new Set<string>()];
+let current: Set<string> | null = null;
+
+/** Adds a warning to the run that is executing. Its subject is the text before the first colon. */
+export function warn(text: string): void {
+  current?.add(text);
+}
+
+/**
+ * Collects the calls of `warn`, and names the fractions that the user's code passes to random streams, until the
+ * returned function is called.
+ */
+export function collectWarnings(warnings: Set<string>): () => void {
+  const before = { listener: fractions.listener, current };
+  const seen = new Set<string>();
+  current = warnings;
   fractions.listener = (stream, method, ...values) => {
     // A stack is too costly to take at every draw.
     if (seen.has(`${stream} ${method}`)) return;
@@ -16,7 +28,10 @@ export function watchFractions(warnings: Set<string>): () => void {
     const needs = method === "chance" ? `whole parts per million${remedy}` : "integers";
     warnings.add(`the draw at ${place}: random.${method}(${values.map(String).join(", ")}) needs ${needs}`);
   };
-  return () => void (fractions.listener = before);
+  return () => {
+    fractions.listener = before.listener;
+    current = before.current;
+  };
 }
 
 const WARNINGS_MAX = 5;

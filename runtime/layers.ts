@@ -58,7 +58,7 @@ const NODE_LAYERS: readonly Layer[] = [
 
 export const LAYERS: readonly Layer[] = [
   { name: "sim", path: "sim", imports: [], ...SIMULATOR },
-  { name: "checkers", path: "checkers", imports: [], ...CONTENT },
+  { name: "checkers", path: "checkers", imports: ["sim/plain-data.ts"], ...CONTENT },
   // From the record files they import only types: what systems observe and monitors check.
   {
     name: "systems",

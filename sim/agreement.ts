@@ -1,5 +1,6 @@
 /** `host.agree`: the first value of each key, which all later ones must equal. */
 import type { PlainData } from "./host.ts";
+import { dataIn, type Loss } from "./plain-data.ts";
 
 export const AGREE = "agree";
 const SHOWN_MAX = 80;
@@ -28,28 +29,22 @@ export class Agreement {
 }
 
 /** JSON in which fields, and the entries of maps and sets, are sorted. */
-function textOf(value: unknown): string {
-  const { then, toJSON, has, [Symbol.iterator]: iterator } = Object(value);
-  if (typeof value === "function" || typeof then === "function")
-    throw new TypeError("agree(key, value): the value must be data, without functions or promises.");
+function textOf(given: unknown): string {
+  // The items of any kind of map or set have no order, whatever its `toJSON` returns.
+  const isUnordered = Object(given).has && Object(given)[Symbol.iterator];
+  if (isUnordered) return `[${Array.from(given as Iterable<unknown>, textOf).sort()}]`;
+  const value = dataIn(given, refuse);
   if (typeof value === "bigint" || Number.isFinite(value)) return `${value}`;
   if (typeof value !== "object" || value === null)
     return JSON.stringify(typeof value === "number" ? `${value}` : value) ?? "null";
-  if (Object(value)[Symbol.toStringTag] === "ArrayBuffer") return textOf(new Uint8Array(value as ArrayBuffer));
-  const items = iterator && Array.from(value as Iterable<unknown>, textOf);
-  if (items) return `[${has ? items.sort() : items}]`;
-  if (typeof toJSON === "function") return textOf(toJSON.call(value));
-  const fields = fieldsOf(value).filter(([, each]) => each !== undefined);
+  if (Symbol.iterator in value) return `[${Array.from(value as Iterable<unknown>, textOf)}]`;
+  const fields = Object.entries(value).filter(([, each]) => each !== undefined);
   return `{${fields.map(([name, each]) => `${textOf(name)}:${textOf(each)}`).sort()}}`;
 }
 
-/** Any two objects that hide their content would agree, so they are refused. */
-function fieldsOf(value: object): [string, unknown][] {
-  const fields = Object.entries(value);
-  // A guest has its own `Error` and `Object`, so `instanceof` would miss them.
-  if (Object.prototype.toString.call(value) === "[object Error]") return [["error", String(value)], ...fields];
-  const isPlain = Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null;
-  if (isPlain || fields.length > 0) return fields;
-  const name = value.constructor?.name || "object";
-  throw new TypeError(`agree(key, value): this ${name} has no public fields to compare. Pass its data instead.`);
+/** Any two objects that hide their content would agree. */
+function refuse({ kind, name }: Loss): void {
+  if (kind === "code") throw new TypeError("agree(key, value): the value must be data, without functions or promises.");
+  if (kind === "all fields")
+    throw new TypeError(`agree(key, value): this ${name} has no public fields to compare. Pass its data instead.`);
 }

@@ -10,7 +10,7 @@ import { Crashes } from "./crashes.ts";
 import type { HostDisk } from "./disk/host-disk.ts";
 import { CLOCK_POINT, type HostGlobals } from "./engine.ts";
 import type { QueuedEvent } from "./event-queue.ts";
-import { type Handle, handleOf } from "./handles.ts";
+import { type Handle, handleOf, type Offer } from "./handles.ts";
 import { SimulatedHost } from "./host-object.ts";
 import type { Program } from "./host.ts";
 import { type ActiveFault, type EventKind, type Incarnation, PURPOSE } from "./kernel.ts";
@@ -116,8 +116,8 @@ export class Machine {
   }
 
   /** The same for each part of a composition. */
-  get offers(): readonly { readonly [name: string]: unknown }[] {
-    return this.#handle?.all.map((read) => Object(read())) ?? [];
+  get offers(): readonly Offer[] {
+    return this.#handle?.all.map((read) => read()) ?? [];
   }
 
   /** The version that the next boot runs. Null for a machine with one program. */

@@ -48,7 +48,7 @@ test("healing waits for an action, which runs alone and is no fault", async () =
 
 test("an action that hangs, throws or needs an argument is reported", async () => {
   const scenario = ids(() => ({ hang: () => new Promise(() => {}), wrong: () => JSON.parse(""), needy: (x) => x }));
-  expect((await run(scenario, calling("hang"))).warnings.join()).toMatch(/required arguments.*hang had not ended/);
+  expect((await run(scenario, calling("hang"))).warnings.join()).toMatch(/needs arguments.*hang had not ended/);
   const { tested } = await run(scenario, calling("wrong"));
   expect(tested.operations["actions.wrong"]).toMatchObject({ threw: 1, error: expect.stringMatching(/^SyntaxError/) });
 });

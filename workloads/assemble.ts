@@ -1,5 +1,6 @@
 /** Makes a scenario from a user's definition and the parts of one workload. */
 import type { z } from "zod";
+import { ACTION_ROW } from "../run/actions/actions.ts";
 import { HALF_OPEN } from "../run/verdict/connections.ts";
 import { LATENCIES } from "../run/definition/latencies.ts";
 import { linkOf } from "../run/environment.ts";
@@ -8,7 +9,9 @@ import { US_MAX } from "../run/definition/setting-rules.ts";
 import { FEW_STORMS } from "../run/definition/storm-settings.ts";
 import { COMMON_SETTINGS, type Setting } from "../run/settings.ts";
 import { keepsData, redisServer } from "../runtime/guests/emulators.ts";
-import { behavioursOf, settingFor } from "../sim/behaviours.ts";
+import { behavioursOf, behavioursOn, settingFor } from "../sim/behaviours.ts";
+import { withView } from "../sim/handles.ts";
+import type { Host } from "../sim/host.ts";
 import { atRest } from "./at-rest.ts";
 import {
   type Definition,
@@ -23,6 +26,7 @@ import { unselected, withEdition, withFirstRuns } from "./edition.ts";
 import { faultsOf, isRedis, type Kills, providedHosts, testsOnlyClients } from "./faults.ts";
 import { allowingBacklog, type Loaded, loadSettings } from "./load.ts";
 import { type Logged, loggerOf } from "./logged-calls.ts";
+import { viewOf } from "./offers.ts";
 import { type Contract, Participant } from "./participant.ts";
 import { register } from "./polling.ts";
 import { loaderOf, serverOf } from "./programs.ts";
@@ -32,6 +36,7 @@ import { callsMaxOf, type Step, type Stressed, stressed, stressParts, stressSett
 /** As on Linux. With a shorter limit, a partition would leave connections half open that are not so in production. */
 const USER_TIMEOUT_US = 924_600_000;
 
+const NO_ACTIONS = { what: "actions (hasActions is true, but no program has any)", unless: ACTION_ROW };
 const SILENT = { what: "silent TCP connections (hasSilentConnections: true)", unless: HALF_OPEN };
 
 /** A library may need a minute of real time for thousands of items. */
@@ -62,7 +67,11 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
   const { server, servers = 1, participants = 3, latency, timeoutUs = TIMEOUT_US, withinUs = WITHIN_US } = definition;
   const { stress = false, hasSilentConnections, survivesMinorityDown: claim } = definition;
   const untyped = definition as Definition<never>;
-  const usesState = "state" in parts.signatures || "state?" in parts.signatures;
+  const usesState = "state?" in parts.signatures || ("state" in parts.signatures && definition.hasState !== true);
+  const viewed = (host: Host, isParticipant: boolean): Host => {
+    const { ignoresForeignState } = behavioursOn(host);
+    return withView(host, viewOf(definition, parts, { isParticipant, ignoresForeignState }));
+  };
   const isCluster = !hasServers(definition);
   const isLibrary = testsOnlyClients(definition);
   const named = typeof servers === "object" && !isCluster ? Object.entries(servers) : null;
@@ -81,7 +90,7 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
   const client: Scenario["client"] = (host, context) => {
     const neighbors = { peers: others(context.clients, host.name), servers: isCluster ? [] : context.nodes };
     const behaviours = behavioursOf(context.settings);
-    const participant = new Participant(host, neighbors, {
+    const participant = new Participant(viewed(host, true), neighbors, {
       ...contract,
       hasLateAnswers: behaviours.checksLateAnswers,
       attempts: attemptsOf(context),
@@ -98,15 +107,17 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
     name: parts.workload.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`),
     ...(named && { nodeNames: named.map(([name]) => name) }),
     ...(isCluster && { nodesAreClients: true }),
-    node: (name, { nodes }) =>
-      (programs.get(name) ?? common)?.({ peers: others(nodes, name), servers: nodes }) ?? (() => {}),
+    node: (name, { nodes }) => {
+      const program = (programs.get(name) ?? common)?.({ peers: others(nodes, name), servers: nodes });
+      return program === undefined ? () => {} : Object.assign((host: Host) => program(viewed(host, false)), program);
+    },
     client: Object.assign(client, { operationNames: parts.operationNames }),
     faults: {
       ...faultsOf(definition, parts),
       ...(isCluster ? {} : { clientTargets: parts.scenario.targets ?? [] }),
       timing: "auto",
       storms: true,
-      hasActions: true,
+      hasActions: definition.hasActions !== false,
       intensityPerMille: 1_500,
     },
     network: ({ settings }) => ({
@@ -129,8 +140,9 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
     },
     ...(stress && { operations: stressed(parts.scenario.operations, parts) }),
     leftOut: [
-      ...unreplicated(untyped, parts.writes.length > 0 && !(usesState && isCluster)),
+      ...unreplicated(untyped, parts.writes.length > 0 && !(usesState && isCluster), "state?" in parts.signatures),
       ...unselected(untyped, stressParts(parts, [server, ...Object.values(servers)].some(keepsData))),
+      ...(definition.hasActions === true ? [NO_ACTIONS] : []),
       ...(hasSilentConnections ? [] : [SILENT]),
       ...(parts.scenario.leftOut ?? []),
     ],

@@ -137,6 +137,16 @@ export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[numbe
    * if your client has heartbeats.
    */
   readonly hasSilentConnections?: boolean;
+  /**
+   * Whether the `actions` that a program exports are meant for Seedbed. Default: they are, unless one of them needs
+   * arguments, or has the name of one of the workload's functions.
+   */
+  readonly hasActions?: boolean;
+  /**
+   * Whether the `state` that a program exports must become equal on all replicas. Default: it must, unless it needs
+   * arguments or is one of `writes` and `reads`, or the workload is `election`.
+   */
+  readonly hasState?: boolean;
 };
 
 export const TIMEOUT_US = 2_000_000;
@@ -183,6 +193,8 @@ const COMMON = {
   withinUs: z.int().min(1).optional(),
   stress: z.boolean().optional(),
   hasSilentConnections: z.boolean().optional(),
+  hasActions: z.boolean().optional(),
+  hasState: z.boolean().optional(),
 };
 
 /** Throws UsageError for the first mistake. `own` has the fields that only this workload has. */

@@ -4,6 +4,7 @@ import { nearest } from "../nemesis/suggest.ts";
 import { ScenarioError } from "../run/definition/scenario-error.ts";
 import type { Outcome } from "../run/scenario.ts";
 import { REFUSED } from "../run/clients/workload.ts";
+import { warn } from "../run/warnings.ts";
 import { DefinitionError } from "../runtime/errors.ts";
 import { handleOf, offerHandle } from "../sim/handles.ts";
 import type { Host } from "../sim/host.ts";
@@ -167,7 +168,11 @@ export class Participant<Functions> {
       if (isLater && !(name === "atRest" && others.some(isRespelt))) continue;
       if (functions[name] !== undefined) throw this.mistake(`${name} must be a function: ${signature}.`);
       const misnamed = others.find((key) => isRespelt(key) || nearest(key, [name]) !== null);
-      if (misnamed !== undefined) throw this.mistake(`"${misnamed}" is not a known function. Did you mean "${name}"?`);
+      const question = `"${misnamed}" is not a known function. Did you mean "${name}"?`;
+      if (misnamed !== undefined && (!isOptional || lettersOf(misnamed) === lettersOf(name)))
+        throw this.mistake(question);
+      // It may be another word, such as `restart` or `tokens`. A `start` that is not called shows by itself.
+      if (misnamed !== undefined && name !== "start") warn(`${this.#contract.loader.name}: ${question}`);
       const has = others.length === 0 ? "" : ` It has ${others.slice(0, 8).join(", ")}.`;
       if (!isOptional) throw this.mistake(`the function ${signature} is missing.${has}`);
     }
@@ -175,6 +180,12 @@ export class Participant<Functions> {
     if (problem !== null) throw this.mistake(problem);
     return functions as Functions & Startable;
   }
+}
+
+/** It is the same for a word with another case, swapped letters or a doubled one. */
+function lettersOf(word: string): string {
+  const letters = word.replace("_", "").toLowerCase();
+  return [...letters.replace(/(.)\1/g, "$1")].sort().join("");
 }
 
 type Converted<Ok> = Ok | (Failure & { readonly late?: Promise<Converted<Ok>> });

@@ -12,6 +12,7 @@ import type { Awaitable, Definition } from "./definition.ts";
 import { withEdition } from "./edition.ts";
 import { spread } from "./load.ts";
 import { storedUntilUs } from "./loss-bound.ts";
+import { jsonOfState } from "./offers.ts";
 import { type Answer, outcomeOf, type Participant, toJson } from "./participant.ts";
 import { polled } from "./polling.ts";
 import type { Step } from "./stress.ts";
@@ -118,7 +119,8 @@ export function replicas(definition: ReplicasDefinition): Scenario {
       remove: lastEdit("edit", 3),
       updateItem: lastEdit("update"),
     },
-    problemWith: ({ update, state }) => (update && !state ? "update() needs state(), which shows its result." : null),
+    problemWith: ({ update, state }) =>
+      update && (!state || definition.hasState === false) ? "update() needs state(), which shows its result." : null,
     killsParticipants: survivesCrashes,
     bulks: ["add", "remove"].map((f) => (item) => ({ f, value: `b${item}` })),
     // Load is for reaching the compactions of a store. Many libraries merge the whole document in each edit, which takes
@@ -159,7 +161,11 @@ export function replicas(definition: ReplicasDefinition): Scenario {
           },
         };
         listenTo(control, listeners, context.clients);
-        const ask = reportOf.bind(null, context.settings["updatesItems"] === true);
+        const ask = reportOf.bind(null, {
+          hasRecords: context.settings["updatesItems"] === true,
+          hasState: definition.hasState,
+          isStrict: behavioursOf(context.settings).convertsStrictly,
+        });
         const poll = { name: "replicas-converge", ask, problemWith: problemWith.bind(null, ledger) };
         const stage = { control, context, definition };
         return { silently: [polled(stage, poll)], eventually: [polled(stage, poll)], counts: () => ({ excusedEdits }) };
@@ -262,11 +268,21 @@ function recordsOf(participant: Participant<ReplicaFunctions>, found: unknown): 
   throw participant.mistake(`readRecords() must return objects by item, as in { e7: { … } }, and returned ${shown}.`);
 }
 
-const reportOf = (hasRecords: boolean, participant: Participant<ReplicaFunctions>): Promise<Answer<PlainJson>> =>
+type Reading = { readonly hasRecords: boolean; readonly hasState: boolean | undefined; readonly isStrict: boolean };
+
+const reportOf = (
+  { hasRecords, hasState, isStrict }: Reading,
+  participant: Participant<ReplicaFunctions>,
+): Promise<Answer<PlainJson>> =>
   participant.read(async (functions) => {
     const items = await functions.read();
     if (items === "refused") return items;
-    const report: Report = { items: participant.listOf("read", items), state: toJson(await functions.state?.()) };
+    const listed = participant.listOf("read", items);
+    const given = await (hasState === false ? null : functions.state?.());
+    const refuse = (why: string): never => {
+      throw participant.mistake(why);
+    };
+    const report: Report = { items: listed, state: isStrict ? jsonOfState(given, hasState, refuse) : toJson(given) };
     const ofServer = typeof functions.readServer === "function" ? await functions.readServer() : null;
     const records = hasRecords && recordsOf(participant, await functions.readRecords!());
     if (ofServer === "refused" || records === "refused") return "refused";

@@ -1,17 +1,18 @@
 /** What any workload requires of a replicated system: equal `state()`, and progress while a minority stays down. */
 import type { PlainJson } from "../checkers/history.ts";
-import { jsonOf } from "../checkers/linearizability/plain/data.ts";
+import { jsonOf } from "../checkers/linearizability/plain/results.ts";
+import { STATES_PROPERTY as NAME } from "../run/actions/presumed.ts";
 import { OUTSIDERS, running } from "../run/outsiders.ts";
 import type { Eventually, Scenario } from "../run/scenario.ts";
+import { warn } from "../run/warnings.ts";
 import { behavioursOf } from "../sim/behaviours.ts";
 import { stateProblem } from "./convergence.ts";
 import { type Definition, hasServers, nodesOf } from "./definition.ts";
 import { providedHosts } from "./faults.ts";
 import type { View } from "./logged-calls.ts";
+import { jsonOfState } from "./offers.ts";
 import { type Answer, describe } from "./participant.ts";
 import { type Problem, polled, type Stage } from "./polling.ts";
-
-const NAME = "states-converge";
 
 /** Servers are compared with servers, and participants with participants unless the workload uses their `state`. */
 export function statesConverge(
@@ -32,12 +33,20 @@ export function statesConverge(
     );
   const sides = [hasServers(definition) ? context.nodes : [], isTaken ? [] : context.clients];
   const groups = (): string[][] => sides.map(membersOf).filter(({ length }) => length > 1);
+  const { comparesStates, convertsStrictly } = behavioursOf(context.settings);
+  /** By host, the latest state that has no JSON: null for a removed member, and undefined for any other. */
+  const blanks = new Map<string, null | undefined>();
   const askHost = async (host: string): Promise<Answer<PlainJson>> => {
     try {
-      const all = await Promise.all(
-        handlesAt(host).map((handle) => (loggedOn(host)(handle)["state"] as () => unknown)()),
-      );
-      const value = all.length === 0 ? "refused" : jsonOf(all.length === 1 ? all[0] : all);
+      const all = await Promise.all(handlesAt(host).map((handle) => (loggedOn(host)(handle).state as () => unknown)()));
+      const state = all.length === 0 ? "refused" : all.length === 1 ? all[0] : all;
+      const mistakes: string[] = [];
+      const value = convertsStrictly
+        ? jsonOfState(state, definition.hasState, (why) => mistakes.push(why))
+        : jsonOf(state);
+      if (mistakes.length > 0) return { type: "fail", error: mistakes[0]! };
+      if (value === null) blanks.set(host, state === null || !convertsStrictly ? null : undefined);
+      else blanks.delete(host);
       return value === "refused" ? { type: "fail", error: "it is still starting, or refuses" } : { type: "ok", value };
     } catch (error) {
       return { type: "fail", error: `state() threw ${describe(error)}` };
@@ -47,23 +56,40 @@ export function statesConverge(
     sides.flatMap((side) => {
       const asked = [...answers].flatMap(([host, state]) => (side.includes(host) ? { host, state } : []));
       const members = asked.filter(({ state }) => state !== null);
+      const empty = asked.find(({ host, state }) => state === null && blanks.get(host) === undefined);
+      if (members.length > 0 && empty !== undefined) {
+        const text = `state() is undefined on ${empty.host}, but not on ${members[0]!.host}. Only null means removed.`;
+        return { text, about: [empty.host], kinds: ["the states differ"] };
+      }
       if (members.length > 0) return stateProblem(members) ?? [];
       return asked.length === 0 ? [] : { text: "state() returns nothing on any replica.", kinds: ["no state"] };
     })[0] ?? null;
   const condition = polled(stage, { name: NAME, askHost, problemWith, begin: () => groups().flat() });
-  const { comparesStates } = behavioursOf(context.settings);
-  return comparesStates ? [{ ...condition, applies: () => groups().length > 0 }] : [];
+  const pending = (): string | null => {
+    const reason = condition.pending();
+    const removed = reason === null ? [...blanks.keys()].sort().join(", ") : "";
+    if (removed !== "") warn(`state() returns null on some members: ${removed} counted as removed, and went unchecked`);
+    return reason;
+  };
+  return comparesStates ? [{ ...condition, pending, applies: () => groups().length > 0 }] : [];
 }
 
 /** A system counts as replicated if several nodes run the same program. */
-export function unreplicated(definition: Definition<never>, lacksState: boolean): NonNullable<Scenario["leftOut"]> {
+export function unreplicated(
+  definition: Definition<never>,
+  lacksState: boolean,
+  readsState: boolean,
+): NonNullable<Scenario["leftOut"]> {
   const { survivesMinorityDown: claim } = definition;
   const nodes = nodesOf(definition);
   const mostOf = (hosts: string[]): number => Math.max(...hosts.map((host) => alike(definition, hosts, host).length));
   const hasCopies = mostOf(nodes.filter((host) => !providedHosts(definition).includes(host))) > 1;
+  // A workload that reads the participants' states itself already honours `hasState: true`.
+  const expectsState =
+    definition.hasState !== false && ((lacksState && hasCopies) || (definition.hasState && !readsState));
   const how = claim ? "more seeds, or --set healing=core" : "survivesMinorityDown: true";
   return [
-    ...(lacksState && hasCopies ? [{ what: "equal replicas (export state)", unless: NAME }] : []),
+    ...(expectsState ? [{ what: "equal replicas (export state)", unless: NAME }] : []),
     ...((claim ?? mostOf(nodes) > 2) ? [{ what: `a minority that stays down (${how})`, unless: OUTSIDERS }] : []),
   ];
 }

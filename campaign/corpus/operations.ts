@@ -28,6 +28,9 @@ export function brokenOperation(
   scenario: Scenario,
   runs: readonly { readonly input: RunInput; readonly isShrunk: boolean; readonly summary: RunSummary }[],
 ): string | undefined {
+  // The run may have had calls that its failure did not need, but a shrunk one has not.
+  const [missing] = (runs.find(({ isShrunk }) => isShrunk) ?? runs[0])?.summary.missingActions ?? [];
+  if (missing !== undefined) return `it calls the action ${quoted(missing)}, which no program offers any longer.`;
   for (const { input, isShrunk, summary } of runs)
     for (const { f, error } of summary.failedOperations ?? []) {
       if (!isGenerated(scenario, input, (each) => each.f === f))

@@ -78,7 +78,9 @@ export function failureLines(failure: FailedRun, ending: readonly string[], styl
     .slice(0, Math.min(NOTE_LINES_MAX, room - REASON_LINES_MIN));
   const reasons = reasonsOf(failure).map((line) => withClientNames(line, failure.clients));
   const shown = atMost(reasons, room - notes.length, (more) => `… ${more} more lines in verdict.json`);
-  return [...head, ...[...shown, ...notes].map((line) => cut(`    ${line}`)), ...tail];
+  // A note that questions the whole failure precedes it.
+  const lines = isNote(decidingOf(result)?.reason ?? "") ? [...notes, ...shown] : [...shown, ...notes];
+  return [...head, ...lines.map((line) => cut(`    ${line}`)), ...tail];
 }
 
 /**

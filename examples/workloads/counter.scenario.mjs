@@ -4,5 +4,6 @@ export const toy = counter({
   server: "./counter.server.mjs",
   participant: "./counter.participant.mjs",
   edition: "0.8",
+  hasActions: true,
   // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },
 });

@@ -4,6 +4,7 @@ export const toy = keyValue({
   server: "./key-value.server.mjs",
   participant: "./key-value.participant.mjs",
   edition: "0.8",
+  hasActions: true,
   guarantee: "linearizable",
   hasCas: true,
   // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },

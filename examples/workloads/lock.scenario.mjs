@@ -4,6 +4,7 @@ export const toy = lock({
   server: "./lock.server.mjs",
   participant: "./lock.participant.mjs",
   edition: "0.8",
+  hasActions: true,
   overlapUs: 300_000, // a holder renews every 200 ms, and then learns of a loss
   keptUs: 2_000_000, // without faults, the renewals keep the lock
   grantedWithinUs: 250_000, // a round trip, with room for a slow packet

@@ -24,6 +24,7 @@ export const toy = workload({
   name: "model",
   server: "./model.server.mjs",
   participant: "./model.participant.mjs",
+  hasActions: true,
   // Each generator returns the arguments of one call.
   writes: { book: (random) => [random.below(4)], cancel: (_, { earlier }) => [earlier("book")] },
   reads: { isFree: (random) => [random.below(4)] },

@@ -4,6 +4,7 @@ export const toy = pubSub({
   server: "./pub-sub.server.mjs",
   participant: "./pub-sub.participant.mjs",
   edition: "0.8",
+  hasActions: true,
   guarantee: "best-effort", // or "at-most-once", "at-least-once", "exactly-once"
   isOrdered: false,
 });

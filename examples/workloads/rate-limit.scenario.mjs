@@ -4,6 +4,7 @@ export const toy = rateLimit({
   server: "./rate-limit.server.mjs",
   participant: "./rate-limit.participant.mjs",
   edition: "0.8",
+  hasActions: true,
   limit: 5,
   windowUs: 1_000_000,
   guarantee: "fixed-window", // or "sliding-window", "token-bucket", or "any" if you do not know

@@ -4,5 +4,6 @@ export const toy = set({
   server: "./set.server.mjs",
   participant: "./set.participant.mjs",
   edition: "0.8",
+  hasActions: true,
   // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },
 });

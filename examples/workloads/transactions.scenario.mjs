@@ -4,6 +4,7 @@ export const toy = transactions({
   server: "./transactions.server.mjs",
   participant: "./transactions.participant.mjs",
   edition: "0.8",
+  hasActions: true,
   guarantee: "strict-serializable",
   // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },
 });

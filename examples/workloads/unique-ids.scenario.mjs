@@ -4,6 +4,7 @@ export const toy = uniqueIds({
   server: "./unique-ids.server.mjs",
   participant: "./unique-ids.participant.mjs",
   edition: "0.8",
+  hasActions: true,
   guarantee: "increasing",
   // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },
 });

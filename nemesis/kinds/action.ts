@@ -9,7 +9,14 @@ import type { RecordsOf } from "./record.ts";
 export type ActionFaults = { action: OnHosts & { readonly name: string; readonly retries?: number } };
 
 type End = { readonly endUs: number; readonly error?: string; readonly isThrown?: true };
-type ActionCall = { readonly name: string; readonly owner: Incarnation; readonly startUs: number; end?: End };
+type ActionCall = {
+  readonly name: string;
+  readonly owner: Incarnation;
+  readonly startUs: number;
+  /** The test has not declared that the program's actions are meant for Seedbed. */
+  readonly isPresumed: boolean;
+  end?: End;
+};
 
 const CALL: EventKind = { name: "host.action", sync: false, run: (call: () => Promise<void>) => void call() };
 const calls: WeakMap<Control, ActionCall[]> = new WeakMap();
@@ -39,13 +46,18 @@ function needsName(): never {
 }
 
 /** Those of the running program. A function that needs arguments is something else. */
-export function actionsOf({ offers }: Machine): Map<string, () => unknown> {
+export function actionsOf({ offers }: Pick<Machine, "offers">): Map<string, () => unknown> {
   const entries = offers.flatMap(({ actions }) =>
     Object.entries(actions ?? {}).flatMap(([name, it]) =>
       typeof it === "function" && it.length === 0 ? [[name, it.bind(actions)] as const] : [],
     ),
   );
   return new Map(entries);
+}
+
+/** The names that generated plans may call. */
+export function drawableActions({ offers }: Machine): string[] {
+  return [...actionsOf({ offers: offers.filter(({ actionsAre }) => actionsAre !== "foreign") }).keys()];
 }
 
 /** The list grows during the run. */
@@ -61,7 +73,9 @@ function begin(control: Control, machine: Machine, name: string, active: ActiveF
   const { world } = control;
   // The selector has found the host up, with this action.
   const [owner, action] = [machine.incarnation!, actionsOf(machine).get(name)!];
-  const call: ActionCall = { name, owner, startUs: world.nowUs };
+  const presumed = machine.offers.filter(({ actionsAre }) => actionsAre === "presumed");
+  const isPresumed = actionsOf({ offers: presumed }).has(name);
+  const call: ActionCall = { name, owner, startUs: world.nowUs, isPresumed };
   actionCalls(control).push(call);
   const act = async (): Promise<void> => {
     world.effect(active);

@@ -18,7 +18,8 @@ export function actions({ faults }: Scenario): Extension | null {
 async function heal(run: Run, endFaults: () => Promise<void>): Promise<void> {
   const { control, workload, warnings } = run;
   for (const host of control.hosts)
-    for (const { actions } of host.offers) {
+    for (const { actions, actionsAre } of host.offers) {
+      if (actionsAre === "foreign") continue;
       const names = Object.keys(actions ?? {});
       if (typeof actions === "function" || names.some((name) => !actionsOf(host).has(name)))
         warnings.add("actions must be an object of functions without required arguments: anything else is not called");
@@ -31,6 +32,19 @@ async function heal(run: Run, endFaults: () => Promise<void>): Promise<void> {
     if (!(await run.runUntil(control.nowUs + POLL_US))) return;
   for (const { name } of runningActions(control))
     warnings.add(`the action ${name} had not ended ${WAIT_US_MAX / 1e6} s after the faults, so the checks went on`);
+}
+
+/** Whether any program offers an action now. */
+export function hasAnyAction({ control }: Pick<Run, "control">): boolean {
+  return control.hosts.some((host) => actionsOf(host).size > 0);
+}
+
+/** The actions that a stored plan has once called, and that no program offers any longer. */
+export function missingActions({ control, input }: Run): string[] {
+  const stored = input.plan.faults.flatMap((fault) => (fault.kind === "action" && fault.struck ? fault.name : []));
+  const isOffered = (name: string): boolean =>
+    actionCalls(control).some((call) => call.name === name) || control.hosts.some((host) => actionsOf(host).has(name));
+  return [...new Set(stored)].filter((name) => !isOffered(name));
 }
 
 export function actionFates({ control }: Run): CallFate[] {

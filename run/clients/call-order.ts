@@ -9,6 +9,8 @@ import { WALL_OFFSET_US_MAX } from "../../sim/clock.ts";
 import { EPOCH_US } from "../../sim/control.ts";
 import type { EventId, Incarnation } from "../../sim/kernel.ts";
 import type { Scenario, ScenarioContext } from "../scenario.ts";
+import { behavioursOf } from "../../sim/behaviours.ts";
+import { isRefusal } from "./workload.ts";
 
 /** The calls that one event has invoked. A handshake comes before the request, so the last round trip counts. */
 type Request = { readonly host: string; open: number; trips: number; arrival: number };
@@ -96,5 +98,6 @@ export function insightOf(
   known: Pick<Insight, "hints" | "firstFaultUs"> = { hints: [], firstFaultUs: 0 },
 ): Insight {
   const epochUs = scenario.clockStart?.(context).epochUs ?? EPOCH_US;
-  return { ...known, epochUs, skewUs: scenario.clocks?.(context).offsetUsMax ?? WALL_OFFSET_US_MAX };
+  const skewUs = scenario.clocks?.(context).offsetUsMax ?? WALL_OFFSET_US_MAX;
+  return { ...known, epochUs, skewUs, isRefusal, isLenient: !behavioursOf(context.settings).checksModelsStrictly };
 }

@@ -4,6 +4,7 @@ import { showValue, suggestion } from "../../nemesis/issue.ts";
 import type { FaultPolicy, FaultsDefinition, FaultVariant } from "../definition/fault-policy.ts";
 import { CALLS_SUCCEED } from "../calls/accounting.ts";
 import { isGiven, lacksOf } from "../definition/optional-parts.ts";
+import { ACTION_ROW } from "../actions/actions.ts";
 import { LIMITS } from "../run.ts";
 import {
   type Check,
@@ -133,12 +134,8 @@ function leftOutOf(parts: readonly Part[], { faults, plan }: Definition): Scenar
     const inWhole = { ...part.scenario, ...(plan && { plan }), faults: { ...part.scenario.faults, ...faults } };
     const { leftOut = lacksOf(inWhole as Scenario), settings = {}, nodesAreClients } = part.scenario;
     const own = leftOut.map((gap) => {
-      if (
-        gap.unless === undefined ||
-        [HALF_OPEN, OUTSIDERS, CALLS_SUCCEED].includes(gap.unless) ||
-        gap.unless in COMMON_SETTINGS
-      )
-        return gap;
+      const shared = [HALF_OPEN, OUTSIDERS, CALLS_SUCCEED, ACTION_ROW];
+      if (gap.unless === undefined || shared.includes(gap.unless) || gap.unless in COMMON_SETTINGS) return gap;
       const unless = gap.unless in settings ? `${part.name}.${gap.unless}` : nameOf(part, gap.unless);
       return { what: `${gap.what} in ${part.name}`, unless };
     });

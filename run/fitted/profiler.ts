@@ -13,7 +13,7 @@ import type { Control } from "../../sim/control.ts";
 import { STREAM_DEFAULT } from "../../sim/net/segment.ts";
 import { clientHostsOf } from "../resolve.ts";
 import type { ScenarioContext } from "../scenario.ts";
-import { actionsOf } from "../../nemesis/kinds/action.ts";
+import { drawableActions } from "../../nemesis/kinds/action.ts";
 
 /** Shorter timers schedule work. Longer ones do not fit into a run. */
 const TIMEOUT_US = { min: 20_000, max: 60_000_000 };
@@ -138,7 +138,7 @@ export class Profiler {
     const all = new Map([...own].map(([delayUs, { times }]) => [delayUs, times]));
     if (hasConnections) all.set(this.#userTimeoutUs, Number.POSITIVE_INFINITY);
     const machines = this.#control.hosts.filter((host) => this.#roleOf(host.name) === name);
-    const actions = [...new Set(machines.flatMap((host) => [...actionsOf(host).keys()]))];
+    const actions = [...new Set(machines.flatMap(drawableActions))];
     return {
       ...(actions.length > 0 && { actions }),
       timeoutsUs: usualOfEachOctave(all),

@@ -1,6 +1,8 @@
 /** Turns what a simulated run has left into its outcome: judge.ts decides the verdict, and the rest is copied. */
 import type { Undecided } from "../../runtime/undecided.ts";
 import { callsSucceed } from "../calls/accounting.ts";
+import { missingActions } from "../actions/actions.ts";
+import { withPresumedExports } from "../actions/presumed.ts";
 import { invalidVerdict } from "../checks.ts";
 import { insightOf } from "../clients/call-order.ts";
 import { hasFinalOperations } from "../clients/completion.ts";
@@ -41,14 +43,16 @@ export function takeOutcome(run: Run): RunOutcome {
       ...(untilUs === Number.POSITIVE_INFINITY ? {} : { nodes: nodeStates(run) }),
     };
   };
-  return around(run, (extension) => extension.outcome, take);
+  const outcome = around(run, (extension) => extension.outcome, take);
+  return withPresumedExports(run, outcome);
 }
 
 function judgeRun(run: Run, { stuck, history, windows }: Ending): Judgement {
   const { scenario, context, options, limits, control, workload } = run;
   const reason = `stopped after ${limits.eventsMax} events, the scenario's limit (eventsMax)`;
   const bounded: Undecided = { property: "bounded", cause: reason, remedy: "Look for a loop of timers or messages." };
-  const firstFaultUs = run.input.choices.length > 0 ? 0 : Math.min(...windows.map(({ startUs }) => startUs));
+  const startsUs = run.nemesis.windows({ hasActions: true }).map(({ startUs }) => startUs);
+  const firstFaultUs = run.input.choices.length > 0 ? 0 : Math.min(...startsUs);
   return judge({
     scenario,
     context,
@@ -87,6 +91,9 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Endi
   const plan = nemesis.resolved();
   const faults = withUnplanned(nemesis.stats(), run.unplanned);
   const notes = verdict === "held" ? stuck.flatMap((each) => each.notes) : [];
+  const missing = verdict === "failed" ? [] : missingActions(run);
+  const doubts = judged.verdicts.flatMap((each) => (each.verdict.kind === "valid" && each.verdict.warnings) || []);
+  const warnings = distinctWarnings([...run.warnings, ...doubts]);
   return {
     scenario: scenario.name,
     seed: input.seed,
@@ -102,7 +109,8 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Endi
     thrown: workload.thrown.list(),
     ...unusedIn(run),
     ...(notes.length === 0 ? {} : { notes }),
-    ...(run.warnings.size === 0 ? {} : { warnings: distinctWarnings(run.warnings) }),
+    ...(warnings.length === 0 ? {} : { warnings }),
+    ...(missing.length === 0 ? {} : { missingActions: missing }),
     ...accountOf(run, { ...judged, history, windows, faults }),
     marks: Object.fromEntries(world.properties.marks),
     sometimes: judged.sometimes,

@@ -20,7 +20,7 @@ import { acceptsGap, readTest } from "../definition/floors.ts";
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { AGREE } from "../../sim/agreement.ts";
 import type { Exit } from "../../sim/control.ts";
-import { actionFates } from "../actions/actions.ts";
+import { ACTION_ROW, actionFates, hasAnyAction } from "../actions/actions.ts";
 
 type Facts = Judgement & {
   readonly history: readonly HistoryEvent[];
@@ -229,6 +229,7 @@ function omitted({ scenario, control, context, keptDown, watch }: Run, { verdict
     unless === HALF_OPEN
       ? verdicts.some(({ verdict }) => verdict.kind !== "valid") && halfOpenNotes(control).length > 0
       : context.settings[unless] === true ||
+        (unless === ACTION_ROW && hasAnyAction({ control })) ||
         (unless === OUTSIDERS && keptDown !== null) ||
         watch.eventually?.some(({ name, applies }) => name === unless && applies?.()) ||
         verdicts.some(({ name, verdict }) => name === unless && verdict.operations > 0);

@@ -1,7 +1,8 @@
 /** Draws the arguments of calls: before the run, or at the call if they depend on an earlier result. */
 import { type PlainJson, show } from "../../checkers/history.ts";
-import { copyOf, jsonOf, tagOf } from "../../checkers/linearizability/plain/data.ts";
+import { copyOf, tagOf } from "../../checkers/linearizability/plain/data.ts";
 import { type Untyped, valueOfArguments } from "../../checkers/linearizability/plain/model.ts";
+import { jsonOf } from "../../checkers/linearizability/plain/results.ts";
 import { suggestion } from "../../nemesis/issue.ts";
 import { ScenarioError } from "../../run/definition/scenario-error.ts";
 import { hashWords } from "../../sim/hash.ts";
@@ -22,12 +23,17 @@ export type Planned = {
 
 export type Earlier = { readonly unique: number; readonly timeUs: number; readonly result: PlainJson };
 
+/** With `forksClones`, as in the repros of 0.7.0, a copy of fast-check's generator draws other numbers. */
+type Draw = { readonly f: string; readonly unique: number; readonly seed: number; readonly forksClones?: boolean };
+/** An integer of any size, as fast-check 3 writes it: words of 32 bits, the highest first. */
+type ArrayInt = { readonly sign: number; readonly data: readonly number[] };
+
 const NO_RESULT = new Error("There is no earlier result yet.");
 
 /** The arguments as a history has them. Undefined if `pick` has no result for a function that the generator names. */
 export function drawValue(
   generators: Generators,
-  { f, unique, seed }: { readonly f: string; readonly unique: number; readonly seed: number },
+  { f, unique, seed, forksClones = false }: Draw,
   pick: (name: string, random: Random) => Earlier | undefined = () => undefined,
 ): PlainJson | undefined {
   const [generator, random, part] = [generators[f]!, new Random(`${seed}`, `${unique}`), `the generator of ${f}`];
@@ -43,7 +49,7 @@ export function drawValue(
     args =
       typeof generator === "function"
         ? generator(random, { unique, earlier })
-        : generator.generate(forFastCheck(random) as never, undefined).value;
+        : generator.generate(forFastCheck(random, forksClones) as never, undefined).value;
   } catch (error) {
     if (error === NO_RESULT) return undefined;
     throw new ScenarioError(part, null, error);
@@ -51,7 +57,7 @@ export function drawValue(
   if (!Array.isArray(args)) throw new ScenarioError(part, `expected a list of arguments, found ${show(jsonOf(args))}.`);
   const given = args.slice(0, args.findLastIndex((each) => each !== undefined) + 1);
   if (!isJson(given)) throw new ScenarioError(part, "arguments must be JSON data. Convert them in the participant.");
-  return valueOfArguments(given.map(jsonOf));
+  return valueOfArguments(given.map((each) => jsonOf(each)));
 }
 
 /** Each result draws its own lot, so the choice stays the same when shrinking removes other calls. */
@@ -68,19 +74,33 @@ function isJson(value: unknown): boolean {
 }
 
 /** What an arbitrary uses of fast-check's class Random, so that Seedbed need not load the package. */
-function forFastCheck(random: Random): object {
+function forFastCheck(random: Random, forksClones: boolean, drawn: number[] = [], position = 0): object {
+  // A copy has the same words as its original, and a position of its own among them.
+  const nextWord = (): number => (drawn[position++] ??= random.uint32());
   const nextBigInt = (min: bigint, max: bigint): bigint => {
-    let bits = BigInt(random.uint32());
-    for (let rest = max - min; rest > 0n; rest >>= 32n) bits = (bits << 32n) | BigInt(random.uint32());
+    let bits = BigInt(nextWord());
+    for (let rest = max - min; rest > 0n; rest >>= 32n) bits = (bits << 32n) | BigInt(nextWord());
     return min + (bits % (max - min + 1n));
   };
   const nextInt = (min = -0x8000_0000, max = 0x7fff_ffff): number => Number(nextBigInt(BigInt(min), BigInt(max)));
   return {
     nextBigInt,
     nextInt,
+    nextArrayInt: (min: ArrayInt, max: ArrayInt): ArrayInt => {
+      const value = nextBigInt(bigIntOf(min), bigIntOf(max));
+      const size = value < 0n ? -value : value;
+      const length = Math.max(min.data.length, max.data.length);
+      const data = Array.from({ length }, (_, i) => Number(BigInt.asUintN(32, size >> BigInt(32 * (length - 1 - i)))));
+      return { sign: value < 0n ? -1 : 1, data };
+    },
     next: (bits: number) => nextInt(0, (1 << bits) - 1),
     nextBoolean: () => nextInt(0, 1) === 1,
-    nextDouble: () => random.uint32() / 0x1_0000_0000,
-    clone: () => forFastCheck(random.fork(`${random.uint32()}`)),
+    nextDouble: () => nextWord() / 0x1_0000_0000,
+    clone: () =>
+      forksClones ? forFastCheck(random.fork(`${nextWord()}`), true) : forFastCheck(random, false, drawn, position),
   };
+}
+
+function bigIntOf({ sign, data }: ArrayInt): bigint {
+  return BigInt(sign) * data.reduce((sum, word) => (sum << 32n) | BigInt(word), 0n);
 }

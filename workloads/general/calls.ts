@@ -1,10 +1,14 @@
 /** The calls of one run of `workload`: how participants make them, and the results that later calls can use. */
 import type { PlainJson } from "../../checkers/history.ts";
-import { copyOf, jsonOf } from "../../checkers/linearizability/plain/data.ts";
+import { copyOf } from "../../checkers/linearizability/plain/data.ts";
 import { argumentsIn, type UntypedFunctions } from "../../checkers/linearizability/plain/model.ts";
+import { jsonOf } from "../../checkers/linearizability/plain/results.ts";
 import { canonicalText } from "../../checkers/values.ts";
 import { isRefusal } from "../../run/clients/workload.ts";
 import type { Client, Outcome, PlannedOperation } from "../../run/scenario.ts";
+import { warn } from "../../run/warnings.ts";
+import type { Behaviours } from "../../sim/behaviours.ts";
+import { describeLoss, type Loss } from "../../sim/plain-data.ts";
 import { outcomeOf, type Participant } from "../participant.ts";
 import type { Step } from "../stress.ts";
 import { drawValue, type Earlier, type Planned, recentOf } from "./arguments.ts";
@@ -27,11 +31,13 @@ export class Calls {
   /** When the first final read was invoked. */
   finalUs: number = Infinity;
   readonly #definition: WorkloadDefinition;
+  readonly #behaviours: Behaviours;
   readonly #generators: Generators;
   readonly #results: Map<string, Earlier[]>;
   #unplanned = UNPLANNED_FROM;
 
-  constructor(definition: WorkloadDefinition) {
+  constructor(definition: WorkloadDefinition, behaviours: Behaviours) {
+    this.#behaviours = behaviours;
     this.#definition = definition;
     this.#generators = { ...definition.writes, ...definition.reads };
     this.#results = new Map(Object.keys(this.#generators).map((f) => [f, []]));
@@ -58,7 +64,7 @@ export class Calls {
       const answer = await participant.call(async (functions) => {
         const returned = task(functions);
         // The system may change an object that it has returned, so the copy must not wait.
-        const result = jsonOf(typeof returned?.then === "function" ? await returned : returned);
+        const result = this.#jsonOf(f, typeof returned?.then === "function" ? await returned : returned);
         if (result === "refused") return result;
         if (result !== null && result !== false) this.#results.get(f)!.push({ unique, timeUs: this.nowUs(), result });
         if (!isWrite) probe = task;
@@ -71,13 +77,23 @@ export class Calls {
     return { invoke, argumentOf: (operation) => (prepared = this.prepare(operation)).value ?? null };
   }
 
+  #jsonOf(f: string, result: unknown): PlainJson {
+    const onLoss = (loss: Loss): void =>
+      warn(`a result of ${f} holds ${describeLoss(loss)}: the checks cannot see all of it. Return only data.`);
+    return jsonOf(result, this.#behaviours.convertsStrictly ? onLoss : undefined);
+  }
+
+  #draw(f: string, unique: number, seed: number, pick: Parameters<typeof drawValue>[2]): PlainJson | undefined {
+    return drawValue(this.#generators, { f, unique, seed, forksClones: !this.#behaviours.copiesGenerators }, pick);
+  }
+
   /** A script gives the arguments themselves. */
   prepare({ f, value: given }: Step): { readonly unique: number; readonly value: PlainJson | undefined } {
     const planned = (Object(given).$call === 1 ? given : { value: given }) as Planned;
     const { unique = ++this.#unplanned, seed = 0, value, isFinal } = planned;
     if (isFinal) this.finalUs = Math.min(this.finalUs, this.nowUs());
     if (value !== undefined) return { unique, value };
-    const drawn = drawValue(this.#generators, { f, unique, seed }, (name, random) =>
+    const drawn = this.#draw(f, unique, seed, (name, random) =>
       recentOf(this.#results.get(name)!, random, this.nowUs()),
     );
     return { unique, value: drawn };
@@ -88,7 +104,7 @@ export class Calls {
     return Object.keys(this.#definition.reads ?? {}).flatMap((f) => {
       const steps = new Map<string, Step>();
       for (let draw = 1; draw <= FINAL.draws && steps.size < FINAL.readsMax; draw++) {
-        const value = drawValue(this.#generators, { f, unique: 2 * UNPLANNED_FROM + draw, seed: 0 }, (name, random) => {
+        const value = this.#draw(f, 2 * UNPLANNED_FROM + draw, 0, (name, random) => {
           const results = this.#results.get(name)!;
           return results.length === 0 ? undefined : random.pick(results);
         });

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { linearizable } from "../../run/named-checks.ts";
 import { rpc } from "../../systems/kit/rpc.ts";
-import { type Deadline, type PlainModel, workload } from "../index.ts";
+import { type Deadline, type Generators, type PlainModel, type WorkloadDefinition, workload } from "../index.ts";
 
 type Api = { open(us: number): string; bid(id: string, amount: number): boolean; best(id: string): number | null };
 const api = rpc<Api>(7000, ["open", "bid", "best"]);
@@ -47,3 +47,47 @@ workload({ participant: (host) => api.client(host, "n1"), writes: { open: () => 
 linearizable(named);
 linearizable(machine);
 linearizable({ initial: () => [0], add: (all, n) => all.push(n) });
+
+const participant = () => ({
+  add: async (amount: number) => ({ total: amount, note: undefined as string | undefined }),
+  list: async () => [new Date()],
+  status: async (): Promise<"open" | "closed" | "refused"> => "open",
+  counts: () => new Map<string, number>(),
+  clear: async () => {},
+  raw: async (): Promise<unknown> => 1,
+});
+const writes = { add: () => [1] as const };
+const initial = () => ({ total: 0 });
+
+// @ts-expect-error: the participant returns an object
+workload({ participant, writes, model: { initial, add: (state, n) => (state.total += n) } });
+// @ts-expect-error: a field has another type
+workload({ participant, writes, model: { initial, add: () => ({ total: "1" }) } });
+// @ts-expect-error: a model must be synchronous
+workload({ participant, writes, model: { initial, add: async (state) => state } });
+// @ts-expect-error: the participant returns nothing
+workload({ participant, writes: { clear: () => [] }, model: { initial, clear: (state) => (state.total = 0) } });
+
+// Each of these results has the JSON of the participant's.
+const declaredAlone = {
+  initial,
+  add: () => new Map([["total", 1]]),
+  list: () => new Set(["2030-01-01T00:00:00.000Z"]),
+  status: (state: { total: number }) => ["open", "closed"][state.total],
+  counts: () => ({ a: 1 }),
+  clear() {},
+  raw: () => [1],
+};
+workload({ participant, writes, reads: { list: () => [], status: () => [] }, model: declaredAlone });
+workload({ participant, writes, model: { initial, add: (state) => (state.total > 0 ? state : (it) => it.total > 0) } });
+workload({ participant, writes, assert: () => true });
+const anyWrites: Generators<ReturnType<typeof participant>> = writes;
+workload({ participant, writes: anyWrites, model: { initial, add: (state) => state } });
+workload<ReturnType<typeof participant>, { total: number }>({
+  participant,
+  writes,
+  model: { initial, add: (it) => it },
+});
+const whole: WorkloadDefinition<ReturnType<typeof participant>> = { participant, writes, model: declaredAlone };
+workload(whole);
+workload({ participant: "./client.js", writes, model: { initial, add: (state) => state, helper: () => 1 } });

@@ -5,6 +5,7 @@ import { compose } from "../../run/compose/compose.ts";
 import { execute, run } from "../../run/execute.ts";
 import { satisfies } from "../../run/named-checks.ts";
 import { rpc } from "../../systems/kit/rpc.ts";
+import { drawValue } from "./arguments.ts";
 import { workload } from "./workload.ts";
 
 const SETTINGS = { chaosUs: 1_000_000, isShort: true, probes: false, hasVolleys: true, storm: "none" };
@@ -87,6 +88,57 @@ test("an arbitrary of fast-check generates arguments", async () => {
   const outcome = await execute(list({ writes: { add } }), CALM);
   expect(outcome.result.verdict).toBe("held");
   expect([...new Set(callsOf(outcome, "add").map(({ input }) => input.size))].sort().join("")).toMatch(/^[5-9]{3,}$/);
+});
+
+test("the copies of fc.clone are equal, and the integers of fast-check 3 are within their bounds", async () => {
+  const [min, max] = [
+    { sign: -1, data: [0, 2] },
+    { sign: 1, data: [0, 2] },
+  ];
+  const draws = (arbitrary) =>
+    Array.from({ length: 40 }, (_, unique) => drawValue({ f: arbitrary }, { f: "f", unique, seed: 0 }));
+  expect(new Set(draws(fc.clone(fc.nat(1000), 3)).map((args) => new Set(args).size))).toEqual(new Set([1]));
+  const wide = draws({ generate: (random) => ({ value: [random.nextArrayInt(min, max)] }) });
+  expect(new Set(wide.map(({ sign, data }) => sign * (data[0] * 2 ** 32 + data[1])))).toEqual(
+    new Set([-2, -1, 0, 1, 2]),
+  );
+});
+
+test.each([
+  [/model.pay: it returns "refused"/, "refused", (sum) => sum],
+  [/a result of pay holds a URLPattern, which has no public fields/, false, () => new (class URLPattern {})()],
+  [/^$/, false, (sum) => sum],
+])("a pass warns of what the model cannot see: %s", async (expected, declined, wrap) => {
+  const pay = (state, amount) => (amount > state.sum ? declined : (state.sum -= amount));
+  const isWrapped = wrap(1) !== 1;
+  const scenario = workload({
+    participants: 1,
+    participant: (_, __, own = { sum: 0 }) => ({ save: () => (own.sum += 2), pay: (amount) => wrap(pay(own, amount)) }),
+    writes: { save: () => [], pay: (random) => [random.between(1, 9)] },
+    model: {
+      initial: () => ({ sum: 0 }),
+      save: (state) => (state.sum += 2),
+      pay,
+      ...(isWrapped && { save: () => () => true, pay: () => () => true }),
+    },
+  });
+  const { verdict, warnings = [] } = await run(scenario, { ...CALM, settings: { chaosUs: 1_000_000, isShort: true } });
+  expect([verdict, warnings.join()]).toEqual(["held", expect.stringMatching(expected)]);
+});
+
+test("a failure after an action does not blame the model", async () => {
+  const participant = (_, __, own = { count: 0 }) => ({ add: () => ++own.count, actions: { skip: () => own.count++ } });
+  const counter = { initial: () => ({ count: 0 }), add: (state) => ++state.count };
+  const scenario = workload({
+    participant,
+    participants: 1,
+    writes: { add: () => [] },
+    model: counter,
+    hasActions: true,
+  });
+  const faults = [{ kind: "action", name: "skip", hosts: ["n1"], atUs: 900_000, forUs: 1 }];
+  const { reason } = problemOf(await run(scenario, { ...WITHOUT_MODEL, plan: { format: 1, faults } }));
+  expect(reason).toMatch(/^add\(\) returned \d+, but the model returns \d+\nThe model's state/);
 });
 
 test.each([

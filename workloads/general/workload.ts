@@ -7,6 +7,7 @@ import { invalidVerdict, unknownVerdict, validVerdict } from "../../run/checks.t
 import { linearizable } from "../../run/named-checks.ts";
 import type { Check, Scenario, ScenarioContext } from "../../run/scenario.ts";
 import type { Setting } from "../../run/settings.ts";
+import { behavioursOf } from "../../sim/behaviours.ts";
 import { assemble, stepsOf } from "../assemble.ts";
 import { spreadWithReserve } from "../load.ts";
 import { drawValue } from "./arguments.ts";
@@ -45,7 +46,7 @@ export function workload(definition: WorkloadDefinition): Scenario {
   const claim = `the results ${model ? "agree with the model" : "pass the checks"}`;
   const runs = new WeakMap<ScenarioContext, Calls>();
   const callsOf = (context: ScenarioContext): Calls =>
-    runs.get(context) ?? runs.set(context, new Calls(definition)).get(context)!;
+    runs.get(context) ?? runs.set(context, new Calls(definition, behavioursOf(context.settings))).get(context)!;
   return assemble(definition, {
     workload: "workload",
     fields: FIELDS,

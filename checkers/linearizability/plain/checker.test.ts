@@ -2,6 +2,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sweep } from "../../../tests/sweep.ts";
 import { applyChecker } from "../../apply.ts";
+import { readHistory } from "../../formats/read-history.ts";
 import { isLinearizable } from "../brute-force.ts";
 import { queueModel } from "../models/containers.ts";
 import { plainChecker } from "./checker.ts";
@@ -14,6 +15,13 @@ const queue = {
   deq: (all) => all.shift(),
   all: (all) => all,
 };
+
+class Secret {
+  #count = 0;
+  add() {
+    return ++this.#count;
+  }
+}
 
 /** Call i begins at i seconds, and overlaps with the next `span` calls. */
 function operationsOf(calls) {
@@ -45,14 +53,36 @@ test("a failure has the call, both results, and only the calls that changed the 
   const model = { initial: () => new Map(), put: (all, k, v) => void all.set(k, v), get: (all, k) => all.get(k) };
   const { evidence } = check(model, [
     ["put", ["a", 1]],
-    ["put", ["b", 2]],
+    ...Array.from({ length: 6 }, () => ["put", ["b", 2]]),
     ["get", "a", 2],
   ]);
   expect(evidence.lines).toEqual([
     'get("a") returned 2, but the model returns 1',
     `The model's state was {"a":1,"b":2}.`,
   ]);
-  expect(evidence.proof.map(({ id }) => id)).toEqual([0, 2]);
+  expect(evidence.proof.map(({ id }) => id)).toEqual([0, 7]);
+  expect(evidence).toMatchObject({
+    kinds: ["a result of get differs from the model"],
+    formerKind: "a result differs from the model",
+  });
+});
+
+test("a failure lists a call that overlaps its cause, and all calls of a small history", () => {
+  const model = { ...queue, touch() {} };
+  const proofOf = (calls) => check(model, calls).evidence.proof.map(({ f }) => f);
+  const turns = items.slice(0, 6).flatMap((item) => [
+    ["enq", item],
+    ["deq", null, item],
+  ]);
+  expect(proofOf([...turns.slice(0, -1), ["touch", null, null, 1], turns.at(-1), ["all", null, [5]]])).toContain(
+    "touch",
+  );
+  expect(
+    proofOf([
+      ["touch", null],
+      ["all", null, [5]],
+    ]),
+  ).toEqual(["touch", "all"]);
 });
 
 const items = Array.from({ length: 30 }, (_, i) => i);
@@ -162,6 +192,23 @@ test.each([
   [{ initial: () => 0 }, "expected an object"],
   [{ initial: () => [() => 0] }, "holds a Function"],
   [{ enq: async () => {} }, "found a promise"],
+  [{ enq: () => async () => true }, "found a promise"],
+  [{ enq: () => ({ pattern: /a/ }) }, "holds a RegExp, which has no public fields"],
+  [{ enq: (all) => all.push(all) && all }, "contains itself"],
+  [
+    { initial: () => new Secret(), enq: (it) => it.add() },
+    "instance of Secret, whose private members cannot be copied",
+  ],
+  [
+    {
+      initial: (count = 0) => ({
+        get count() {
+          return count;
+        },
+      }),
+    },
+    "the accessor count",
+  ],
   [{ enq: undefined }, "enq(state, …) is missing"],
   [{ keyOf: () => {} }, "there is no key"],
 ])("a mistake in the model is named: %#", (change, message) => {
@@ -182,4 +229,140 @@ test("states differ in whatever a model can observe, and copies do not", () => {
   const fingerprints = values.map((each) => stateOf(each).fingerprint);
   expect(new Set(fingerprints).size).toBe(values.length);
   expect(values.map((each) => stateOf(copyOf(each)).fingerprint)).toEqual(fingerprints);
+});
+
+class Lru extends Map {
+  constructor(capacity) {
+    super();
+    this.capacity = capacity;
+  }
+  set(key, value) {
+    super.set(key, value);
+    if (this.size > this.capacity) this.delete(this.keys().next().value);
+  }
+}
+class Ring extends Array {
+  constructor(capacity) {
+    super();
+    this.capacity = capacity;
+  }
+}
+const LIMIT = Symbol("limit");
+const keepLast = (list, count) => void list.splice(0, list.length - count);
+
+test.each([
+  ["a subclass of Map", () => new Lru(9), (it, item) => it.set(item, item), (it) => it.size],
+  [
+    "a subclass of Array",
+    () => new Ring(9),
+    (it, item) => it.push(item) && keepLast(it, it.capacity),
+    (it) => it.length,
+  ],
+  [
+    "a list with a field",
+    () => Object.assign([], { max: 9 }),
+    (it, item) => it.push(item) && keepLast(it, it.max),
+    (it) => it.length,
+  ],
+  [
+    "a getter",
+    () => ({
+      all: [],
+      get size() {
+        return Math.min(this.all.length, 9);
+      },
+    }),
+    (it, item) => void it.all.push(item),
+    (it) => it.size,
+  ],
+  [
+    "a symbol",
+    () => ({ [LIMIT]: [] }),
+    (it, item) => it[LIMIT].push(item) && keepLast(it[LIMIT], 9),
+    (it) => it[LIMIT].length,
+  ],
+])("a state with %s is copied whole", (_, initial, enq, size) => {
+  const kindWith = (last) =>
+    check({ initial, enq, size }, [
+      ["enq", -1, LOST],
+      ["size", null, 0],
+      ...items.map((item) => ["enq", item]),
+      ["size", null, last],
+    ]).kind;
+  expect([kindWith(9), kindWith(30)]).toEqual(["valid", "invalid"]);
+});
+
+test.each([
+  [true, (jobs) => (job) => jobs.find((each) => each === job)],
+  [true, (jobs) => (job) => jobs.join().match(job)],
+  [false, (jobs) => (job) => void jobs.push(job)],
+  [false, (jobs) => (job) => (jobs[1] = job)],
+  [false, () => () => {}],
+])("a predicate that may mean no by a falsy value gets a warning: %s (%#)", (isWarned, sample) => {
+  const { kind, warnings = [] } = check({ ...queue, sample }, [
+    ["enq", 7],
+    ["sample", null, 0],
+  ]);
+  expect([kind, /model.sample: .*Only false rejects/.test(warnings.join())]).toEqual(["valid", isWarned]);
+});
+
+const auction = {
+  initial: () => new Set(),
+  open:
+    (lots) =>
+    ({ id }) =>
+      !lots.has(id) && lots.add(id),
+  bid: (lots, id) => lots.has(id),
+  keyOf: ({ f, args, result }) => (f === "open" ? result?.id : args[0]),
+};
+const [OPENED, UNANSWERED] = [
+  ["open", null, { id: 1 }],
+  ["open", null, LOST],
+];
+
+test.each([
+  ["valid", [UNANSWERED, ["bid", 2, true]]],
+  ["valid", [UNANSWERED, ["bid", 3, true], UNANSWERED, ["bid", 2, true]]],
+  ["unknown", [UNANSWERED, ["bid", 2, true], ["bid", 3, true]]],
+  ["invalid", [["bid", 2, true], UNANSWERED]],
+  ["invalid", [UNANSWERED, ["bid", 1, false]]],
+  ["invalid", [UNANSWERED, ["bid", 2, true], ["bid", 2, false]]],
+])("a call that has lost its key can serve one key: %s (%#)", (kind, calls) => {
+  expect(check(auction, [OPENED, ...calls]).kind).toBe(kind);
+});
+
+const recorded = {
+  initial: () => ({ value: null, total: 0, items: new Set(), jobs: new Set([7]) }),
+  claim: ({ jobs }, id) => (jobs.delete(id) ? id : null),
+  dequeue: () => "empty",
+  add: ({ items }, item) => void items.add(item),
+  list: ({ items }) => ({ items }),
+  inc: (state, by) => (state.total += by),
+  write: (state, value) => void (state.value = value),
+  cas: (state, from, to) => state.value === from && (state.value = to) === to,
+  read: (state) => state.value,
+};
+
+test.each([
+  ["valid", "claim 7 7; claim 7 nil"],
+  ["invalid", "claim 7 7; claim 7 7"],
+  ["invalid", "claim 8 8; claim 9 nil"],
+  ["invalid", "read 5 5"],
+  ["valid", "write 1 1; cas [1,2] [1,2]; cas [1,3] false; read nil 2"],
+  ["valid", "dequeue nil :empty"],
+  ["valid", "add 2 2; add 10 10; list nil {:items,#{2,10}}"],
+  ["invalid", "add 2 2; add 10 10; list nil {:items,[2,2]}"],
+  ["valid", "inc 1.5 1.5; inc 1.0 2.5; inc 1/2 3.0"],
+  ["valid", "write [7,1] [7,1]; read [8,nil] [8,nil]; read [7,nil] [7,1]"],
+  ["invalid", 'write :a :a; read nil "a"'],
+  ["invalid", "write 9007199254740993 9007199254740993; read nil 9007199254740992"],
+])("a history in EDN is %s: %s", (kind, text) => {
+  const lines = text.split("; ").flatMap((call) => {
+    const [f, input, output] = call.split(" ");
+    return [
+      ["invoke", input],
+      ["ok", output],
+    ].map(([type, value]) => `{:process 0, :type :${type}, :f :${f}, :value ${value}}\n`);
+  });
+  expect(applyChecker(plainChecker(recorded, "model"), readHistory(lines, {}), {}).kind).toBe(kind);
 });

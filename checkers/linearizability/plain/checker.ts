@@ -1,31 +1,49 @@
 /** The checker of a plain model. Its failures read like those of an assertion. */
-import { Meter } from "../../budget.ts";
-import { type HistoryChecker, operationsOf } from "../../checker.ts";
-import { type Operation, show } from "../../history.ts";
-import { booleanOption, integerOption } from "../../named-checker.ts";
-import { canonicalText, isSameValue } from "../../values.ts";
-import { type Evidence, type Verdict, withMismatch } from "../../verdict.ts";
+import type { Meter } from "../../budget.ts";
+import type { HistoryChecker } from "../../checker.ts";
+import { type HistoryEvent, type Operation, type PlainJson, show } from "../../history.ts";
+import { integerOption } from "../../named-checker.ts";
+import { canonicalText } from "../../values.ts";
+import type { Verdict } from "../../verdict.ts";
 import { checkByKey } from "../check.ts";
 import type { Hint } from "../guided.ts";
-import { type Decision, decideWithHints, type Impasse } from "../hinted.ts";
-import { splitIndependent } from "../independent.ts";
-import { copyOf, jsonOf, type State } from "./data.ts";
+import { type Decision, decideWithHints } from "../hinted.ts";
+import type { State } from "./data.ts";
+import { doubtsAbout } from "./doubts.ts";
+import { evidenceOf } from "./evidence.ts";
 import { hintsFor } from "./hints.ts";
-import { argumentsIn, describeCall, ModelError, type PlainModel, problemWithModel } from "./model.ts";
-import { type Branch, CallsDiffer, type Clocks, calling, Steps } from "./steps.ts";
+import { hasKey, KeylessCalls, keyIn, NO_KEY } from "./keys.ts";
+import { describeCall, ModelError, type PlainModel, problemWithModel } from "./model.ts";
+import { callsIn, Echoes } from "./recorded.ts";
+import { jsonOf } from "./results.ts";
+import { CallsDiffer, type Clocks, Steps } from "./steps.ts";
 
-/** What a simulation knows about its history. */
-export type Insight = Clocks & { readonly hints: readonly Hint[]; readonly firstFaultUs: number };
+/** What a simulation knows about its history. `firstFaultUs` also counts actions. */
+export type Insight = Clocks & {
+  readonly hints: readonly Hint[];
+  readonly firstFaultUs: number;
+  /** The run is a repro of 0.7.0, which must get the verdict of that release. */
+  readonly isLenient?: boolean;
+  /** Whether a call failed with this error because its function returned "refused". */
+  readonly isRefusal?: (error: string) => boolean;
+};
+
+/** What the check of one key needs to know besides its own calls. */
+type Whole = {
+  readonly operations: readonly Operation[];
+  readonly insight: Insight | undefined;
+  /** The calls whose key was lost, and that are tried on this one. */
+  readonly offered: readonly Operation[];
+};
 
 const OPTIONS = {
-  independent: "each value is [key, value], as in jepsen.independent (default false)",
+  independent: "each value is [key, value], as in jepsen.independent (default: detected by reads of [key, null])",
   "epoch-us": "the wall-clock time at which the history's times begin, in microseconds since 1970 (default 0)",
   "skew-us": "how far a server's clock may be from the history's, in microseconds (default 0)",
 };
 const CHECKER = "frontier";
-/** Users store kinds, so keep these words. */
-const KIND = "a result differs from the model";
-const CALLS = { shown: 5, concurrent: 2, searched: 200 };
+/** How many different refused calls the model is asked about. */
+const REFUSED_MAX = 20;
 
 /** `check` throws ModelError for a mistake in the model. */
 export function plainChecker(plain: PlainModel, name: string, insight?: Insight): HistoryChecker {
@@ -34,50 +52,61 @@ export function plainChecker(plain: PlainModel, name: string, insight?: Insight)
     summary: "linearizability under a plain model",
     options: OPTIONS,
     check: (history, { options, budget }) => {
-      const paired = operationsOf(history);
-      const operations = booleanOption(options, "independent", false) ? splitIndependent(paired) : paired;
+      const operations = callsIn(history, plain, options);
       const problem = problemWithModel(plain, [...new Set(operations.map(({ f }) => f))]);
       if (problem !== null) throw new ModelError("model", problem);
       const clocks = {
         epochUs: integerOption(options, "epoch-us", insight?.epochUs ?? 0, 0),
         skewUs: integerOption(options, "skew-us", insight?.skewUs ?? 0, 0),
       };
-      const withResult = new Set(history.events.flatMap(({ index, result }) => (result === undefined ? [] : index)));
-      const isEcho = ({ input, output, return: end }: Operation): boolean =>
-        input !== null && !withResult.has(end) && isSameValue(input, output);
+      const isLenient = insight?.isLenient === true;
+      const echoes = new Echoes(history, operations, isLenient);
       const keyOf = (operation: Operation): string => keyIn(plain, operation);
-      return checkByKey(operations, { keyOf }, budget, (part, meter) =>
-        checkPart(part, new Steps(plain, part, clocks, isEcho), meter, { operations, insight }),
-      );
+      const lost = plain.keyOf === undefined || isLenient ? [] : operations.filter((each) => keyOf(each) === NO_KEY);
+      const refused = refusedIn(history.events, insight);
+      const warnings = new Set<string>();
+      const checkKey = (own: readonly Operation[], offered: readonly Operation[], meter: Meter): Verdict => {
+        const part = offered.length === 0 ? own : [...own, ...offered].sort((x, y) => x.call - y.call);
+        // The answers to other calls of these functions show the form of a lost result.
+        const names = new Set(offered.map(({ f }) => f));
+        const examples = names.size === 0 ? [] : operations.filter(({ f, isPending }) => !isPending && names.has(f));
+        const fits = (call: Operation, result: PlainJson): boolean =>
+          !offered.includes(call) || hasKey(plain, { ...call, output: result, isPending: false }, keyOf(own[0]!));
+        const steps = new Steps(plain, [...new Set([...part, ...examples])], { ...clocks, echoes, isLenient, fits });
+        const verdict = checkPart(part, steps, meter, { operations, insight, offered });
+        if (verdict.kind === "valid") for (const doubt of doubtsAbout(steps, part, refused)) warnings.add(doubt);
+        return verdict;
+      };
+      for (;;) {
+        const keyless = new KeylessCalls(lost);
+        const verdict = checkByKey(operations, { keyOf }, budget, (own, meter) =>
+          keyless.verdictOf((offered) => checkKey(own, offered, meter)),
+        );
+        if (echoes.takeMistake()) continue;
+        return verdict.kind === "valid" && warnings.size > 0 ? { ...verdict, warnings: [...warnings] } : verdict;
+      }
     },
   };
 }
 
-function keyIn(plain: PlainModel, operation: Operation): string {
-  if (plain.keyOf === undefined) return operation.key ?? "";
-  const { f, input, output, isPending } = operation;
-  const call = copyOf({ f, args: [...argumentsIn(input)], result: isPending ? undefined : output });
-  const part = `model.keyOf() of ${describeCall(operation)}`;
-  const key = calling(part, () => plain.keyOf!(call));
-  // If the key is in a result that was lost, no other call can have it.
-  if (key === undefined && isPending) return "";
-  if (key === undefined) throw new ModelError(part, "there is no key. Remove keyOf if a call concerns several keys.");
-  return canonicalText([operation.key ?? null, jsonOf(key)]);
+function refusedIn(events: readonly HistoryEvent[], insight: Insight | undefined): HistoryEvent[] {
+  const refused = events.filter(({ type, error }) => type === "fail" && insight?.isRefusal?.(`${error}`));
+  return [...new Map(refused.map((each) => [canonicalText([each.f, each.value]), each])).values()].slice(-REFUSED_MAX);
 }
 
-function checkPart(
-  part: readonly Operation[],
-  steps: Steps,
-  meter: Meter,
-  { operations, insight }: { readonly operations: readonly Operation[]; readonly insight: Insight | undefined },
-): Verdict {
+function checkPart(part: readonly Operation[], steps: Steps, meter: Meter, whole: Whole): Verdict {
+  const { operations, insight, offered } = whole;
   const decision = decide(part, steps, hintsFor(part, insight?.hints ?? []), meter);
   const common = { checker: CHECKER, operations: part.length };
   if (decision.kind === "valid") return { ...decision, ...common };
   const { impasse } = decision;
   const isEarlier = ({ call }: Operation): boolean => call <= (impasse?.failing.return ?? Infinity);
-  const guessed = [...steps.guesses.keys()].find(isEarlier);
-  const found = impasse && evidenceOf(impasse, steps);
+  // A result that has this key is no mere guess. If none was found, an answered call shows that the key is taken.
+  const isSettled = (call: Operation): boolean =>
+    offered.includes(call) &&
+    (steps.guesses.get(call)!.length > 0 || part.some(({ f, isPending }) => f === call.f && !isPending));
+  const guessed = [...steps.guesses.keys()].find((call) => isEarlier(call) && !isSettled(call));
+  const found = impasse && evidenceOf(impasse, part, steps);
   if (decision.kind === "invalid" && guessed === undefined) {
     if (found instanceof ModelError) throw found;
     const earlier = operations.filter(isEarlier);
@@ -115,36 +144,4 @@ function decide(part: readonly Operation[], steps: Steps, hints: readonly Hint[]
     if (!(error instanceof CallsDiffer)) throw error;
     return decideWithHints(part, steps.model, hints, meter);
   }
-}
-
-/** The model's error instead, if the model has no result for the failing call. */
-function evidenceOf({ path, failing }: Impasse<State>, steps: Steps): Evidence | ModelError {
-  const meter = new Meter({ stepsMax: Infinity, bytesMax: Infinity });
-  const stateAt = (i: number): State => path[i]?.state ?? steps.model.init;
-  const branchAt = (i: number): Branch => steps.firstBranch(stateAt(i), failing, meter);
-  const { expected, thrown } = branchAt(path.length - 1);
-  if (thrown !== undefined) return thrown;
-  // The calls that matter are those that changed what the failing one would have returned.
-  const changes = [...path.keys()].filter((i) => stateAt(i) !== stateAt(i - 1)).slice(-CALLS.searched);
-  const outcomeAt = (i: number): string => {
-    const { next, expected: result = next !== undefined } = branchAt(i);
-    return canonicalText(result);
-  };
-  const relevant = changes.filter((i) => outcomeAt(i) !== outcomeAt(i - 1));
-  const causes = (relevant.length > 0 ? relevant : changes).map((i) => path[i]!.operation);
-  // The failing call may be legal by itself, and only contradict a concurrent one.
-  const rivals = path.flatMap(({ operation: it }) => (!it.isPending && it.return > failing.call ? [it] : []));
-  const last = [...new Set([...rivals.slice(-CALLS.concurrent), ...causes.reverse()])].slice(0, CALLS.shown);
-  const { output: actual, key } = failing;
-  const call = `${describeCall(failing)}${key === undefined ? "" : ` on ${show(key)}`}`;
-  const instead = expected === undefined ? "which the model rejects" : `but the model returns ${show(expected)}`;
-  const evidence = {
-    property: "linearizability",
-    lines: [`${call} returned ${show(actual)}, ${instead}`],
-    signatureLine: KIND,
-    proof: [...last, failing].sort((x, y) => x.call - y.call),
-    details: { failing: failing.id, actual, ...(expected !== undefined && { expected }) },
-  };
-  const isCut = expected !== undefined && [actual, expected].some((each) => show(each).endsWith("..."));
-  return withMismatch(evidence, { kinds: [KIND], differences: isCut ? [{ about: call, actual, expected }] : [] });
 }

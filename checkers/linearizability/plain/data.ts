@@ -1,10 +1,29 @@
-/** Copies and compares the states and results of a plain model. Values may come from another realm, as a guest's do. */
+/** Copies and compares the states of a plain model. Values may come from another realm, as a guest's do. */
 import type { PlainJson } from "../../history.ts";
-import { canonicalText, compareText } from "../../values.ts";
 import { ModelError, type Untyped } from "./model.ts";
 
-/** As in TLC, states with the same fingerprint of 64 bits count as equal. `bytes` estimates the memory of `value`. */
-export type State = { readonly value: unknown; readonly fingerprint: string; readonly bytes: number };
+/**
+ * As in TLC, states with the same fingerprint of 64 bits count as equal. `bytes` estimates the memory of `value`. With
+ * `isIrregular`, it or an earlier state has a subclass of a built-in class, or a field that a quick copy would lose.
+ */
+export type State = {
+  readonly value: unknown;
+  readonly fingerprint: string;
+  readonly bytes: number;
+  readonly isIrregular: boolean;
+};
+
+/** The methods of a subclass may do anything, so these read and copy the content without them. */
+const BUILT_IN: { readonly [tag: string]: { items(it: Untyped): Iterable<unknown>; shell(it: Untyped): object } } = {
+  Array: { items: (it) => Array.prototype.values.call(it), shell: (it) => [].concat(it) },
+  Set: { items: (it) => Set.prototype.values.call(it), shell: () => new Set() },
+  Map: { items: (it) => Map.prototype.entries.call(it), shell: () => new Map() },
+  Uint8Array: { items: (it) => it, shell: (it) => new Uint8Array(it) },
+  // biome-ignore lint/style/noRestrictedGlobals: a copy of a date reads no clock.
+  Date: { items: (it) => [it.getTime()], shell: (it) => new Date(it) },
+};
+/** To look for named fields in a list takes as long as to list its indexes. Such a list is short at first. */
+const SHORT_LIST = 4;
 
 const NUMBER = new DataView(new ArrayBuffer(8));
 
@@ -18,35 +37,48 @@ export function tagOf(value: unknown): string {
 }
 
 /** Keeps prototypes, and objects that are in several places. The value must have passed `stateOf`. */
-export function copyOf<T>(value: T, copies?: Map<object, unknown>): T;
-export function copyOf(value: Untyped, copies: Map<object, unknown> = new Map()): unknown {
+export function copyOf<T>(value: T, isIrregular?: boolean, copies?: Map<object, unknown>): T;
+export function copyOf(value: Untyped, isIrregular = false, copies: Map<object, unknown> = new Map()): unknown {
   if (typeof value !== "object" || value === null) return value;
   if (copies.has(value)) return copies.get(value);
   const tag = tagOf(value);
-  const isKeyed = tag === "Map" || tag === "Set";
-  const copy =
-    tag === "Array" ? value.slice() : tag === "Object" ? { ...value } : new value.constructor(isKeyed ? [] : value);
+  const copy = tag !== "Object" ? BUILT_IN[tag]!.shell(value) : isIrregular ? {} : { ...value };
   copies.set(value, copy);
   if (tag === "Array") {
-    for (let i = 0; i < copy.length; i++) if (isObject(copy[i])) copy[i] = copyOf(copy[i], copies);
+    for (let i = 0; i < copy.length; i++) if (isObject(copy[i])) copy[i] = copyOf(copy[i], isIrregular, copies);
   } else if (tag === "Object") {
-    for (const name in copy) if (isObject(copy[name])) copy[name] = copyOf(copy[name], copies);
-    if (value.constructor !== Object) Object.setPrototypeOf(copy, Object.getPrototypeOf(value));
-  } else if (isKeyed) {
-    for (const [key, each] of value.entries())
-      if (tag === "Set") copy.add(copyOf(key, copies));
-      else copy.set(copyOf(key, copies), copyOf(each, copies));
+    for (const name in copy) if (isObject(copy[name])) copy[name] = copyOf(copy[name], isIrregular, copies);
+  } else if (tag === "Set") {
+    for (const each of Set.prototype.values.call(value)) copy.add(copyOf(each, isIrregular, copies));
+  } else if (tag === "Map") {
+    for (const [key, each] of Map.prototype.entries.call(value))
+      copy.set(copyOf(key, isIrregular, copies), copyOf(each, isIrregular, copies));
   }
+  if (isIrregular)
+    for (const name of fieldNamesOf(value, tag)) {
+      const field = Object.getOwnPropertyDescriptor(value, name)!;
+      if ("value" in field) field.value = copyOf(field.value, true, copies);
+      Object.defineProperty(copy, name, field);
+    }
+  if (value.constructor !== copy.constructor || isIrregular) Object.setPrototypeOf(copy, Object.getPrototypeOf(value));
   return copy;
+}
+
+/** All own fields, apart from the indexes and the length of a list. */
+function fieldNamesOf(value: object, tag: string): (string | symbol)[] {
+  const names = Reflect.ownKeys(value);
+  if (tag === "Array") return names.slice(names.indexOf("length") + 1);
+  return tag === "Uint8Array" ? names.slice((value as Uint8Array).length) : names;
 }
 
 /**
  * The fingerprint covers all that a model can observe, so also the order of keys, and which objects are the same. Throws
- * ModelError for what is not data.
+ * ModelError for what cannot be copied. `before` is the state from which this one was made.
  */
-export function stateOf(root: unknown): State {
+export function stateOf(root: unknown, before?: State): State {
   const seen = new Map<object, number>();
   let [low, high, bytes] = [1, 2, 0];
+  let isIrregular = before?.isIrregular ?? false;
   const mix = (word: number): void => {
     low = Math.imul(low ^ word, 0x9e3779b1);
     high = Math.imul(high + word, 0x85ebca6b) ^ (low >>> 13);
@@ -73,34 +105,36 @@ export function stateOf(root: unknown): State {
     bytes += 24;
     mix(-2);
     add(value.constructor?.name);
-    if (tag === "Array" || tag === "Set" || tag === "Uint8Array") for (const each of value) add(each);
-    else if (tag === "Date") add(value.getTime());
-    else if (tag === "Object" || tag === "Map")
-      for (const key of tag === "Map" ? value.keys() : Object.keys(value)) {
-        add(key);
-        add(tag === "Map" ? value.get(key) : value[key]);
-      }
-    else throw new ModelError("model", `its state holds a ${tag}. Use objects, arrays, maps, sets and simple values.`);
+    if (tag !== "Object") addItems(value, tag);
+    const isLong = tag.endsWith("Array") && value.length > SHORT_LIST && before !== undefined && !isIrregular;
+    if (!isLong) for (const name of fieldNamesOf(value, tag)) addField(value, name, tag);
     mix(-3);
   };
+  const addItems = (value: Untyped, tag: string): void => {
+    if (!Object.hasOwn(BUILT_IN, tag)) refuse(`a ${tag}`);
+    isIrregular ||= value.constructor?.name !== tag;
+    for (const each of BUILT_IN[tag]!.items(value) as Iterable<Untyped>) {
+      if (tag === "Map") add(each[0]);
+      add(tag === "Map" ? each[1] : each);
+    }
+  };
+  const addField = (holder: object, name: string | symbol, tag: string): void => {
+    const { value, get, set, enumerable } = Object.getOwnPropertyDescriptor(holder, name)!;
+    const accessor = get ?? set;
+    isIrregular ||= accessor !== undefined || !enumerable || typeof name === "symbol" || tag !== "Object";
+    // All copies would share the variables of its closure.
+    if (accessor !== undefined && !/\bthis\b/.test(`${accessor}`))
+      refuse(`the accessor ${String(name)}, which does not use this`);
+    add(name);
+    // A method such as Symbol.iterator is no data.
+    if (typeof name !== "symbol" || typeof value !== "function") add(value);
+  };
   add(root);
-  return { value: root, fingerprint: `${low | 0} ${high} ${bytes}`, bytes };
+  return { value: root, fingerprint: `${low | 0} ${high} ${bytes}`, bytes, isIrregular };
 }
 
-/** A result as JSON: undefined becomes null, a Map an object, a Set a sorted list, and bytes a list of numbers. */
-export function jsonOf(value: Untyped): PlainJson {
-  if (typeof value === "bigint") return `${value}`;
-  if (typeof value === "number") return Number.isFinite(value) ? value + 0 : `${value}`;
-  if (typeof value !== "object" || value === null) return /string|boolean/.test(typeof value) ? value : null;
-  const tag = tagOf(value);
-  if (tag === "Set") return Array.from(value, jsonOf).sort((x, y) => compareText(canonicalText(x), canonicalText(y)));
-  if (tag !== "Map" && Symbol.iterator in value) return [...value].map(jsonOf);
-  if (typeof value.toJSON === "function") return jsonOf(value.toJSON());
-  const entries: [unknown, unknown][] = tag === "Map" ? [...value] : Object.entries(value);
-  const nameOf = (key: unknown): string => (typeof key === "string" ? key : canonicalText(jsonOf(key)));
-  return Object.fromEntries(
-    entries.flatMap(([key, each]) => (each === undefined ? [] : [[nameOf(key), jsonOf(each)]])),
-  );
+export function refuse(what: string): never {
+  throw new ModelError("model", `its state holds ${what}. Use objects, arrays, maps, sets and simple values.`);
 }
 
 /** Calls `visit` for a value, and for all values and keys in it, each with the name of the field that holds it. */

@@ -49,9 +49,42 @@ export type PlainModel<State = Untyped, Functions = UntypedFunctions> = ModelBas
   ) => Expected<ResultOf<Functions[Name]>>;
 };
 
-/** Results are compared as JSON, so a Map can stand for an object, and undefined for null. */
+/** The result itself, or a predicate of it. An untyped participant allows any result. */
+type Expected<Result> = ((result: Result) => unknown) | (unknown extends Result ? Anything : AsJson<Result> | Nothing);
+
 // biome-ignore lint/suspicious/noConfusingVoidType: a function without a return statement expects no result.
-type Expected<Result> = ((result: Result) => unknown) | NonNullable<unknown> | null | undefined | void;
+type Nothing = null | undefined | void;
+type Anything = NonNullable<unknown> | Nothing;
+
+/**
+ * The values whose JSON can equal that of a T: a Map can stand for an object, a Set for a list, and undefined for null.
+ * Literal types are widened, as the compiler widens those of a model that is declared alone.
+ */
+type AsJson<T> = unknown extends T
+  ? unknown
+  : T extends Nothing
+    ? Nothing
+    : T extends string | bigint | { toJSON(): string }
+      ? string | bigint | { toJSON(): string }
+      : T extends number | boolean
+        ? T extends number
+          ? number
+          : boolean
+        : T extends ReadonlyMap<unknown, infer Value>
+          ? AsMap<Value> | { readonly [name: string]: AsJson<Value> | Nothing }
+          : T extends Iterable<infer Item>
+            ? object & Iterable<AsJson<Item> | Nothing>
+            : T extends { toJSON(): infer Json }
+              ? T | AsJson<Json>
+              : AsObject<T> | AsMap<T[keyof T]>;
+
+type AsMap<Value> = ReadonlyMap<unknown, AsJson<Value> | Nothing>;
+
+/** JSON has neither methods nor undefined fields. */
+type AsObject<T> = object & { readonly then?: never } & {
+  readonly [Name in keyof T as IsData<T[Name]> extends true ? Name : never]: AsJson<T[Name]> | Nothing;
+} & { readonly [Name in keyof T]?: AsJson<T[Name]> | Nothing };
+type IsData<T> = undefined extends T ? false : T extends (...args: never) => unknown ? false : true;
 
 /** A mistake in a model, and no verdict about the system. If the model threw in the call `part`, `cause` has the error. */
 export class ModelError extends CheckUsageError {
@@ -93,4 +126,13 @@ export function valueOfArguments(args: readonly PlainJson[]): PlainJson {
 
 export function describeCall({ f, input }: Pick<Operation, "f" | "input">): string {
   return `${f}(${argumentsIn(input).map(show).join(", ")})`;
+}
+
+/** Calls a function of the model whose error is a mistake in any order of the calls. */
+export function calling<T>(part: string, task: () => T): T {
+  try {
+    return task();
+  } catch (error) {
+    throw new ModelError(part, null, error);
+  }
 }

@@ -1,17 +1,34 @@
 /** Turns a plain model, which changes its state in place, into a Model of the search, and charges what that costs. */
+import { describeLoss, type Loss } from "../../../sim/plain-data.ts";
 import type { Meter } from "../../budget.ts";
 import { type Operation, type PlainJson, show } from "../../history.ts";
 import { isSameValue } from "../../values.ts";
 import type { Measured } from "../guided.ts";
-import { copyOf, distanceOf, jsonOf, type State, stateOf, tagOf, walk } from "./data.ts";
+import { copyOf, distanceOf, refuse, type State, stateOf, tagOf, walk } from "./data.ts";
 import { guesser } from "./guesses.ts";
-import { argumentsIn, describeCall, type ModelContext, ModelError, type PlainModel } from "./model.ts";
+import { argumentsIn, calling, describeCall, type ModelContext, ModelError, type PlainModel } from "./model.ts";
+import type { Echoes } from "./recorded.ts";
+import { isSameInAnyOrder, jsonOf } from "./results.ts";
 
 /** The wall-clock time at which the history's times begin, and how far a host's clock may be from the true one. */
 export type Clocks = { readonly epochUs: number; readonly skewUs: number };
 
+export type StepOptions = Clocks & {
+  readonly echoes: Echoes;
+  /** For the repros of 0.7.0: results are compared as they were then. */
+  readonly isLenient: boolean;
+  /** Whether a call without an answer belongs to this key if it had this result. */
+  readonly fits: (pending: Operation, result: PlainJson) => boolean;
+};
+
 /** One way in which a call can go. `next` is absent if the model threw, or disagrees with the call's result. */
-export type Branch = { readonly next?: State; readonly expected?: PlainJson; readonly thrown?: ModelError };
+export type Branch = {
+  readonly next?: State;
+  readonly expected?: PlainJson;
+  /** What the model's predicate returned. */
+  readonly answer?: unknown;
+  readonly thrown?: ModelError;
+};
 
 /** The model has used more of a call than its arguments and result, so the search must not take equal calls for one. */
 export class CallsDiffer extends Error {}
@@ -20,6 +37,10 @@ export class CallsDiffer extends Error {}
 const COST = { call: 8, bytesPerStep: 128 };
 /** Twice what a simulated clock drifts at most. */
 const DRIFT = 0.0004;
+/** What V8 and the compilers of TypeScript throw for an object that its class has not constructed. */
+const NOT_CONSTRUCTED = /\bprivate (member|field|method)|Receiver must be an instance of class/;
+/** How many states `samples` has at most. */
+const SAMPLES_MAX = 32;
 
 export class Steps {
   readonly model: Measured<State>;
@@ -27,19 +48,22 @@ export class Steps {
   readonly guesses: Map<Operation, readonly PlainJson[]> = new Map();
   /** The first error of each call for which the model has never returned. Others come from orders that did not happen. */
   readonly errors: Map<Operation, ModelError | null> = new Map();
+  /** For each function, a call whose predicate returned a falsy value other than false, in the largest such state. */
+  readonly vague: Map<string, { readonly state: State; readonly operation: Operation; answer: unknown }> = new Map();
+  /** Some states that the search has reached, from its start to its end. */
+  readonly samples: State[] = [];
   readonly #plain: PlainModel;
   readonly #operations: readonly Operation[];
-  readonly #clocks: Clocks;
-  readonly #isEcho: (operation: Operation) => boolean;
+  readonly #options: StepOptions;
   #guess: ReturnType<typeof guesser> | undefined;
   #areCallsDistinct = false;
+  #runs = 0;
 
-  /** `isEcho` is true for a completion that only repeats the argument. */
-  constructor(plain: PlainModel, operations: readonly Operation[], clocks: Clocks, isEcho: (op: Operation) => boolean) {
+  /** `operations` are the calls from whose values lost results are guessed. */
+  constructor(plain: PlainModel, operations: readonly Operation[], options: StepOptions) {
     this.#plain = plain;
     this.#operations = operations;
-    this.#clocks = clocks;
-    this.#isEcho = isEcho;
+    this.#options = options;
     const value = calling("model.initial()", () => plain.initial());
     if (typeof value !== "object" || value === null)
       throw new ModelError("model.initial()", `expected an object that calls can change, found ${show(value)}.`);
@@ -61,6 +85,8 @@ export class Steps {
   /** Runs the model once for each combination of the choices that it makes. */
   #branches(state: State, operation: Operation, meter: Meter): Branch[] {
     const branches: Branch[] = [];
+    if (this.#runs++ >= this.samples.length * this.samples.length && this.samples.length < SAMPLES_MAX)
+      this.samples.push(state);
     const choices: { taken: number; readonly count: number }[] = [];
     do {
       let depth = 0;
@@ -68,13 +94,21 @@ export class Steps {
       meter.spend(COST.call + Math.floor(state.bytes / COST.bytesPerStep));
       const branch = this.#run(state, operation, choose, meter);
       if (branch.thrown === undefined || !this.errors.has(operation)) this.errors.set(operation, branch.thrown ?? null);
+      if ("answer" in branch) this.#noteAnswer(state, operation, branch.answer);
       branches.push(branch);
       while (choices.length > 0 && ++choices.at(-1)!.taken === choices.at(-1)!.count) choices.pop();
     } while (choices.length > 0);
     return branches;
   }
 
-  /** For evidence, after the search. */
+  #noteAnswer(state: State, operation: Operation, answer: unknown): void {
+    // A predicate that ends with an assignment returns the result itself, which may be 0 or null.
+    if (answer || answer === false || answer === operation.output || operation.isPending) return;
+    if (state.bytes > (this.vague.get(operation.f)?.state.bytes ?? 0))
+      this.vague.set(operation.f, { state, operation, answer });
+  }
+
+  /** For evidence and warnings, after the search. */
   firstBranch(state: State, operation: Operation, meter: Meter): Branch {
     this.#areCallsDistinct = true;
     return this.#run(state, operation, () => 0, meter);
@@ -82,7 +116,10 @@ export class Steps {
 
   #run(state: State, operation: Operation, choose: (count: number) => number, meter: Meter): Branch {
     const { f, input, output, isPending } = operation;
-    const [plain, value, args] = [this.#plain, copyOf(state.value), copyOf(argumentsIn(input))];
+    const { echoes, isLenient, fits } = this.#options;
+    const plain = this.#plain;
+    const value = copyOf(state.value, state.isIrregular);
+    const args = copyOf(argumentsIn(input));
     const context: ModelContext = Object.assign(Object.create(plain), this.#contextOf(operation, choose));
     const part = (): string => `model.${describeCall(operation)}`;
     if (plain[f] === undefined && args.length !== 1)
@@ -93,6 +130,7 @@ export class Steps {
         return task();
       } catch (error) {
         if (error instanceof CallsDiffer) throw error;
+        if (NOT_CONSTRUCTED.test(Object(error).message)) refusePrivate(state);
         thrown = this.errors.get(operation) ?? new ModelError(part(), null, error);
         meter.spend(8 * COST.call);
         return undefined;
@@ -102,27 +140,34 @@ export class Steps {
       plain.meanwhile?.call(context, value);
       return (plain[f] ?? plain.apply!).call(context, value, ...args);
     });
-    if (tagOf(returned) === "Promise") {
-      (returned as Promise<unknown>).catch(() => {});
-      throw new ModelError(part(), "expected a synchronous result, found a promise.");
-    }
-    const expected = typeof returned === "function" ? undefined : jsonOf(returned);
-    let isLegal = isPending;
+    requireSynchronous(returned, part);
+    let found: Omit<Branch, "next"> = {};
+    let isLegal = false;
     if (typeof returned === "function") {
       const results = isPending ? this.#guessesFor(operation, meter) : [output];
-      isLegal = attempt(() => returned(copyOf(results[choose(results.length)]))) !== false;
-    } else if (!isPending) {
-      walk(expected!, () => meter.spend(1));
-      isLegal = isSameValue(expected!, output) || ((expected ?? true) === true && this.#isEcho(operation));
+      if (results.length === 0) return {};
+      found = { answer: attempt(() => returned(copyOf(results[choose(results.length)]))) };
+      if (!isLenient) requireSynchronous(found.answer, () => `the function that ${part()} returned`);
+      isLegal = found.answer !== false;
+    } else if (thrown === undefined) {
+      const expected = isLenient ? jsonOf(returned) : expectedOf(returned, part);
+      found = { expected };
+      if (!isPending) walk(expected, () => meter.spend(1));
+      isLegal = isPending
+        ? fits(operation, expected)
+        : echoes.standsFor(operation, expected) ||
+          isSameValue(expected, output) ||
+          (!isLenient && isSameInAnyOrder(returned, expected, output));
     }
     if (thrown !== undefined) return { thrown };
-    const next = isLegal && stateOf(value);
-    if (next && next.bytes > state.bytes) meter.spend(Math.floor((next.bytes - state.bytes) / COST.bytesPerStep));
-    return { ...(next && { next }), ...(expected !== undefined && { expected }) };
+    if (!isLegal) return found;
+    const next = stateOf(value, state);
+    if (next.bytes > state.bytes) meter.spend(Math.floor((next.bytes - state.bytes) / COST.bytesPerStep));
+    return { next, ...found };
   }
 
   #contextOf({ callUs, returnUs, isPending }: Operation, choose: (count: number) => number): ModelContext {
-    const { epochUs, skewUs } = this.#clocks;
+    const { epochUs, skewUs } = this.#options;
     // The call takes effect at one moment, and each answer of hasPassed narrows these bounds on it.
     let earliestUs = epochUs + Math.floor(callUs * (1 - DRIFT)) - skewUs;
     let latestUs = isPending ? Infinity : epochUs + Math.ceil(returnUs * (1 + DRIFT)) + skewUs;
@@ -152,7 +197,10 @@ export class Steps {
   #guessesFor(operation: Operation, meter: Meter): readonly PlainJson[] {
     this.#distinguishCalls();
     this.#guess ??= guesser(this.#operations);
-    if (!this.guesses.has(operation)) this.guesses.set(operation, this.#guess(operation, meter));
+    if (!this.guesses.has(operation)) {
+      const fitting = this.#guess(operation, meter).filter((result) => this.#options.fits(operation, result));
+      this.guesses.set(operation, fitting);
+    }
     return this.guesses.get(operation)!;
   }
 
@@ -163,11 +211,31 @@ export class Steps {
   }
 }
 
-/** Calls a function of the model whose error is a mistake in any order of the calls. */
-export function calling<T>(part: string, task: () => T): T {
+function requireSynchronous(returned: unknown, part: () => string): void {
+  if (typeof returned !== "object" || tagOf(returned) !== "Promise") return;
+  (returned as Promise<unknown>).catch(() => {});
+  throw new ModelError(part(), "expected a synchronous result, found a promise.");
+}
+
+/** Throws ModelError for a result that would equal any other of its class. */
+function expectedOf(returned: unknown, part: () => string): PlainJson {
+  const onLoss = (loss: Loss): void => {
+    if (loss.kind === "all fields" || loss.name === "promise")
+      throw new ModelError(part(), `its result holds ${describeLoss(loss)}. Return data that can be compared.`);
+  };
   try {
-    return task();
+    return jsonOf(returned, onLoss);
   } catch (error) {
-    throw new ModelError(part, null, error);
+    if (error instanceof RangeError) throw new ModelError(part(), "its result contains itself, or is too deep.");
+    throw error instanceof ModelError ? error : new ModelError(part(), null, error);
   }
+}
+
+/** A copy has no private members, but that shows only once a method uses them. */
+function refusePrivate({ value, isIrregular }: State): void {
+  const copies = new Map<object, unknown>();
+  copyOf(value, isIrregular, copies);
+  const names = new Set([...copies.keys()].map((each) => each.constructor?.name ?? "Object"));
+  const classes = [...names].filter((name) => !["Object", "Array", "Map", "Set", "Date"].includes(name));
+  if (classes.length > 0) refuse(`an instance of ${classes.join(" or ")}, whose private members cannot be copied`);
 }

@@ -1,5 +1,5 @@
 /** /dev/seedbed-host, the other half of go/workload/host.go. A program opens it once for each assertion or offer. */
-import { offerHandle } from "../../../sim/handles.ts";
+import { offerHandle, registeredOffers } from "../../../sim/handles.ts";
 import type { Host, PlainData } from "../../../sim/host.ts";
 import type { Sink } from "./streams.ts";
 
@@ -12,7 +12,11 @@ const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.e+-]*/g;
 
 /** Returns what opens it. Offers go to `own`, the functions of a participant, or else become the handle of the boot. */
 export function hostDevice(host: Host, own?: Offers): (send: (text: string) => void) => Sink {
-  const offers = (): Offers => (own ??= offerHandle(host, {}));
+  const offers = (): Offers => {
+    own ??= offerHandle(host, {});
+    registeredOffers.add(own);
+    return own;
+  };
   return (send) => {
     const waiting: ((reply: Message) => void)[] = [];
     const call = (): Promise<unknown> =>

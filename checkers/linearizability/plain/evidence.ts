@@ -1,0 +1,71 @@
+/** Describes the call that a plain model cannot explain, with the calls that may have caused its result. */
+import { Meter } from "../../budget.ts";
+import { type Operation, show } from "../../history.ts";
+import { canonicalText } from "../../values.ts";
+import { type Evidence, withMismatch } from "../../verdict.ts";
+import type { Impasse } from "../hinted.ts";
+import type { State } from "./data.ts";
+import { describeCall, type ModelError } from "./model.ts";
+import type { Branch, Steps } from "./steps.ts";
+
+/** The one kind of all mismatches in 0.7.0. Users store kinds, so keep these words. */
+const FORMER_KIND = "a result differs from the model";
+/** A failure has room for `shown` calls besides the failing one. */
+const CALLS = { shown: 6, concurrent: 2, overlapping: 2, searched: 200 };
+
+/** Returns the model's error instead, if the model has no result for the failing call. */
+export function evidenceOf(
+  { path, failing }: Impasse<State>,
+  part: readonly Operation[],
+  steps: Steps,
+): Evidence | ModelError {
+  const meter = new Meter({ stepsMax: Infinity, bytesMax: Infinity });
+  const stateAt = (i: number): State => path[i]?.state ?? steps.model.init;
+  const branchAt = (i: number): Branch => steps.firstBranch(stateAt(i), failing, meter);
+  const { expected, thrown } = branchAt(path.length - 1);
+  if (thrown !== undefined) return thrown;
+  // The calls that matter are those that changed what the failing one would have returned.
+  const changes = [...path.keys()].filter((i) => stateAt(i) !== stateAt(i - 1)).slice(-CALLS.searched);
+  const outcomeAt = (i: number): string => {
+    const { next, expected: result = next !== undefined } = branchAt(i);
+    return canonicalText(result);
+  };
+  const relevant = changes.filter((i) => outcomeAt(i) !== outcomeAt(i - 1));
+  const causes = (relevant.length > 0 ? relevant : changes).map((i) => path[i]!.operation).reverse();
+  // The failing call may be legal by itself, and only contradict a concurrent one.
+  const rivals = path.flatMap(({ operation: it }) => (!it.isPending && it.return > failing.call ? [it] : []));
+  const earlier = part.filter((each) => each !== failing && each.call < failing.return);
+  const nearest = [...causes.slice(0, 1), ...rivals.slice(-CALLS.concurrent), ...causes.slice(1, 2)];
+  const suspects = overlapping(earlier, [...nearest, failing]).slice(0, CALLS.overlapping);
+  const listed = earlier.length <= CALLS.shown ? earlier : [...new Set([...nearest, ...suspects, ...causes])];
+  const { f, output: actual, key } = failing;
+  const call = `${describeCall(failing)}${key === undefined ? "" : ` on ${show(key)}`}`;
+  const instead = expected === undefined ? "which the model rejects" : `but the model returns ${show(expected)}`;
+  const evidence = {
+    property: "linearizability",
+    lines: [`${call} returned ${show(actual)}, ${instead}`],
+    signatureLine: FORMER_KIND,
+    formerKind: FORMER_KIND,
+    proof: [...listed.slice(0, CALLS.shown), failing].sort((x, y) => x.call - y.call),
+    details: { failing: failing.id, actual, ...(expected !== undefined && { expected }) },
+  };
+  const isCut = expected !== undefined && [actual, expected].some((each) => show(each).endsWith("..."));
+  const kinds = [`a result of ${f} differs from the model`];
+  return withMismatch(evidence, { kinds, differences: isCut ? [{ about: call, actual, expected }] : [] });
+}
+
+/**
+ * The other calls that overlap a listed one. The faulty call is often one that should have changed nothing, so those
+ * of functions that are not yet listed come first, and among them those that share an argument with the listed call.
+ */
+function overlapping(calls: readonly Operation[], listed: readonly Operation[]): Operation[] {
+  const firstArgumentOf = ({ input }: Operation): string => canonicalText([input].flat()[0] ?? null);
+  const found = listed.flatMap((it) => {
+    const others = calls.filter((each) => !listed.includes(each) && each.call < it.return && it.call < each.return);
+    const isAlike = (each: Operation): number => Number(firstArgumentOf(each) === firstArgumentOf(it));
+    // A call without an answer overlaps all later ones, so it says little.
+    return others.reverse().sort((x, y) => Number(x.isPending) - Number(y.isPending) || isAlike(y) - isAlike(x));
+  });
+  const names = new Set(listed.map(({ f }) => f));
+  return [...new Set([...found.filter(({ f }) => !names.has(f) && names.add(f)), ...found])];
+}

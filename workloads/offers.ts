@@ -1,0 +1,65 @@
+/** Decides whether the `actions` and `state` of a program are meant for Seedbed. Older programs use both names. */
+import type { PlainJson } from "../checkers/history.ts";
+import { jsonOf } from "../checkers/linearizability/plain/results.ts";
+import { warn } from "../run/warnings.ts";
+import { type Offer, registeredOffers } from "../sim/handles.ts";
+import { describeLoss } from "../sim/plain-data.ts";
+import type { Definition } from "./definition.ts";
+import type { Signatures } from "./participant.ts";
+
+type Tested = { readonly workload: string; readonly signatures: Signatures };
+
+/** Returns what Seedbed may use of a program's exports. */
+export function viewOf(
+  definition: Pick<Definition<never>, "hasActions" | "hasState">,
+  tested: Tested,
+  { isParticipant, ignoresForeignState }: { readonly isParticipant: boolean; readonly ignoresForeignState: boolean },
+): (exports: Offer) => Offer {
+  const isOwn = (name: string): boolean => isParticipant && Object.hasOwn(tested.signatures, name);
+  return (exports) => {
+    const isMeant = registeredOffers.has(exports) || undefined;
+    const { hasActions = isMeant, hasState = isMeant } = definition;
+    const actions = hasActions === false || isOwn("actions") ? undefined : exports.actions;
+    const whyNotActions = hasActions === undefined ? whyForeignActions(actions, tested) : null;
+    if (whyNotActions !== null)
+      warn(`actions are not called, because ${whyNotActions}: set hasActions to true to call them, or else to false`);
+    const state = hasState === false || typeof exports.state !== "function" ? undefined : exports.state;
+    const isInDoubt = state !== undefined && hasState === undefined && ignoresForeignState;
+    const whyNotState = isInDoubt ? whyForeignState(state, tested) : null;
+    if (whyNotState !== null && !isOwn("state"))
+      warn(`state() is not compared, because ${whyNotState}: set hasState to true to compare it, or else to false`);
+    const offer: Offer = {
+      actions,
+      state: whyNotState === null ? state?.bind(exports) : undefined,
+      ...(hasActions === undefined && { actionsAre: whyNotActions === null ? "presumed" : "foreign" }),
+      ...(state !== undefined && hasState === undefined && { isStatePresumed: true }),
+    };
+    // A copy of the other exports would call their getters.
+    return Object.setPrototypeOf(offer, exports);
+  };
+}
+
+/** With `hasState: true`, a state that would equal any other goes to `refuse`. Any other loss is a warning. */
+export function jsonOfState(state: unknown, hasState: boolean | undefined, refuse: (why: string) => void): PlainJson {
+  return jsonOf(state, (loss) => {
+    const what = `state() returns ${describeLoss(loss)}`;
+    if (hasState === true && loss.kind === "all fields") refuse(`${what}. Return its data instead.`);
+    else warn(`${what}: some differences between replicas would go unnoticed. Return only data.`);
+  });
+}
+
+function whyForeignActions(actions: unknown, { signatures }: Tested): string | null {
+  if (typeof actions !== "object" || actions === null) return null;
+  for (const [name, each] of Object.entries(actions)) {
+    if (typeof each !== "function") continue;
+    if (each.length > 0) return `${JSON.stringify(name)} needs arguments`;
+    if (Object.hasOwn(signatures, name)) return `${JSON.stringify(name)} is a call of the tested API`;
+  }
+  return null;
+}
+
+function whyForeignState(state: { readonly length: number }, { workload, signatures }: Tested): string | null {
+  if (state.length > 0) return "it needs arguments";
+  if (Object.hasOwn(signatures, "state")) return "it is a call of the tested API";
+  return workload === "election" ? "in an election it is usually the role of one host" : null;
+}
