@@ -6,6 +6,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { DecodeError } from "../kit/decode-error.ts";
+import { sweep } from "../../tests/sweep.ts";
 import { boundedCounter, boundedCounterDecrement, boundedCounterIncrement } from "./types/bounded-counter.ts";
 import { gCounter, gCounterIncrement, pnCounter, pnCounterAdd } from "./types/counters.ts";
 import { type CrdtType, decodeOp, decodeState, encodeOp, encodeState, equalBytes } from "./crdt.ts";
@@ -165,7 +166,7 @@ describe.each(SAMPLES)("$name", ({ states, ops, redo }) => {
           }
         },
       ),
-      { numRuns: Number(process.env["CRDT_CASES"] ?? 300) },
+      { numRuns: Number(process.env["CRDT_CASES"] ?? sweep(120, 300)) },
     );
   });
 });

@@ -50,7 +50,7 @@ export class Topology {
   overlayOf(host: Host): Overlay {
     let active = this.neighboursOf(host.name);
     const listeners: ((change: NeighbourChange) => void)[] = [];
-    const change = (kind: "up" | "down", peer: string, next: string[]): void => {
+    const change = (kind: "up" | "down", peer: string, next: readonly string[]): void => {
       active = next;
       for (const listener of listeners) listener({ kind, peer });
     };

@@ -205,7 +205,7 @@ test("a crash during recovery, at any of its operations, loses nothing either", 
   const steps = 12;
   const seed = 4;
   const total = await countOperations(seed, steps);
-  for (let at = 1; at <= total; at += 3) {
+  for (let at = 1; at <= total; at += sweep(5, 3)) {
     const crashed = await workUntil(seed, steps, at);
     if (crashed === null) continue;
     const first = crashed.disk.fork(at);

@@ -1,7 +1,6 @@
 /** A simulated cluster of three replicas of any mode, with lossy links and a writer on each host. */
 import { expect } from "vitest";
 import type { Host, Program } from "../../../sim/host.ts";
-import { sweep } from "../../../tests/sweep.ts";
 import { REPLICA_KIND, type ReplicaRecord, UPDATE_KIND, type UpdateRecord } from "./observation.ts";
 
 export const NAMES: readonly string[] = ["n1", "n2", "n3"];
@@ -118,11 +117,11 @@ export async function crashInTurn<R>(cluster: Cluster<R>, times: number): Promis
   }
 }
 
-export async function wipe<R>(cluster: Cluster<R>, name: string): Promise<void> {
+export async function wipe<R>(cluster: Cluster<R>, name: string, thenUs = 500_000): Promise<void> {
   cluster.control.powerLoss(name);
   cluster.control.wipe(name);
   cluster.control.boot(name);
-  await runFor(cluster, sweep(250_000, 500_000));
+  await runFor(cluster, thenUs);
 }
 
 /**

@@ -104,7 +104,7 @@ describe("keyed replicas", { timeout: 60_000 }, () => {
 
   it("keep what one peer has acknowledged when one disk after the other is wiped", () =>
     simulateKeyed({ seed: "wipe", faultPerMillion: 50_000, copies: 1 }, async (cluster) => {
-      for (const name of ["n2", "n1", "n3"]) await wipe(cluster, name);
+      for (const name of ["n2", "n1", "n3"]) await wipe(cluster, name, sweep(250_000, 500_000));
       await settle(cluster);
     }));
 

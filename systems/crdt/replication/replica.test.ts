@@ -93,7 +93,7 @@ describe("replicas", { timeout: 120_000 }, () => {
 
   it("keep through a wiped disk what one peer has acknowledged, and never use a dot twice", () =>
     simulateSets({ seed: "wipe", faultPerMillion: 50_000, copies: 1 }, async (cluster) => {
-      for (const name of ["n2", "n1", "n3"]) await wipe(cluster, name);
+      for (const name of ["n2", "n1", "n3"]) await wipe(cluster, name, sweep(250_000, 500_000));
       await settle(cluster);
       const actors = new Set<string>();
       cluster.replicas.get("n1")!.state.seen.forEachRange((actor) => actors.add(actor));
