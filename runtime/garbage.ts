@@ -16,7 +16,7 @@ const COLLECTIONS = 3;
 let collect: (() => void) | undefined;
 let leastBytes = 0;
 
-/** Called before each boot. No run can observe a collection. */
+/** Called before each boot, and before other work that leaves much garbage. No run can observe a collection. */
 export function collectIfLarge(): void {
   runAs(null, () => {
     const bytes = process.memoryUsage.rss();

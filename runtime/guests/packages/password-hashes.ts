@@ -4,6 +4,7 @@
  */
 import * as fs from "node:fs";
 import { createRequire } from "node:module";
+import { collectIfLarge } from "../../garbage.ts";
 import { runAs } from "../../guards.ts";
 import type { Boot } from "../boot.ts";
 import { GuestError } from "../errors.ts";
@@ -103,6 +104,8 @@ async function argon2({ password, salt, secret, data, hashLength, m, t, p, versi
     new Function("exports", "module", "WebAssembly", text)(exports, { exports }, makeWebAssembly());
     return exports;
   });
+  // Each hash leaves its memory behind, 64 MiB by default, and on Node 24 that does not start a collection.
+  collectIfLarge();
   const options = { password, salt, secret, hashLength, memorySize: m, iterations: t, parallelism: p };
   return Buffer.from(results.get(key) ?? remember(key, await argon2Functions[ARGON2_TYPES[type]!](options)), "hex");
 }
