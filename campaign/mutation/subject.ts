@@ -102,6 +102,7 @@ export class Subject {
         resolve(message);
       };
       const onExit = async (code: number | null, killer: string | null): Promise<void> => {
+        release();
         if ((await deathOf(child)).isOutOfMemory) end("memory", `the heap grew beyond ${HEAP_MB_MAX} MiB`);
         else end("error", `the process ended with ${killer ?? `exit code ${code}`}`);
       };
