@@ -32,7 +32,7 @@ export async function loadUserFile(file: string, options: LoadOptions = {}): Pro
   if (found === undefined)
     throw new UsageError(`There is no file ${quoted(file)}, so no scenario can be loaded from it.`);
   if (!found.isFile()) throw new UsageError(`${file} is not a file, so no scenario can be loaded from it.`);
-  await prepareForUserFiles();
+  await prepareForUserFiles(absolute);
   await preloadRequired(absolute);
   const before = process.exitCode;
   const edition = editions.has(absolute) ? `?edition=${editions.get(absolute)}` : "";

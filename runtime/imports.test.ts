@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { expect, test } from "vitest";
-import { importsOf } from "./imports.ts";
+import { entryPointsOfPlain, importsOf } from "./imports.ts";
 import { changedSources, hashUserFile, unhashed } from "./sources.ts";
 
 function project(files: { readonly [name: string]: string }): string {
@@ -76,4 +76,36 @@ test("a linked package counts by its code", () => {
     "../common/index.ts",
     "../common/package.json",
   ]);
+});
+
+test("modules that import only each other, Seedbed and Node's modules are plain", () => {
+  const folder = project({
+    "a.mjs": 'import { scenario } from "seedbed"; import "node:fs"; export * from "./lib/b.mjs";',
+    "lib/b.mjs": 'import "seedbed/guests"; import "../a.mjs"; export const required = import.meta.url;',
+  });
+  expect(entryPointsOfPlain(path.join(folder, "a.mjs"))).toEqual(["seedbed", "seedbed/guests"]);
+});
+
+test.each([
+  'import "./typed.ts";',
+  'import "./script.js";',
+  'import data from "./data.json";',
+  'import "./compiled.mjs";',
+  'import "./both.mjs";',
+  'import "./missing.mjs";',
+  'import "./a";',
+  'import "package-or-alias";',
+  'import "#own";',
+  'import "seedbed/package.json";',
+  "await import(name);",
+  "await import /* later */ (name);",
+  'import.meta.resolve("./typed");',
+  'import { createRequire } from "node:module";',
+])("a module is not plain if one of its imports has %s", (text) => {
+  const others = ["typed.ts", "script.js", "data.json", "compiled.mts", "both.mjs", "both.mts"].map((name) => [
+    name,
+    "",
+  ]);
+  const folder = project({ "a.mjs": 'import "./b.mjs";', "b.mjs": text, ...Object.fromEntries(others) });
+  expect(entryPointsOfPlain(path.join(folder, "a.mjs"))).toBeNull();
 });

@@ -10,6 +10,7 @@ import * as fs from "node:fs";
 import { builtinModules, createRequire } from "node:module";
 import * as path from "node:path";
 import { specifiersOf } from "./imports-lexer.ts";
+import { ENTRY_POINTS } from "./layers.ts";
 
 export type ImportClosure = {
   /** Absolute paths, the file itself first, then in the order of discovery. */
@@ -50,15 +51,42 @@ export function importsOf(file: string): ImportClosure {
   return { files: [...files], packages, unknown: [...unknown].sort() };
 }
 
+/** Where such a call leads is not certain before it is executed. */
+const LOADS_LATER = /\bimport\s*[(/]|\bimport\.meta\.resolve\b|\b(?:require|createRequire)\b/;
+
+/**
+ * The specifiers of Seedbed that a file and its imports use, if all of them are .mjs files that import only each other,
+ * Seedbed and `node:` modules. Node needs no compiler for those. Otherwise null.
+ */
+export function entryPointsOfPlain(file: string): string[] | null {
+  const files = new Set([fs.realpathSync(file)]);
+  const entryPoints = new Set<string>();
+  for (const next of files) {
+    const text = next.endsWith(".mjs") ? textOf(next) : null;
+    if (text === null || LOADS_LATER.test(text)) return null;
+    for (const specifier of specifiersOf(text, { mayHaveJsx: false })) {
+      if (Object.hasOwn(ENTRY_POINTS, specifier)) entryPoints.add(specifier);
+      else if (!specifier.startsWith("node:")) {
+        const meant = /^\.\.?\/.*\.mjs$/.test(specifier) ? filesMeant(path.resolve(next, "..", specifier)) : [];
+        if (meant.length !== 1) return null;
+        files.add(fs.realpathSync(meant[0]!));
+      }
+    }
+  }
+  return [...entryPoints];
+}
+
 function specifiersIn(file: string): string[] {
   if (!CODE.test(file) || file.endsWith(".json")) return [];
-  let text: string;
+  return specifiersOf(textOf(file) ?? "", { mayHaveJsx: !/\.[cm]?ts$/.test(file) });
+}
+
+function textOf(file: string): string | null {
   try {
-    text = fs.readFileSync(file, "utf8");
+    return fs.readFileSync(file, "utf8");
   } catch {
-    return [];
+    return null;
   }
-  return specifiersOf(text, { mayHaveJsx: !/\.[cm]?ts$/.test(file) });
 }
 
 type ImportTarget =

@@ -2,26 +2,31 @@
  * Prepares this process for importing files of users: TypeScript goes through tsx, and "seedbed" is the tool that is
  * running.
  *
- * The tool itself runs compiled, from the package or from its own build (build.mjs), and registers tsx at the first such
- * file only.
+ * The tool itself runs compiled, from the package or from its own build (build.mjs), and registers tsx only at the first
+ * file that may need it: that takes a third of a worker's start.
  */
 import { readFileSync } from "node:fs";
 import Module from "node:module";
 import { fileURLToPath } from "node:url";
 import { builtUrl, bundleUrl, isBuilt } from "./loader/build.mjs";
 import { installGuards } from "./guards.ts";
-import { importsOf } from "./imports.ts";
+import { entryPointsOfPlain, importsOf } from "./imports.ts";
 import { registerHooks } from "./loader/hooks.mjs";
+import { overlayFolder } from "./loader/overlay.mjs";
 import { ENTRY_POINTS } from "./layers.ts";
 import { registerTypeScript } from "./loader/typescript.mjs";
 import { testFile } from "./vitest-worker.ts";
 
-let ready: Promise<void> | null = null;
+const IS_COMPILED = !import.meta.url.endsWith(".ts");
 
-/** Does its work once; later calls wait for the same. */
-export function prepareForUserFiles(): Promise<void> {
-  ready ??= prepare();
-  return ready;
+let readyForPlain: Promise<void> | null = null;
+let readyForAll: Promise<void> | null = null;
+
+/** Prepares for `file`, or without one for any file. Later calls wait for work that is already under way. */
+export async function prepareForUserFiles(file?: string): Promise<void> {
+  const mayBePlain = readyForAll === null && file !== undefined && bundleUrl !== null && overlayFolder() === null;
+  const entryPoints = mayBePlain ? entryPointsOfPlain(file) : null;
+  await (entryPoints === null ? (readyForAll ??= prepareForAll()) : (readyForPlain ??= prepareForPlain(entryPoints)));
 }
 
 /** `require` cannot load the tool's TypeScript. Without a bundle, this imports what `file` and its imports will require. */
@@ -35,16 +40,35 @@ export async function preloadRequired(file: string): Promise<void> {
   }
 }
 
-async function prepare(): Promise<void> {
+async function prepareForAll(): Promise<void> {
   // Before the first of them is loaded, and for good: what a module takes at its top, such as `const later =
   // setTimeout`, is then guarded in runs, and passes through outside of them.
   installGuards();
-  const isCompiled = !import.meta.url.endsWith(".ts");
-  if (isCompiled || isBuilt()) await registerTypeScript();
-  const extension = isCompiled ? "js" : "ts";
-  const faces: Record<string, string> = {};
-  for (const [specifier, folder] of Object.entries(ENTRY_POINTS))
-    faces[specifier] = builtUrl(new URL(`../${folder}/index.${extension}`, import.meta.url).href);
+  await readyForPlain;
+  if (IS_COMPILED || isBuilt()) await registerTypeScript();
+  // The last hook is asked first, so this one follows tsx even if it is already registered.
+  await registerSelf();
+}
+
+async function prepareForPlain(entryPoints: readonly string[]): Promise<void> {
+  installGuards();
+  // Once there is a hook, each import of the bundle costs a message to the loader's thread. The hook replaces
+  // seedbed/vitest, and an entry point that cannot be loaded throws again when the user's file imports it.
+  const urls = Object.entries(entryUrls()).filter(([name]) => entryPoints.includes(name) && name !== "seedbed/vitest");
+  for (const [, url] of urls) await import(url).catch(() => {});
+  // tsx does this too, and a stack trace must not depend on whether it is there.
+  process.setSourceMapsEnabled(true);
+  await registerSelf();
+}
+
+function entryUrls(): Record<string, string> {
+  const urlOf = (folder: string): string =>
+    builtUrl(new URL(`../${folder}/index.${IS_COMPILED ? "js" : "ts"}`, import.meta.url).href);
+  return Object.fromEntries(Object.entries(ENTRY_POINTS).map(([specifier, folder]) => [specifier, urlOf(folder)]));
+}
+
+async function registerSelf(): Promise<void> {
+  const faces = entryUrls();
   const given = { faces, bundle: bundleUrl, skipsTests: testFile() === undefined };
   await registerHooks(new URL("./loader/self.mjs", import.meta.url), given);
   if (isBuilt()) redirectRequire(faces);
