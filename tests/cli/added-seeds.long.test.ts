@@ -2,7 +2,8 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { seedbed, temporaryFolder } from "./seedbed.ts";
+import { inProcess } from "./in-process.ts";
+import { temporaryFolder } from "./seedbed.ts";
 
 /** Nothing is sent, so a kill has an effect and a delay has none. */
 const SOURCE = `const only = (value) => ({ kind: "choice", of: [value], about: "fixed" });
@@ -33,7 +34,7 @@ beforeEach(() => {
 });
 
 async function tool(line) {
-  const { code, stdout, stderr } = await seedbed([...line.split(" "), "--json"], { cwd });
+  const { code, stdout, stderr } = await inProcess([...line.split(" "), "--json"], { cwd });
   expect(stdout, stderr).toMatch(/^\{/);
   const { scenarios, vacuous, totals } = JSON.parse(stdout);
   const added = Object.fromEntries(scenarios.map(({ name, addedRuns = 0 }) => [name, addedRuns]));

@@ -3,6 +3,7 @@ import * as path from "node:path";
 import { expect, test } from "vitest";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import { readRepro } from "../../campaign/failures/repro.ts";
+import { inProcess } from "./in-process.ts";
 import { seedbed, temporaryFolder } from "./seedbed.ts";
 import { linesIn } from "./stored.ts";
 
@@ -14,19 +15,19 @@ test("a guided campaign is the same when resumed with other workers, and its fai
   const { stdout } = await seedbed([...words, "--workers", "1"], { cwd });
   const one = fs.realpathSync(path.join(cwd, ".seedbed/runs/latest"));
   const two = path.join(cwd, "two");
-  await seedbed([...words, "--workers", "2", "--max-failures", "3", "--out", two], { cwd });
+  await inProcess([...words, "--workers", "2", "--max-failures", "3", "--out", two], { cwd });
   expect(linesIn(two).length).toBeLessThan(50);
-  await seedbed([...words, "--workers", "2", "--resume", two], { cwd });
+  await inProcess([...words, "--workers", "2", "--resume", two], { cwd });
   expect(linesIn(two)).toEqual(linesIn(one));
 
   const { failures } = (JSON.parse(stdout) as CampaignReport).scenarios[0]!;
   const mutation = failures.find(({ seed, repro }) => readRepro(repro!).input.seed !== seed)!;
   expect(mutation.seed).toMatch(/^b\/coverage\/1\/\d+$/);
-  const replay = await seedbed(["replay", mutation.repro!], { cwd });
+  const replay = await inProcess(["replay", mutation.repro!], { cwd });
   expect(replay.stdout + replay.stderr).toContain(`digest ${mutation.digest} = recorded`);
   // The second time it starts from the store of the first.
-  await seedbed(["campaign", "--last-failed", "--no-shrink"], { cwd });
-  const again = await seedbed(["campaign", "--last-failed", "--no-shrink", "--json"], { cwd });
+  await inProcess(["campaign", "--last-failed", "--no-shrink"], { cwd });
+  const again = await inProcess(["campaign", "--last-failed", "--no-shrink", "--json"], { cwd });
   expect((JSON.parse(again.stdout) as CampaignReport).scenarios[0]!.failures).toMatchObject(
     failures.map(({ seed, digest }) => ({ seed, digest })),
   );
@@ -39,17 +40,17 @@ test.each([
   [["replay", "kv", "--seed", "b/coverage/1/2"], "its name is not a seed"],
   [["run", "kv", "--strategy", "portfolio"], "Give its repro.json"],
 ])("%j is refused", async (words, reason) => {
-  expect(await seedbed(words)).toMatchObject({ code: 64, stderr: expect.stringContaining(reason) });
+  expect(await inProcess(words)).toMatchObject({ code: 64, stderr: expect.stringContaining(reason) });
 });
 
 test("--until counts states, misses no seed that nobody asked for, and names those that somebody did", async () => {
   const cwd = temporaryFolder();
-  await seedbed(["init"], { cwd });
+  await inProcess(["init"], { cwd });
   const words = ["campaign", "register.scenario.ts", "--until", "new<50", "--workers", "1"];
-  const { stdout } = await seedbed([...words, "--json", "--out", "open"], { cwd });
+  const { stdout } = await inProcess([...words, "--json", "--out", "open"], { cwd });
   expect(JSON.parse(stdout)).toMatchObject({ verdict: "held", stopped: "novelty", totals: { runs: 10, notRun: 0 } });
   expect(linesIn(path.join(cwd, "open")).join()).toContain('"states":[[');
-  expect(await seedbed([...words, "--seeds", "1..50"], { cwd })).toMatchObject({
+  expect(await inProcess([...words, "--seeds", "1..50"], { cwd })).toMatchObject({
     code: 2,
     stdout: expect.stringContaining("stopped by --until: 40 of 50 runs were not run"),
   });

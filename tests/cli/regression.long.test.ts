@@ -4,7 +4,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { lockFolder } from "../../campaign/store/lock.ts";
-import { runCampaign, selectScenarios } from "../../index.ts";
+import { importCompiled, inProcess } from "./in-process.ts";
 import { seedbed, temporaryFolder } from "./seedbed.ts";
 
 /** A run writes one value below 20. BUGS says for which of them it fails: "often" for 0 to 5, "rare" for 5 and 6. */
@@ -35,7 +35,8 @@ beforeEach(() => {
   fs.writeFileSync(path.join(cwd, "two.mjs"), SOURCE);
 });
 
-const tool = (line, env = {}) => seedbed(line.split(" "), { cwd, env });
+const tool = (line, env = {}) => inProcess(line.split(" "), { cwd, env });
+const started = (line, env = {}) => seedbed(line.split(" "), { cwd, env });
 const campaign = (flags, env) => tool(`campaign two.mjs -j 1 --no-shrink ${flags}`, env);
 async function report(flags, env) {
   const { code, stdout } = await campaign(`${flags} --json`, env);
@@ -109,6 +110,7 @@ test("a known kind neither stops --bail nor sets the exit code, in shards, range
     /<skipped message="open"\/>.*sound: often/s,
   );
 
+  const { runCampaign, selectScenarios } = await importCompiled("index.js");
   const before = process.cwd();
   process.chdir(cwd);
   try {
@@ -187,10 +189,13 @@ test("entries follow a scenario that moves, and one that is renamed passes only 
   edit("two.mjs", '"two"', '"other"', "other.mjs");
   shell("touch package.json; mkdir sim; mv two.mjs sim/moved.mjs");
   const other = () =>
-    seedbed(["campaign", "other.mjs", "--seeds", "2", "--base", "b", "-j", "1", "--json"], { cwd, env: { BUGS: "" } });
+    inProcess(["campaign", "other.mjs", "--seeds", "2", "--base", "b", "-j", "1", "--json"], {
+      cwd,
+      env: { BUGS: "" },
+    });
   expect((await other()).code).toBe(0);
   const moved = ["campaign", "moved.mjs", "--seeds", "1", "--base", "b", "-j", "1", "--no-shrink", "--json"];
-  const corpus = async () => JSON.parse((await seedbed(moved, { cwd: path.join(cwd, "sim") })).stdout).corpus;
+  const corpus = async () => JSON.parse((await inProcess(moved, { cwd: path.join(cwd, "sim") })).stdout).corpus;
   expect((await corpus()).failed).toHaveLength(1);
 
   edit("sim/moved.mjs", '"two"', '"three"');
@@ -212,12 +217,12 @@ test("a corpus that a scenario left behind still counts, unless another scenario
   shell("rm old/two.mjs");
   expect((await run()).corpus.failed).toHaveLength(1);
   shell("mkdir .git; touch new/package.json; mv old/corpus .");
-  const inPackage = await seedbed("campaign two.mjs --seeds 1 --base b -j 1 --no-shrink --json".split(" "), {
+  const inPackage = await inProcess("campaign two.mjs --seeds 1 --base b -j 1 --no-shrink --json".split(" "), {
     cwd: `${cwd}/new`,
   });
   expect(JSON.parse(inPackage.stdout).corpus.failed).toHaveLength(1);
   const [{ id }] = JSON.parse(inPackage.stdout).corpus.failed;
-  expect((await seedbed(["corpus", "list"], { cwd: `${cwd}/new` })).stdout).toContain(id);
+  expect((await inProcess(["corpus", "list"], { cwd: `${cwd}/new` })).stdout).toContain(id);
   shell("mv corpus old");
   edit("new/two.mjs", '"two"', '"three"');
   expect((await run()).vacuous.join()).toMatch(/mv old.corpus.two.jsonl old.corpus.three.jsonl/);
@@ -267,8 +272,8 @@ test("keep waits for another that writes, and the entries of two branches merge"
   const git = "git -c user.name=a -c user.email=a@example.com";
   shell(`git init -qb one; ${git} commit --allow-empty -m 0; git branch two; mkdir corpus`);
   const release = lockFolder(path.join(cwd, "corpus"));
-  const both = Promise.all([a, b].map((repro) => tool(`keep ${repro}`)));
-  await tool("corpus list");
+  const both = Promise.all([a, b].map((repro) => started(`keep ${repro}`)));
+  await started("corpus list");
   expect(fs.existsSync(path.join(cwd, "corpus/two.jsonl"))).toBe(false);
   release();
   await both;
@@ -301,14 +306,13 @@ test("a known entry that needs faults excuses no failure that needs none, and mu
 test("a time limit cuts the search without changing the exit code, and leaves time to shrink", async () => {
   await keep("often");
   const clock = { NODE_OPTIONS: `--import=${new URL("counted-clock.mjs", import.meta.url)}` };
-  const cut = await report("--seeds unlimited --base night --time-limit 6s --corpus-runs 1000000", {
+  const night = "campaign two.mjs -j 1 --seeds unlimited --base night";
+  const cut = await started(`${night} --time-limit 6s --corpus-runs 1000000 --no-shrink --json`, {
     ...clock,
     BUGS: "none",
   });
-  expect(cut).toMatchObject({ code: 0, stopped: "time", corpus: { entries: 1, cut: 1 } });
-  expect(
-    (await tool("campaign two.mjs -j 1 --seeds unlimited --base night --time-limit 4s --out night", clock)).code,
-  ).toBe(1);
+  expect([cut.code, JSON.parse(cut.stdout)]).toMatchObject([0, { stopped: "time", corpus: { entries: 1, cut: 1 } }]);
+  expect((await started(`${night} --time-limit 4s --out night`, clock)).code).toBe(1);
   expect(fs.readdirSync(path.join(cwd, "night"), { recursive: true }).join()).toContain("shrunk.json");
   expect((await campaign("--seeds unlimited")).code).toBe(64);
 });
