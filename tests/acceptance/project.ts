@@ -95,7 +95,8 @@ export class Project {
       "touch ../complete",
     ];
     await this.expect(`cd ${shared} && flock . sh -c '[ -e ../complete ] || { ${steps.join(" && ")}; }'`);
-    await this.expect(`cp -a ${shared}/. .`);
+    await this.expect(`cp -a ${shared}/*.* .`);
+    await this.#linkPackages(shared);
     for (const name of locked) await this.#addPackages(name);
   }
 
@@ -111,10 +112,21 @@ export class Project {
     }
     const { "": root, ...packages } = JSON.parse(readPage(`${source}/package-lock.json`)).packages;
     for (const name of Object.keys(packages)) fs.rmSync(path.join(this.folder, name), { recursive: true, force: true });
-    await this.expect(`cp -a "${repository}/${source}/node_modules" .`);
+    await this.#linkPackages(path.join(repository, source));
     const manifest = JSON.parse(this.read("package.json"));
     Object.assign(manifest.devDependencies, root.dependencies);
     this.write({ "package.json": JSON.stringify(manifest) });
+  }
+
+  /**
+   * Hard links cost a tenth of copies, but need one file system. A test must not write to an installed file. npm writes
+   * to its list of them, so that is always copied.
+   */
+  async #linkPackages(from: string): Promise<void> {
+    const copy = "cp -a --remove-destination";
+    const modules = `"${from}/node_modules"`;
+    await this.expect(`${copy} --link ${modules} . || ${copy} ${modules} .`);
+    await this.expect(`rm node_modules/.package-lock.json && cp -a ${modules}/.package-lock.json node_modules`);
   }
 
   /** A directory inside this project. */
