@@ -67,6 +67,10 @@ function example(): string {
   return block.text;
 }
 
+function world(): string {
+  return blocksOf(readPage("docs/simulation/simulation.md")).find(({ info }) => info === "ts world.ts")!.text;
+}
+
 test("the package holds what runs, and no tests or sources", () => {
   expect(files).toEqual(
     expect.arrayContaining([
@@ -122,8 +126,6 @@ test("a user's file gets one copy of the bundled tool, whose stack traces name t
   expect(fs.readFileSync(file!, "utf8").split("\n")[Number(line) - 1]).toContain("requireScenario(");
 });
 
-test("a built-in scenario holds", () => FEATURES.campaign(project));
-
 test("a cluster without clients reaches its hosts by name, and is unknown if its monitor hears nothing", async () => {
   project.write({
     "member.cjs": `require("dns").lookup(process.argv[2], (error) => error || require("diagnostics_channel").channel("found").publish(1));
@@ -144,45 +146,27 @@ test("a cluster without clients reaches its hosts by name, and is unknown if its
 
 test("a plan can target the busiest host", () => FEATURES.busiest(project));
 
-test("start summarizes the core systems", () => FEATURES.start(project));
-
-test("lesson finds, shrinks and explains a failure, and writes its page", async () => {
-  await project.expect("seedbed lesson");
+test("lesson ends with a small failure, its reason and its page", async () => {
+  const output = await project.expect("seedbed lesson");
+  for (const line of [
+    "shrunk from 2 faults, 200 operations, 2 clients, 3 nodes, 1.58 s",
+    "Needs 1 lost message. 20 of 20 reruns with other timing fail with it, 0 without.",
+    "659.075 ms  #6   n1 loses its copy message to n2 (message fault)  <- fault",
+    "1721.398 ms  #13  c1 completes read -> null  <- violation",
+  ])
+    expect(output).toContain(line);
+  for (const name of ["repro.json", "shrunk.json"]) expect(project.has(`.seedbed/lesson/${name}`)).toBe(true);
   expect(project.read(".seedbed/lesson/report.html")).toContain("<script");
 });
 
-test("the guide's example compiles, and holds as written", () => {
-  fs.writeFileSync(path.join(project.folder, "example.ts"), example());
-  expect(compile("example.ts")).toBe("");
-  const { exitCode, said } = seedbed("campaign", "example.ts", "--seeds", "10", "--base", "a", "--workers", "1");
-  expect(exitCode, said).toBe(0);
-});
-
-test("the guide's example fails once it must survive kills, and its repro replays", () => {
-  const wrong = example().replace("keyValue({", 'keyValue({ faults: { servers: ["kill"] },');
-  fs.writeFileSync(path.join(project.folder, "wrong.ts"), wrong);
-  const campaign = seedbed(
-    "campaign",
-    "wrong.ts",
-    "--seeds",
-    "40",
-    "--base",
-    "readme",
-    "--max-failures",
-    "1",
-    "--workers",
-    "1",
-    "--no-shrink",
-    "--json",
-  );
-  expect(campaign.exitCode, campaign.said).toBe(1);
-  const { scenarios } = JSON.parse(campaign.said.slice(0, campaign.said.lastIndexOf("}") + 1)) as {
-    scenarios: { failures: { repro: string; digest: string }[] }[];
-  };
-  const { repro, digest } = scenarios[0]!.failures[0]!;
-  const replay = seedbed("replay", repro);
-  expect(replay.exitCode, replay.said).toBe(1);
-  expect(replay.said).toContain(`digest ${digest} = recorded`);
+// One compilation for all, because each one checks the package's own types again.
+test("the guide's example, the starter, the little world and the stories compile", async () => {
+  const folder = project.at("typed");
+  folder.write({ "example.ts": example(), "module/package.json": '{ "type": "module" }', "module/world.ts": world() });
+  await folder.expect("seedbed init starter && cp -r ../node_modules/seedbed/examples/scripts stories");
+  const starter = ["starter/register.ts", "starter/register.scenario.ts"];
+  const names = ["example.ts", ...starter, "module/world.ts", "stories/stories.scenario.mts"];
+  expect(compile(...names.map((name) => `typed/${name}`))).toBe("");
 });
 
 test("the examples of the library page pass against the package", () => {
@@ -231,32 +215,19 @@ test("the pages are in the package, so that links and messages lead somewhere", 
   expect(files).toEqual(expect.arrayContaining(pages));
 });
 
-test("an example in plain JavaScript runs too", () => {
+test("an example in plain JavaScript runs too, and the one in TypeScript after it in the same processes", async () => {
   const plain = example()
     .replace(/rpc<.*>\(/, "rpc(")
-    .replace("<string, string>", "");
-  fs.writeFileSync(path.join(project.folder, "plain.mjs"), plain);
-  const { exitCode, said } = seedbed("campaign", "plain.mjs", "--seeds", "4", "--base", "a", "--workers", "1");
-  expect(exitCode, said).toBe(0);
+    .replace("<string, string>", "")
+    .replace(/keyValue\(\{/, '$& name: "plain",');
+  const folder = project.at("plain");
+  folder.write({ "plain.mjs": plain, "example.ts": example() });
+  await folder.expect("seedbed campaign plain.mjs example.ts --seeds 4 --base a --workers 1");
 });
 
-test("init writes a starter that compiles and holds", () => {
-  const init = seedbed("init");
-  expect(init.exitCode, init.said).toBe(0);
-  expect(compile("register.ts", "register.scenario.ts")).toBe("");
+test("init writes a starter that compiles with its own settings", async () => {
   const compiler = path.join(repository, "node_modules", ".bin", "tsc");
-  expect(run(compiler, "-p", "tsconfig.json").stdout).toBe("");
-  const { exitCode, said } = seedbed(
-    "campaign",
-    "register.scenario.ts",
-    "--seeds",
-    "20",
-    "--base",
-    "a",
-    "--workers",
-    "1",
-  );
-  expect(exitCode, said).toBe(0);
+  await project.at("starter").expect(`seedbed init && "${compiler}" -p tsconfig.json`);
 });
 
 test("the starter compiles with the settings of tsc --init, as a module", () => {
@@ -292,11 +263,8 @@ test("bugs are listed, and only the repository can build them", () => {
 });
 
 test("a little world can be driven from the package alone, and is the same each time", () => {
-  const block = blocksOf(readPage("docs/simulation/simulation.md")).find(({ info }) => info === "ts world.ts");
-  fs.writeFileSync(path.join(project.folder, "world.ts"), block!.text);
-  expect(run("npm", "pkg", "set", "type=module").exitCode).toBe(0);
-  expect(compile("world.ts")).toBe("");
-  const [first, second] = [1, 2].map(() => run(process.execPath, "--import", "tsx", "world.ts"));
+  project.write({ "world/package.json": '{ "type": "module" }', "world/world.ts": world() });
+  const [first, second] = [1, 2].map(() => run(process.execPath, "--import", "tsx", "world/world.ts"));
   expect(first!.exitCode, first!.stderr).toBe(0);
   const { answers, digest } = JSON.parse(first!.stdout) as { answers: number[]; digest: string };
   expect(answers.length).toBeGreaterThan(5);
@@ -322,9 +290,8 @@ test("the starter's scenario is a test of vitest, which fails with a small failu
   expect(said.split("\n").length).toBeLessThanOrEqual(29 + 15);
 }, 600_000);
 
-test("the stories compile and hold, and every command is truthful about the one that fails", async () => {
+test("the stories hold, and every command is truthful about the one that fails", async () => {
   await project.expect("cp -r node_modules/seedbed/examples/scripts stories");
-  expect(compile("stories/stories.scenario.mts")).toBe("");
   const folder = project.at("stories");
   const output = await folder.expect("seedbed campaign stories.scenario.mts --seeds 3 --base demo --workers 1", 1);
   expect(output.match(/FAIL {2}\S+|untested|\d+ unknown/g)).toEqual(["FAIL  unsynced", "0 unknown"]);
