@@ -2,6 +2,8 @@
 import type { Difference } from "../checkers/differences.ts";
 import type { PlainJson } from "../checkers/history.ts";
 import { canonicalText, countsOf } from "../checkers/values.ts";
+import type { ScenarioContext } from "../run/scenario.ts";
+import { lostUpdates } from "./lost-updates.ts";
 import { type Problem, some } from "./polling.ts";
 
 export type Entry = { readonly host: string; readonly timeUs: number; isCertain: boolean };
@@ -10,7 +12,19 @@ export type Ledger = {
   readonly remove: Map<string, Entry[]>;
   /** For each item that may have been updated, the names of its fields before the first update. */
   readonly updated: Map<string, readonly string[]>;
+  /** For each key or item, the values of its updates, and with an edition their acknowledgements. */
+  readonly offered: Map<string, readonly string[]>;
+  readonly overwrite: Map<string, Entry[]>;
 };
+
+const ledgers: WeakMap<ScenarioContext, Ledger> = new WeakMap();
+
+export function ledgerOf(context: ScenarioContext): Ledger {
+  if (ledgers.has(context)) return ledgers.get(context)!;
+  const ledger = { add: new Map(), remove: new Map(), updated: new Map(), offered: new Map(), overwrite: new Map() };
+  ledgers.set(context, ledger);
+  return ledger;
+}
 
 export type Records = { readonly [item: string]: { readonly [field: string]: PlainJson } };
 
@@ -31,7 +45,7 @@ const STRAY = "an item was never added";
 export function problemWith(ledger: Ledger, answers: ReadonlyMap<string, PlainJson>): Problem | null {
   const reports = [...answers].map(([host, report]) => ({ host, ...(report as Report) }));
   const ofData = divergence(ledger, reports) ?? recordProblem(ledger, reports) ?? serverProblem(reports);
-  const problems = [ofData, unsettled(reports)].filter((each) => each !== null);
+  const problems = [ofData ?? lostUpdates(ledger, reports[0]!), unsettled(reports)].filter((each) => each !== null);
   return problems[0] === undefined
     ? null
     : { ...problems[0], kinds: [...new Set(problems.flatMap(({ kinds }) => kinds))] };

@@ -7,11 +7,12 @@ import { listenTo } from "../run/monitors.ts";
 import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
 import { behavioursOf } from "../sim/behaviours.ts";
 import { assemble, stepsOf } from "./assemble.ts";
-import { type Entry, type Ledger, problemWith, type Records, type Report } from "./convergence.ts";
+import { type Entry, type Ledger, ledgerOf, problemWith, type Records, type Report } from "./convergence.ts";
 import type { Awaitable, Definition } from "./definition.ts";
 import { withEdition } from "./edition.ts";
 import { spread } from "./load.ts";
 import { storedUntilUs } from "./loss-bound.ts";
+import { offerUpdate, updateListeners } from "./lost-updates.ts";
 import { jsonOfState } from "./offers.ts";
 import { type Answer, outcomeOf, type Participant, toJson } from "./participant.ts";
 import { polled } from "./polling.ts";
@@ -81,13 +82,6 @@ function lastEdit(f: string, remainder = 0): (id: number) => Step {
   return (id) => ({ f, value: `e${5 * (1_000_000 + id) + remainder}` });
 }
 
-const ledgers: WeakMap<ScenarioContext, Ledger> = new WeakMap();
-
-function ledgerOf(context: ScenarioContext): Ledger {
-  if (!ledgers.has(context)) ledgers.set(context, { add: new Map(), remove: new Map(), updated: new Map() });
-  return ledgers.get(context)!;
-}
-
 /** After healing, all replicas must agree without a further edit, and have each acknowledged edit once. */
 export function replicas(definition: ReplicasDefinition): Scenario {
   const { guarantee, durableAfterUs, hasItemUpdates } = definition ?? {};
@@ -153,7 +147,7 @@ export function replicas(definition: ReplicasDefinition): Scenario {
           },
           "host.down": (host: string): void => {
             if (isDurable) return;
-            const entries = [...ledger.add.values(), ...ledger.remove.values()].flat();
+            const entries = [...ledger.add.values(), ...ledger.remove.values(), ...ledger.overwrite.values()].flat();
             const untilUs = durableAfterUs === undefined ? -1 : storedUntilUs(control, context, host, durableAfterUs);
             const atRisk = entries.filter((entry) => entry.isCertain && entry.host === host && entry.timeUs > untilUs);
             for (const entry of atRisk) entry.isCertain = false;
@@ -161,6 +155,7 @@ export function replicas(definition: ReplicasDefinition): Scenario {
           },
         };
         listenTo(control, listeners, context.clients);
+        if (definition.edition !== undefined) listenTo(control, updateListeners(ledger), context.clients);
         const ask = reportOf.bind(null, {
           hasRecords: context.settings["updatesItems"] === true,
           hasState: definition.hasState,
@@ -222,6 +217,7 @@ function invoker(
       const key = `k${id % KEYS}`;
       if (f === "edit" && functions.update && id % 5 < 2) {
         noteFunction(operation, "update");
+        offerUpdate(ledgerOf(context), key, item);
         if ((await functions.update(key, item)) === "refused") return "refused";
         participant.host.observe("replica.update", () => ({ key, item }));
         return `update ${key}`;
@@ -230,6 +226,7 @@ function invoker(
         const target = chooseUpdate(ledgerOf(context), recordsOf(participant, await functions.readRecords!()), id);
         if (target === undefined) return recorded("add", item, () => functions.edit(item));
         noteFunction(operation, "updateItem");
+        offerUpdate(ledgerOf(context), target, item);
         if ((await functions.updateItem!(target, item)) === "refused") return "refused";
         participant.host.observe("replica.update-item", () => ({ item: target, value: item }));
         return `update ${target}`;

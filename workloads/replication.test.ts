@@ -6,7 +6,7 @@ import { execute } from "../run/execute.ts";
 import type { Scenario } from "../run/scenario.ts";
 import type { Host } from "../sim/host.ts";
 import { rpc } from "../systems/kit/rpc.ts";
-import { election, keyValue, lock, set, transactions, uniqueIds, workload } from "./index.ts";
+import { election, keyValue, lock, replicas, set, transactions, uniqueIds, workload } from "./index.ts";
 
 const SECOND = 1_000_000;
 const CALM = { chaosUs: 3 * SECOND, storm: "none" };
@@ -220,4 +220,28 @@ test.each([
   const bounds = wakes === "the next waiter" && { keptUs: SECOND, grantedWithinUs: 1_000 };
   const { said } = await outcomeOf(lock({ ...BRIEF, ...bounds, participant, participants: 1, overlapUs: 0 }));
   expect(said).toMatch(expected);
+});
+
+test.each(["update", "updateItem"])("with an edition, replicas must not lose every %s", async (name) => {
+  const saidOf = async (fields: object, broken: object) => {
+    const participant = () => {
+      const [records, keys] = [new Map(), {}];
+      return {
+        edit: (item) => records.set(item, {}),
+        remove: (item) => records.delete(item),
+        update: (key, value) => (keys[key] = value),
+        updateItem: (item, value) => Object.assign(records.get(item) ?? {}, { value }),
+        read: () => records.keys(),
+        readRecords: () => records,
+        state: () => keys,
+        ...broken,
+      };
+    };
+    const short = { withinUs: 3 * SECOND, limits: { overtimeUs: 0 }, stress: false };
+    const scenario = replicas({ participant, participants: 1, hasItemUpdates: true, ...short, ...fields });
+    return (await outcomeOf(scenario, { updatesItems: true, loadFactor: 2 })).said;
+  };
+  const [edition, broken] = [{ edition: "0.8" }, { [name]: () => {} }];
+  expect([await saidOf(edition, {}), await saidOf({}, broken)]).toEqual(["held", "held"]);
+  expect(await saidOf(edition, broken)).toMatch(new RegExp(`^replicas-converge: .* ${name}\\(\\) of "\\w+" was ack`));
 });
