@@ -107,6 +107,8 @@ const CORRECTIONS = {
       // Guests.
       servesBackEnds: "Guests can compress, make key pairs, sign and replace members, and get one type of refusal.",
       // Runs.
+      separatesParts: "Each part of a composition has its own actions and `state`, and its clients share its `agree`.",
+      groupsStatesByProgram: "The `state` of a server is compared only with those of the same program.",
       excusesDamagedMembers: "A damaged node that refuses to start need not serve as a client, or report its state.",
       hastensImmediates:
         "Time passes in a `Host` program's chain of immediates, and ever faster in a guest's long one.",

@@ -12,6 +12,9 @@ export type Handle = {
   isScripted?: boolean;
 };
 
+/** A symbol, so that no export of a program is taken for it. */
+export const PART_PREFIX: unique symbol = Symbol("part");
+
 /** What Seedbed calls of a handle by itself. */
 export type Offer = {
   readonly [name: string]: unknown;
@@ -24,6 +27,8 @@ export type Offer = {
   readonly actionsAre?: "presumed" | "foreign";
   /** The test has not declared that `state` is meant for Seedbed. */
   readonly isStatePresumed?: true;
+  /** In a composition, the prefix of the program's part, such as "store/". */
+  readonly [PART_PREFIX]?: string;
 };
 
 /** Handles whose actions and state were registered with Seedbed, as those of Go programs are. */

@@ -2,10 +2,13 @@
 import type { PlainJson } from "../checkers/history.ts";
 import { jsonOf } from "../checkers/linearizability/plain/results.ts";
 import { STATES_PROPERTY as NAME } from "../run/actions/presumed.ts";
+import { partPrefixOf } from "../run/compose/part.ts";
 import { OUTSIDERS, running } from "../run/outsiders.ts";
 import type { Eventually, Scenario } from "../run/scenario.ts";
 import { warn } from "../run/warnings.ts";
+import { starterOf } from "../runtime/guests/go/starter.ts";
 import { behavioursOf } from "../sim/behaviours.ts";
+import { PART_PREFIX } from "../sim/handles.ts";
 import { stateProblem } from "./convergence.ts";
 import { type Definition, hasServers, nodesOf } from "./definition.ts";
 import { providedHosts } from "./faults.ts";
@@ -14,26 +17,37 @@ import { jsonOfState } from "./offers.ts";
 import { type Answer, describe } from "./participant.ts";
 import { type Problem, polled, type Stage } from "./polling.ts";
 
-/** Servers are compared with servers, and participants with participants unless the workload uses their `state`. */
+/** Servers are compared with those of the same program, and participants unless the workload uses their `state`. */
 export function statesConverge(
   stage: Stage & { definition: Definition<never> },
   isTaken: boolean,
   loggedOn: (host: string) => View,
 ): Eventually[] {
   const { control, context, definition } = stage;
-  // In a composition, one host has several.
-  const handlesAt = (host: string) => control.host(host).offers.filter(({ state }) => typeof state === "function");
+  const ownAt = (host: string) =>
+    control.host(host).offers.filter(({ [PART_PREFIX]: prefix = "" }) => prefix === partPrefixOf(context));
+  const handlesAt = (host: string) => ownAt(host).filter(({ state }) => typeof state === "function");
   const offers = (host: string): boolean => handlesAt(host).length > 0;
   // A replica that never finishes its start offers nothing, but it runs the same program as one that does.
   const membersOf = (side: readonly string[]): string[] =>
     running(control, side).filter((host) =>
-      control.host(host).handle
+      control.host(host).handle && ownAt(host).length > 0
         ? offers(host)
         : !control.host(host).disk.hasLastingHarm && alike(definition, side, host).some(offers),
     );
-  const sides = [hasServers(definition) ? context.nodes : [], isTaken ? [] : context.clients];
+  const { comparesStates, convertsStrictly, groupsStatesByProgram } = behavioursOf(context.settings);
+  const servers = hasServers(definition) ? context.nodes : [];
+  const sides = [
+    ...(groupsStatesByProgram ? byProgram(definition, servers) : [servers]),
+    isTaken ? [] : context.clients,
+  ];
   const groups = (): string[][] => sides.map(membersOf).filter(({ length }) => length > 1);
-  const { comparesStates, convertsStrictly } = behavioursOf(context.settings);
+  const applies = (): boolean => {
+    const alone = servers.filter((host) => offers(host) && sides.some((side) => `${side}` === host));
+    if (alone.length > 0 && servers.filter(offers).length > 1)
+      warn(`state() is compared only between servers of the same program: ${alone.join(", ")} went unchecked`);
+    return groups().length > 0;
+  };
   /** By host, the latest state that has no JSON: null for a removed member, and undefined for any other. */
   const blanks = new Map<string, null | undefined>();
   const askHost = async (host: string): Promise<Answer<PlainJson>> => {
@@ -71,7 +85,7 @@ export function statesConverge(
     if (removed !== "") warn(`state() returns null on some members: ${removed} counted as removed, and went unchecked`);
     return reason;
   };
-  return comparesStates ? [{ ...condition, pending, applies: () => groups().length > 0 }] : [];
+  return comparesStates ? [{ ...condition, pending, applies }] : [];
 }
 
 /** A system counts as replicated if several nodes run the same program. */
@@ -94,7 +108,18 @@ export function unreplicated(
   ];
 }
 
-function alike({ servers }: Definition<never>, hosts: readonly string[], host: string): string[] {
-  const programOf = (name: string): unknown => Object(servers)[name]?.file ?? Object(servers)[name];
+function byProgram(definition: Definition<never>, hosts: readonly string[]): string[][] {
+  return hosts.map((host) => alike(definition, hosts, host)).filter(([first], i) => first === hosts[i]);
+}
+
+/** The hosts that `survivesMinorityDown` names are replicas of each other, whatever their programs. */
+function alike(definition: Definition<never>, hosts: readonly string[], host: string): string[] {
+  const { servers, survivesMinorityDown: claim } = definition;
+  const programOf = (name: string): string | null => {
+    if (Array.isArray(claim) ? claim.includes(name) : claim) return null;
+    const server = Object(servers)[name];
+    // Functions count by their source text, because each replica may have its own closure.
+    return starterOf(Object(server))?.command ?? String(server?.file ?? server);
+  };
   return hosts.filter((other) => programOf(other) === programOf(host));
 }

@@ -1,6 +1,7 @@
 /** Calls one of the `actions` of a program. Plans treat that as a fault, but checks and counts of faults do not. */
 import { z } from "zod";
 import type { Control } from "../../sim/control.ts";
+import { type Offer, PART_PREFIX } from "../../sim/handles.ts";
 import type { ActiveFault, EventKind, Incarnation } from "../../sim/kernel.ts";
 import type { Machine } from "../../sim/machine.ts";
 import { type OnHosts, onHosts } from "./fields.ts";
@@ -45,19 +46,29 @@ function needsName(): never {
   throw new RangeError("only the program knows the names of its actions");
 }
 
-/** Those of the running program. A function that needs arguments is something else. */
+/** Those of the running program. In a composition, a name without a part's prefix calls that of every part. */
 export function actionsOf({ offers }: Pick<Machine, "offers">): Map<string, () => unknown> {
-  const entries = offers.flatMap(({ actions }) =>
-    Object.entries(actions ?? {}).flatMap(([name, it]) =>
-      typeof it === "function" && it.length === 0 ? [[name, it.bind(actions)] as const] : [],
-    ),
-  );
-  return new Map(entries);
+  const all = offers.flatMap(offeredBy);
+  const callAll = (name: string) => async () => {
+    const results = await Promise.all(all.flatMap((each) => (each.name === name ? [each.call()] : [])));
+    return results.every((result) => result === "refused") ? "refused" : undefined;
+  };
+  const unprefixed = all.map(({ name }) => [name, callAll(name)] as const);
+  return new Map([...unprefixed, ...all.map(({ fullName, call }) => [fullName, call] as const)]);
 }
 
 /** The names that generated plans may call. */
 export function drawableActions({ offers }: Machine): string[] {
-  return [...actionsOf({ offers: offers.filter(({ actionsAre }) => actionsAre !== "foreign") }).keys()];
+  const drawable = offers.filter(({ actionsAre }) => actionsAre !== "foreign").flatMap(offeredBy);
+  return [...new Set(drawable.map(({ fullName }) => fullName))];
+}
+
+/** A function that needs arguments is something else. */
+function offeredBy(offer: Offer): { name: string; fullName: string; call: () => unknown }[] {
+  const { actions, [PART_PREFIX]: prefix = "" } = offer;
+  return Object.entries(actions ?? {}).flatMap(([name, it]) =>
+    typeof it === "function" && it.length === 0 ? { name, fullName: prefix + name, call: it.bind(actions) } : [],
+  );
 }
 
 /** The list grows during the run. */

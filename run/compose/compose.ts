@@ -89,7 +89,7 @@ export function compose(composition: Definition): Scenario {
   const [specification, ...also] = parts.flatMap(specificationsOf);
   const derived = merged<Derived>({
     settings: composeSettings(parts, settings, refuse),
-    node: (name, context) => composePrograms(parts.map((part) => part.scenario.node(name, part.context(context)))),
+    node: (name, context) => composePrograms(parts.map((part) => part.node(name, context))),
     faults: policy,
     targets: targetsOf(parts, ({ targets }) => targets),
     watch: (control, context, options) => {
@@ -107,7 +107,7 @@ export function compose(composition: Definition): Scenario {
       acceptedGaps.flatMap((gap) =>
         gap.startsWith("monitors: ")
           ? [gap, gap.replace(": ", `: ${name}-`)]
-          : gap.replace(/^(operations|errors): /, `$&${prefix}`),
+          : gap.replace(/^(operations|errors): (actions\.)?/, `$&${prefix}`),
       ),
     ),
     floors: floorsOf(parts),
@@ -152,7 +152,7 @@ function clientsOf(parts: readonly Part[]): Partial<Scenario> {
   return {
     client: (host, context) => {
       const part = partOf(context.clients.indexOf(host.name));
-      return part.client(part.scenario.client(host, part.context(context)));
+      return part.client(part.scenario.client(part.host(host, "client"), part.context(context)));
     },
     ...(parts.some((part) => isGiven(part.scenario.operations)) && {
       operations: (random, context) =>

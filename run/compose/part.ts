@@ -1,10 +1,19 @@
 /** One scenario within a composition: its share of the settings, the clients and the history. */
 import type { HistoryEvent } from "../../checkers/history.ts";
-import { behavioursOf } from "../../sim/behaviours.ts";
+import { behavioursOf, behavioursOn } from "../../sim/behaviours.ts";
+import { PART_PREFIX, withView } from "../../sim/handles.ts";
+import type { Host, Program } from "../../sim/host.ts";
 import { guarded } from "../definition/checked-scenario.ts";
 import type { Client, PlannedOperation, Scenario, ScenarioContext } from "../scenario.ts";
 import { CORE_STORMS } from "../definition/storm-settings.ts";
 import { COMMON_SETTINGS, type Setting, type Settings, type SettingsSpec } from "../settings.ts";
+
+const prefixes: WeakMap<ScenarioContext, string> = new WeakMap();
+
+/** The prefix of the offers that belong to the scenario with this context. It is empty outside of a composition. */
+export function partPrefixOf(context: ScenarioContext): string {
+  return prefixes.get(context) ?? "";
+}
 
 export class Part {
   readonly name: string;
@@ -59,7 +68,22 @@ export class Part {
     const clients = whole.clients.filter((_, process) => process % this.#count === this.#index);
     const own = this.#contexts.get(whole) ?? { settings: this.settings(settings), nodes, clients };
     if (behavioursOf(settings).keepsPartContexts) this.#contexts.set(whole, own);
+    if (behavioursOf(settings).separatesParts) prefixes.set(own, partPrefixOf(whole) + this.prefix);
     return own;
+  }
+
+  /** The host as this part's node or client sees it, with its own keys of `agree`, its own actions and its `state`. */
+  host(whole: Host, role: "node" | "client"): Host {
+    const agree: Host["agree"] = (key, value) => whole.agree?.(`part ${this.#index + 1}: ${key}`, value);
+    if (!behavioursOn(whole).separatesParts) return role === "node" ? { ...whole, agree } : whole;
+    return withView({ ...whole, agree }, (offer) =>
+      Object.setPrototypeOf({ [PART_PREFIX]: this.prefix + (offer[PART_PREFIX] ?? "") }, offer),
+    );
+  }
+
+  node(name: string, whole: ScenarioContext): Program {
+    const program = this.scenario.node(name, this.context(whole));
+    return (host) => program(this.host(host, "node"));
   }
 
   ownProcess(process: number): number {

@@ -18,7 +18,6 @@ export function composePrograms(programs: readonly Program[]): Program {
     host.onUncaught((error, rejected) => programs.every((_, i) => uncaughtHandlers.get(i)?.(error, rejected) === true));
     const hostOf = (i: number): Host => ({
       ...host,
-      agree: (key, value) => host.agree?.(`part ${i + 1}: ${key}`, value),
       onStop: (handler) => void stopHandlers.set(i, handler),
       onUncaught: (handler) => void uncaughtHandlers.set(i, handler),
       exit: (reason) => {
