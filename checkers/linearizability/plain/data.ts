@@ -11,6 +11,8 @@ export type State = {
   readonly fingerprint: string;
   readonly bytes: number;
   readonly isIrregular: boolean;
+  /** The number of calls that have led to it. */
+  readonly calls: number;
 };
 
 /** The methods of a subclass may do anything, so these read and copy the content without them. */
@@ -22,8 +24,8 @@ const BUILT_IN: { readonly [tag: string]: { items(it: Untyped): Iterable<unknown
   // biome-ignore lint/style/noRestrictedGlobals: a copy of a date reads no clock.
   Date: { items: (it) => [it.getTime()], shell: (it) => new Date(it) },
 };
-/** To look for named fields in a list takes as long as to list its indexes. Such a list is short at first. */
-const SHORT_LIST = 4;
+/** To look for irregular fields nearly doubles the time of a check. A model that has any creates some early. */
+const INSPECTED_CALLS = 100;
 
 const NUMBER = new DataView(new ArrayBuffer(8));
 
@@ -79,6 +81,7 @@ export function stateOf(root: unknown, before?: State): State {
   const seen = new Map<object, number>();
   let [low, high, bytes] = [1, 2, 0];
   let isIrregular = before?.isIrregular ?? false;
+  const calls = (before?.calls ?? -1) + 1;
   const mix = (word: number): void => {
     low = Math.imul(low ^ word, 0x9e3779b1);
     high = Math.imul(high + word, 0x85ebca6b) ^ (low >>> 13);
@@ -106,8 +109,13 @@ export function stateOf(root: unknown, before?: State): State {
     mix(-2);
     add(value.constructor?.name);
     if (tag !== "Object") addItems(value, tag);
-    const isLong = tag.endsWith("Array") && value.length > SHORT_LIST && before !== undefined && !isIrregular;
-    if (!isLong) for (const name of fieldNamesOf(value, tag)) addField(value, name, tag);
+    if (isIrregular || calls <= INSPECTED_CALLS)
+      for (const name of fieldNamesOf(value, tag)) addField(value, name, tag);
+    else if (tag === "Object")
+      for (const name of Object.keys(value)) {
+        add(name);
+        add(value[name]);
+      }
     mix(-3);
   };
   const addItems = (value: Untyped, tag: string): void => {
@@ -130,7 +138,7 @@ export function stateOf(root: unknown, before?: State): State {
     if (typeof name !== "symbol" || typeof value !== "function") add(value);
   };
   add(root);
-  return { value: root, fingerprint: `${low | 0} ${high} ${bytes}`, bytes, isIrregular };
+  return { value: root, fingerprint: `${low | 0} ${high} ${bytes}`, bytes, isIrregular, calls };
 }
 
 export function refuse(what: string): never {
