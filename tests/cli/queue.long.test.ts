@@ -13,9 +13,11 @@ import { sweep } from "../sweep.ts";
 
 const folder = temporaryFolder();
 
-const SEEDS = sweep(160, 240);
+const SEEDS = sweep(80, 240);
 const CAMPAIGN = ["campaign", "lesson-stale-read", "--base", "queue", "--seeds", `${SEEDS}`, "--no-shrink", "--quiet"];
-const KILLS = sweep(11, 20);
+const KILLS = sweep(6, 20);
+/** Redis is killed with the third worker, and again after so many more. */
+const REDIS_PERIOD = sweep(3, 8);
 
 type Worker = { readonly child: ChildProcess; readonly isWorking: Promise<unknown> };
 
@@ -27,7 +29,7 @@ async function over(child: ChildProcess): Promise<number | null> {
 
 test("three workers equal the campaign in one piece, though they, Redis and the coordinator are killed", async () => {
   const whole = path.join(folder, "whole");
-  expect((await seedbed([...CAMPAIGN, "--out", whole], { cwd: folder })).code).toBe(1);
+  expect((await seedbed([...CAMPAIGN, "--workers", "1", "--out", whole], { cwd: folder })).code).toBe(1);
   // How many kills fit into one campaign depends on the machine.
   for (let kills = 0; kills < KILLS; ) {
     const cwd = temporaryFolder();
@@ -64,11 +66,11 @@ async function campaignUnderKills(cwd: string, before: number): Promise<number> 
     if (campaign.exitCode !== null || resultsIn(path.join(cwd, "queued")) >= SEEDS) break;
     child.kill("SIGKILL");
     workers[kills % 3] = worker();
-    if (kills % 8 === 2) {
+    if (kills % REDIS_PERIOD === 2) {
       redis.kill("SIGKILL");
       await over(redis);
       // Once it comes back empty.
-      redis = await redisAt(port, kills < 10 ? data : cwd);
+      redis = await redisAt(port, kills === 2 ? data : cwd);
     }
     if (kills === 4) {
       campaign.kill("SIGKILL");

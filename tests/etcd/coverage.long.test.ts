@@ -3,9 +3,13 @@ import { expect, test } from "vitest";
 import { loadScenario } from "../../campaign/catalog.ts";
 import { Reachability } from "../../campaign/summary/reachability.ts";
 import { run } from "../../run/execute.ts";
+import { sweep } from "../sweep.ts";
 
 const SCENARIOS = ["kv-etcd", "kv-watch", "kv-lease", "kv-txn", "kv-operator", "kv-repair"] as const;
 const RUNS_MAX = 2_000;
+/** These runs reach everything, and take a sixth of the time of a search. If a change moves them, the search follows. */
+const FIRST = sweep([3, 5, 6, 12, 14, 18, 24, 26, 28, 30, 43, 48, 59, 68, 76, 90, 106], []);
+const ORDER = [...new Set([...FIRST, ...Array(RUNS_MAX).keys()])];
 
 // Rare refusals take many seeds. tests/corpus.long.test.ts runs a few of these workloads.
 test("the workloads reach every method, option and refusal, at rest and near a fault", async () => {
@@ -13,9 +17,10 @@ test("the workloads reach every method, option and refusal, at rest and near a f
   const reachability = new Reachability();
   let runs = 0;
   do {
-    const scenario = scenarios[runs % scenarios.length]!; // below the length
+    const number = ORDER[runs++];
+    const scenario = scenarios[number % scenarios.length]!; // below the length
     reachability.add(
-      await run(scenario, { seed: `coverage/${runs++}`, settings: { hasCoverage: true, isOnDisk: false } }),
+      await run(scenario, { seed: `coverage/${number}`, settings: { hasCoverage: true, isOnDisk: false } }),
     );
   } while (runs < RUNS_MAX && reachability.missed().length > 0);
   expect(reachability.missed().map(({ name }) => name)).toEqual([]);

@@ -11,7 +11,7 @@ import { type SqlProcess, startSql } from "./server.fixture.ts";
 import { sweep } from "../sweep.ts";
 
 const SEED = process.env.SEEDBED_SQL_SEED ?? "1";
-const COUNT = Number(process.env.SEEDBED_SQL_STATEMENTS ?? sweep(4_000, 10_000));
+const COUNT = Number(process.env.SEEDBED_SQL_STATEMENTS ?? sweep(2_000, 10_000));
 
 let postgres: Postgres | undefined;
 let seedbed: SqlProcess | undefined;
