@@ -106,6 +106,7 @@ test.each([
 });
 
 test.each([
+  ["is no function", { count: 1 }, {}],
   ["needs arguments", (id) => id.length, {}],
   ["is a call of the tested API", () => Math.random(), { reads: { state: () => [] } }],
 ])("the state of servers is not compared if it %s", async (why, state, fields) => {

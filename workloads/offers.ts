@@ -24,6 +24,8 @@ export function viewOf(
     if (whyNotActions !== null)
       warn(`actions are not called, because ${whyNotActions}: set hasActions to true to call them, or else to false`);
     const state = hasState === false || typeof exports.state !== "function" ? undefined : exports.state;
+    if (hasState !== false && typeof exports.state === "object" && exports.state !== null && !isOwn("state"))
+      warn("state is not compared, because it is no function: export state(), or set hasState to false");
     const isInDoubt = state !== undefined && hasState === undefined && ignoresForeignState;
     const whyNotState = isInDoubt ? whyForeignState(state, tested) : null;
     if (whyNotState !== null && !isOwn("state"))

@@ -295,6 +295,7 @@ test.each([
 test.each([
   [true, (jobs) => (job) => jobs.find((each) => each === job)],
   [true, (jobs) => (job) => jobs.join().match(job)],
+  [true, (jobs) => (job) => job && job === jobs[0]],
   [false, (jobs) => (job) => void jobs.push(job)],
   [false, (jobs) => (job) => (jobs[1] = job)],
   [false, () => () => {}],

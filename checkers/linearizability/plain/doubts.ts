@@ -26,7 +26,8 @@ export function doubtsAbout(steps: Steps, calls: readonly Operation[], refused: 
     }
   };
   const doubts = new Set<string>();
-  for (const [f, { state, operation, answer }] of steps.vague) {
+  for (const { state, operation, answer } of steps.vague.values()) {
+    const { f, input, output } = operation;
     // The results that the predicate is looking for are probably among the parts of the state.
     const queue: unknown[] = [state.value];
     for (const each of queue)
@@ -35,8 +36,12 @@ export function doubtsAbout(steps: Steps, calls: readonly Operation[], refused: 
           ...[...(Symbol.iterator in each ? (each as unknown[]) : Object.values(each))].slice(0, TRIES_MAX / 4),
         );
     const results = calls.flatMap((each) => (each.f === f && !each.isPending ? [each.output] : []));
-    const accepts = (other: PlainJson): boolean => Boolean(tried(state, f, operation.input, other).answer);
-    if (![...(queue as PlainJson[]), ...results.slice(-TRIES_MAX)].some(accepts)) continue;
+    const isTelling = (other: PlainJson): boolean => {
+      const { answer: given } = tried(state, f, input, other);
+      // An assignment returns the result itself, which may be 0 or null. Unlike `result && …`, it rejects nothing.
+      return answer === output ? given === false && Boolean(other) : Boolean(given);
+    };
+    if (![...(queue as PlainJson[]), ...results.slice(-TRIES_MAX)].some(isTelling)) continue;
     const shown = answer === undefined || Number.isNaN(answer) ? `${answer}` : show(answer as PlainJson);
     doubts.add(`model.${f}: its predicate returns ${shown} for some results, which accepts them. Only false rejects.`);
   }

@@ -48,7 +48,7 @@ export class Steps {
   readonly guesses: Map<Operation, readonly PlainJson[]> = new Map();
   /** The first error of each call for which the model has never returned. Others come from orders that did not happen. */
   readonly errors: Map<Operation, ModelError | null> = new Map();
-  /** For each function, a call whose predicate returned a falsy value other than false, in the largest such state. */
+  /** For each function, calls whose predicate returned a falsy value other than false, in the largest such state. */
   readonly vague: Map<string, { readonly state: State; readonly operation: Operation; answer: unknown }> = new Map();
   /** Some states that the search has reached, from its start to its end. */
   readonly samples: State[] = [];
@@ -102,10 +102,9 @@ export class Steps {
   }
 
   #noteAnswer(state: State, operation: Operation, answer: unknown): void {
-    // A predicate that ends with an assignment returns the result itself, which may be 0 or null.
-    if (answer || answer === false || answer === operation.output || operation.isPending) return;
-    if (state.bytes > (this.vague.get(operation.f)?.state.bytes ?? 0))
-      this.vague.set(operation.f, { state, operation, answer });
+    if (answer || answer === false || operation.isPending) return;
+    const key = `${operation.f} ${answer === operation.output}`;
+    if (state.bytes > (this.vague.get(key)?.state.bytes ?? 0)) this.vague.set(key, { state, operation, answer });
   }
 
   /** For evidence and warnings, after the search. */
