@@ -139,7 +139,8 @@ test("a mistaken callback is refused before any file changes", () =>
       ...[undefined, common[2], async function* () {}, function* () {}].map((apply) => ({ apply })),
     ];
     for (const mistake of mistakes) {
-      const expected = mistake.apply === common[2] ? "late" : new RegExp(`^${Object.keys(mistake)}.*records are kept`);
+      const isLate = "apply" in mistake && mistake.apply === common[2];
+      const expected = isLate ? "late" : new RegExp(`^${Object.keys(mistake)}.*records are kept`);
       await expect(openList(host, mistake)).rejects.toThrow(expected);
       expect(await filesOf(host)).toEqual(files);
     }
@@ -163,7 +164,7 @@ test.each([{ snapshot: () => used }])(
 );
 
 const NEVER = new Promise(() => {});
-test.each([
+test.each<[string, (all: string[], host: Host) => (one: string) => unknown]>([
   ["is declared async", (all) => async (one) => void all.push(one)],
   [
     "returns a notification",
