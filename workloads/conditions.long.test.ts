@@ -204,10 +204,13 @@ test("a job hangs only if the queue claims to survive that, and the summary name
     (
       await run(jobs({}, options), { seed: "1", settings: settings && { ...settings, hasTwoNames: true } })
     ).happened.leftOut.join();
-  expect(await leftOut({})).toMatch(/stress: true.*hasSilentConnections: true.*hasHangingJobs: true/);
-  const all = { stress: true, hasSilentConnections: true, names: ["a", "b"], ...hanging };
-  expect(await leftOut(all, { hasBursts: false })).toBe("concurrent calls (more seeds, or --set hasBursts=true)");
-  expect(await leftOut(all, { hasBursts: true })).toBe("");
+  expect(await leftOut({})).toMatch(/concurrent calls.*edition: "0.8".*hasSilentConnections: true.*hasHangingJobs: true/);
+  const all = { edition: "0.8", hasSilentConnections: true, names: ["a", "b"], ...hanging };
+  const calm = { hasFaults: false, hasBursts: false };
+  expect(await leftOut(all, calm)).toBe("concurrent calls (more seeds, or --set hasBursts=true)");
+  expect(await leftOut({ ...all, stress: false }, { hasFaults: false })).toBe("concurrent calls (stress: true)");
+  expect(await leftOut(all, { ...calm, hasBursts: true })).toBe("");
+  expect(await leftOut(all, { hasBursts: true })).toMatch(/^errors and hangs without faults \(more seeds/);
 });
 
 test("stress restarts the servers that keep their data, unless the user has listed the kinds", () => {

@@ -136,7 +136,9 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     const campaign = "seedbed campaign locked/lock.scenario.mjs --seed 1 --workers 1";
     const output = await project.expect(campaign);
     expect(output).toContain("held: 1 run");
-    expect(output.match(/untested.*/g)).toEqual(["untested: a second lock (names)"]);
+    expect(output.match(/untested.*/g)).toEqual([
+      "untested: a second lock (names); errors and hangs without faults (more seeds, or --set hasFaults=false)",
+    ]);
     for (const name of ["pub-sub", "rate-limit", "model"]) {
       await project.expect(`seedbed init ${name} --workload ${name}`);
       await project.expect(`seedbed run ${name}/${name}.scenario.mjs --seed 1 --set hasBursts=true`);

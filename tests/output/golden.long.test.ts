@@ -45,7 +45,10 @@ const SUBJECTS = {
       "repeating-rpc.mjs": toys["rpc.mjs"]
         .replace("const timer", "let tries = 0;\n  const timer")
         .replace("(host, request), 400", "(host, ++tries === 4 ? { ...request, id: Math.random() } : request), 400"),
-      "repeating.scenario.mjs": toys["counter.scenario.mjs"].replace("counter.participant", "repeating"),
+      // It has no edition, which the outputs must suggest.
+      "repeating.scenario.mjs": toys["counter.scenario.mjs"]
+        .replace("counter.participant", "repeating")
+        .replace('edition: "0.8"', "stress: true"),
     },
     correct: "counter.scenario.mjs",
     faulty: "repeating.scenario.mjs",
