@@ -126,7 +126,7 @@ export type Tested = {
   readonly excused: Counts;
   /** The runs that are unknown only because they had too little to check. */
   readonly thinRuns: number;
-  /** What operations threw in runs without faults, the most frequent first. */
+  /** What operations threw in runs without faults, or participants before the first fault, the most frequent first. */
   readonly errors: readonly { readonly f: string; readonly error: string; readonly times: number }[];
   /** The same in runs with faults, apart from timeouts and connection errors. The rarest is first. */
   readonly errorsWithFaults?: Tested["errors"];

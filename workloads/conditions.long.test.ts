@@ -204,7 +204,9 @@ test("a job hangs only if the queue claims to survive that, and the summary name
     (
       await run(jobs({}, options), { seed: "1", settings: settings && { ...settings, hasTwoNames: true } })
     ).happened.leftOut.join();
-  expect(await leftOut({})).toMatch(/concurrent calls.*edition: "0.8".*hasSilentConnections: true.*hasHangingJobs: true/);
+  expect(await leftOut({})).toMatch(
+    /concurrent calls.*edition: "0.8".*hasSilentConnections: true.*hasHangingJobs: true/,
+  );
   const all = { edition: "0.8", hasSilentConnections: true, names: ["a", "b"], ...hanging };
   const calm = { hasFaults: false, hasBursts: false };
   expect(await leftOut(all, calm)).toBe("concurrent calls (more seeds, or --set hasBursts=true)");

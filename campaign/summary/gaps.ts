@@ -134,7 +134,9 @@ function operations({ name, runs, tested, scenario, minds }: Account): Gap[] {
 }
 
 function errors({ name, tested, minds }: Account): Gap[] {
-  return tested.errors.flatMap((each) => (minds("errors", each.f) ? note(thrownText(name, each, "without")) : []));
+  return tested.errors.flatMap((each) =>
+    minds("errors", each.f) ? note(thrownText(name, each, "without any fault")) : [],
+  );
 }
 
 function openCalls({ name, failed, tested, minds }: Account): Gap[] {
@@ -155,12 +157,12 @@ function rareError({ name, failed, tested, minds }: Account): Gap[] {
   const more = all.length > 1 ? ", and report.json has other errors" : "";
   const timesMax = Math.max(1, tested.runsWithFaults / RUNS_PER_RARE_ERROR);
   const rare = all.find(({ error, times }) => times <= timesMax || isMistake(error));
-  return rare === undefined || failed > 0 ? [] : [note(thrownText(name, rare, "with") + more)];
+  return rare === undefined || failed > 0 ? [] : [note(thrownText(name, rare, "in runs with faults") + more)];
 }
 
-function thrownText(name: string, { f, error, times, seed }: TestedReport["errors"][number], faults: string): string {
+function thrownText(name: string, { f, error, times, seed }: TestedReport["errors"][number], when: string): string {
   const often = times === 1 ? "once" : `${times} times`;
-  return `${quoted(f)} of ${name} threw this error ${often} in runs ${faults} faults (${runLabel({ seed }, quoted)}: ${error})`;
+  return `${quoted(f)} of ${name} threw this error ${often} ${when} (${runLabel({ seed }, quoted)}: ${error})`;
 }
 
 /** If they are few, the aggregate has counted them as held, with their reasons. */

@@ -60,7 +60,7 @@ export function callsSucceed(run: Run): Verdict[] {
     ...lines.slice(1),
     ...(overlapping.length === 0 ? [] : [`It overlapped ${describeCalls(overlapping)}.`]),
     ...others.slice(0, CALLS_SHOWN).map(([, each]) => `${describeCall(each.call)} threw too: ${each.lines[0]}`),
-    `${times === 1 ? "" : `It threw ${times} times. `}If this error is correct, list it in expectedErrors.`,
+    `${times === 1 ? "" : `It threw ${times} times. `}If this error is correct, list a part of its text in expectedErrors.`,
   ];
   const mismatch = { about: [call.boot.host], kinds: throws.map(([kind]) => kind) };
   const verdict = invalidVerdict(CALLS_SUCCEED, calls.endedCount, all, [], mismatch);

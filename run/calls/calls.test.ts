@@ -103,7 +103,8 @@ test("without an edition or with a fault, the run holds and its account has the 
   expect(await outcomeOf(echo(never, OLD))).toMatchObject({ verdict: "held", tested: { openCalls: open } });
   const faulty = await outcomeOf(echo(never), [PAUSE]);
   expect(faulty).toMatchObject({ verdict: "held", tested: { openCallsWithFaults: open } });
-  expect((await outcomeOf(echo(BROKEN), [PAUSE])).verdict).toBe("held");
+  const early = await outcomeOf(echo(BROKEN), [{ ...PAUSE, atUs: 2 * SECOND }]);
+  expect(early).toMatchObject({ verdict: "held", tested: { errors: [{ f: "call", error: "Error: broken" }] } });
   expect(await outcomeOf(echo(BROKEN, OLD))).toMatchObject({ verdict: "held", tested: { errors: [{ f: "call" }] } });
   expect((await outcomeOf(echo(BROKEN, { ...OLD, expectedErrors: ["broken"] }))).tested.errors).toEqual([]);
 });

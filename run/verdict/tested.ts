@@ -94,8 +94,8 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
   const provoked = errorsOf(thrown.filter((call) => !isCalm(call) && !isOutage(call.error ?? ""))).filter(isNews);
   const unprovoked = errorsOf(thrown.filter(isCalm)).filter(isNews);
   const isNamed = verdicts.some(({ name, verdict }) => name === CALLS_SUCCEED && verdict.kind === "invalid");
-  // Some calls of a participant belong to no operation.
-  const polled = [...calls.throws.values()].map(({ call: { f }, lines: [error = ""], times }) => ({ f, error, times }));
+  // The log also has the calls that belong to no operation, and those before a run's first fault.
+  const logged = [...calls.throws.values()].map(({ call: { f }, lines: [error = ""], times }) => ({ f, error, times }));
   const writes = own.filter(({ isOk, operation }) => isOk && isWrite(operation)).length;
   return {
     operations: operationRows(run, [...own, ...actions], windows, writes > 0),
@@ -114,7 +114,7 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
     properties: Object.fromEntries(names.map((name) => [name, Number(hasChecked(name))])),
     excused: Object.fromEntries(Object.entries(counts).filter(([name]) => name.startsWith("excused"))),
     thinRuns: Number(isThin),
-    errors: isNamed ? [] : (unprovoked.length > 0 || !calls.isCalm ? unprovoked : polled).slice(0, ERRORS_MAX),
+    errors: isNamed ? [] : (unprovoked.length > 0 ? unprovoked : logged).slice(0, ERRORS_MAX),
     ...openCallsOf(run),
     ...(provoked.length > 0 && { errorsWithFaults: provoked.toReversed().slice(0, ERRORS_MAX) }),
   };
