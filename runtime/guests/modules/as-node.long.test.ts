@@ -101,6 +101,19 @@ const PROJECTS = {
       console.log(require("@alias/note.txt"), Array.isArray(Module.globalPaths));`,
     "note.txt": "6 * 7",
   },
+  "what tracers ask of the CommonJS loader": {
+    "main.js": `const Module = require("module"), { _compile } = Module.prototype;
+      Module.prototype._compile = function (text, file) { console.log(file); return _compile.call(this, text, file); };
+      console.log(require("./data.json"), require("./data"), require("one"));
+      for (const name of ["fs", "./data", "one", "one/part", "none", __dirname + "/data"]) {
+        const paths = Module._resolveLookupPaths(name, module);
+        console.log(paths?.[0], Module._findPath(name, paths));
+      }`,
+    "data.json": json({ a: 1, b: 2 }),
+    "node_modules/one/package.json": json({ exports: { ".": "./main.js", "./part": "./lib/part.js" } }),
+    "node_modules/one/main.js": "module.exports = 1;",
+    "node_modules/one/lib/part.js": "",
+  },
   "a module that the program has written": {
     "main.js": `const fs = require("fs"); fs.mkdirSync(__dirname + "/made");
       fs.writeFileSync(__dirname + "/made/new.js", 'module.exports = require("../old") + require("one");');
