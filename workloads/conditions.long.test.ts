@@ -212,7 +212,9 @@ test("a job hangs only if the queue claims to survive that, and the summary name
   expect(await leftOut(all, calm)).toBe("concurrent calls (more seeds, or --set hasBursts=true)");
   expect(await leftOut({ ...all, stress: false }, { hasFaults: false })).toBe("concurrent calls (stress: true)");
   expect(await leftOut(all, { ...calm, hasBursts: true })).toBe("");
-  expect(await leftOut(all, { hasBursts: true })).toMatch(/^errors and hangs without faults \(more seeds/);
+  const plan = { format: 1, faults: [{ kind: "kill", hosts: ["c1"], atUs: 1_000_000, forUs: 1_000 }] };
+  const killed = await run(jobs({}, all), { seed: "1", plan, settings: { hasTwoNames: false } });
+  expect(killed.happened.leftOut).toContain("errors and hangs without faults (more seeds, or --set hasFaults=false)");
 });
 
 test("stress restarts the servers that keep their data, unless the user has listed the kinds", () => {

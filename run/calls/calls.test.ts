@@ -198,6 +198,14 @@ test("a deadlock in a write that is not the first fails, also without an edition
   const kindsOf = async (...given) =>
     (await outcomeOf(bank(["deposit", "transfer"], ...given), OUTAGE, settings)).kinds;
   expect(await kindsOf(true)).toEqual(["writes-answer: transfer() no longer responds"]);
+  // In volleys, transfers wait for each other even without a fault.
+  const model = { initial: () => ({}), deposit() {}, transfer() {} };
+  const short = await outcomeOf(bank(["deposit", "transfer"], true, { model }), OUTAGE, {
+    ...settings,
+    isShort: true,
+    hasVolleys: true,
+  });
+  expect(short.kinds).toEqual(["writes-answer: transfer() no longer responds"]);
   expect(await kindsOf(false)).toEqual([]);
   expect(await kindsOf(true, { mayWait: ["transfer"] })).toEqual([]);
 });

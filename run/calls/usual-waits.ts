@@ -22,7 +22,9 @@ export function ignoringUsualWaits(simulate: Simulate): Simulate {
     const usualWaits: string[] = [];
     for (const f of unanswered.filter((name) => lenient.some(({ writes }) => writes.has(name)))) {
       // Among the other operations, it may be chance that it never has to wait. A composition prefixes its name.
-      const alone = workload.filter((operation) => operation.f === f || operation.f.endsWith(`/${f}`));
+      const own = workload.filter((operation) => operation.f === f || operation.f.endsWith(`/${f}`));
+      // One participant makes these calls in turn, because to wait for each other would be only contention.
+      const alone = own.map((each) => ({ ...each, process: own[0]!.process, isShared: false, isConcurrent: false }));
       if ((await waitsIn(alone, f)) || (await waitsIn(workload, f))) usualWaits.push(f);
     }
     return usualWaits.length === 0 ? first : simulate(scenario, input, { ...options, usualWaits });
