@@ -1,0 +1,38 @@
+// The few runs that decide a cell.
+import { execute, UsageError } from "seedbed";
+
+/** A broken system stops at its first failure, so only a wrong cell takes all of its seeds. */
+export const SEEDS = { correct: 4, allowed: 2, broken: 10 };
+
+/** The odd seeds have no faults. No breakage needs load or a bulk, which take most of the time. */
+function inputOf(scenario, seed) {
+  const light = Object.keys(scenario.settings).flatMap((name) => {
+    if (/\bloadFactor$/.test(name)) return [[name, 1]];
+    return /\bhasBulk$/.test(name) ? [[name, false]] : [];
+  });
+  return {
+    seed: `${seed}`,
+    settings: { ...Object.fromEntries(light), ...(seed % 2 === 1 && { hasFaults: false, healing: "all" }) },
+  };
+}
+
+export const runSeed = (scenario, seed, options) => execute(scenario, inputOf(scenario, seed), options);
+
+/** "failed" if a run fails, "refused" for what ends a campaign with exit code 64, and "unknown" if no run holds. */
+export async function outcomeOf(scenario, seeds) {
+  let found = { outcome: "unknown" };
+  for (let seed = 1; seed <= seeds; seed++) {
+    let result;
+    try {
+      ({ result } = await runSeed(scenario, seed));
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      return { outcome: "refused", why: error.message };
+    }
+    const problem = ["invalid", "unknown"].flatMap((kind) => result.properties.filter((it) => it.verdict === kind))[0];
+    const why = problem && `seed ${seed}, ${problem.name}: ${problem.reason}`;
+    if (result.verdict === "failed") return { outcome: "failed", why };
+    if (found.outcome !== "held") found = { outcome: result.verdict, why };
+  }
+  return found;
+}
