@@ -5,6 +5,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { describe, expect, test } from "vitest";
+import { inProcess } from "../cli/in-process.ts";
 import { main, seedbed, temporaryFolder } from "../cli/seedbed.ts";
 import { exampleFiles } from "../docs/pages.ts";
 
@@ -55,12 +56,12 @@ const SUBJECTS = {
   },
 };
 
-function project(files) {
+function project(files, start = inProcess) {
   const cwd = temporaryFolder();
   for (const [name, text] of Object.entries(files)) fs.writeFileSync(path.join(cwd, name), text);
   /** The lines of stderr, which all come first, and of stdout. Progress is left out, and times are masked. */
   const run = async (command, exitCode) => {
-    const { code, stdout, stderr } = await seedbed(command.split(" "), { cwd });
+    const { code, stdout, stderr } = await start(command.split(" "), { cwd });
     expect(code, `${command}\n${stderr}${stdout}`).toBe(exitCode);
     return (stderr.replace(/^\d+ s: .* …\n/gm, "") + stdout)
       .replace(/ in [\d.]+ s\b/g, " in … s")
@@ -140,7 +141,7 @@ describe.each(Object.entries(SUBJECTS))("%s", (name, { files, correct, faulty })
   test("a merge prints the blocks of its shards, with paths", async () => {
     const other = project(files);
     const shard = (number) =>
-      seedbed(`campaign ${faulty} ${flags} --shard ${number}/2 --out part-${number}`.split(" "), { cwd: other.cwd });
+      inProcess(`campaign ${faulty} ${flags} --shard ${number}/2 --out part-${number}`.split(" "), { cwd: other.cwd });
     await shard(1);
     await shard(2);
     const text = await other("merge part-1 part-2 --out whole", 1);
@@ -151,7 +152,7 @@ describe.each(Object.entries(SUBJECTS))("%s", (name, { files, correct, faulty })
 });
 
 test("the help begins with at most eight commands, and that of campaign with at most eight flags", async () => {
-  const run = project({});
+  const run = project({}, seedbed);
   const [all, campaign] = [await run("--help", 0), await run("campaign --help", 0)];
   await golden("help", all);
   await golden("campaign-help", campaign);
@@ -166,7 +167,7 @@ test("the help begins with at most eight commands, and that of campaign with at 
 });
 
 test("the project of init passes without a warning, and a bare campaign names its scenario at once", async () => {
-  const run = project({});
+  const run = project({}, seedbed);
   await run("init", 0);
   const text = await run("campaign register.scenario.ts --seeds 50 --base golden --workers 1", 0);
   expect(text).toMatch(/^tested .*\nfaults: .*\nchecked: .*\nheld: .*$/);
