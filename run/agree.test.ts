@@ -1,14 +1,16 @@
 import { expect, test } from "vitest";
 import type { Host } from "../sim/host.ts";
 import { nestHost } from "../systems/kit/nested-host.ts";
-import { composePrograms } from "./compose/program.ts";
+import { compose } from "./compose/compose.ts";
 import { run } from "./execute.ts";
 import { scenario } from "./scenario.ts";
 
 const INPUT = { seed: "1", settings: { nodes: 2, chaosUs: 2_000_000, hasFaults: false } };
 
-const resultOf = (program: (host: Host) => void) =>
-  run(scenario({ name: "toy", title: "toy", watch: () => ({}), node: () => program, faults: { kinds: [] } }), INPUT);
+const toy = (program: (host: Host) => void) =>
+  scenario({ name: "toy", title: "toy", watch: () => ({}), node: () => program, faults: { kinds: [] } });
+
+const resultOf = (program: (host: Host) => void) => run(toy(program), INPUT);
 
 const withValues = (first: unknown, second: unknown) =>
   resultOf(async (host) => {
@@ -66,5 +68,6 @@ test("nested hosts and composed programs have their own keys", async () => {
   const groups = (part: string) => (host: Host) => {
     for (const label of "ab") nestHost(host, { label, directory: `/${label}` }).host.agree?.(1, part + label);
   };
-  expect((await resultOf(composePrograms([groups("x"), groups("y")]))).verdict).toBe("held");
+  const both = compose({ name: "both", title: "both", parts: { x: toy(groups("x")), y: toy(groups("y")) } });
+  expect((await run(both, INPUT)).verdict).toBe("held");
 });
