@@ -105,6 +105,14 @@ test.each([
   );
 });
 
+test("overtime keeps the note that precedes a failure", async () => {
+  const server = ({ name }) => ({ state: () => name });
+  const participant = ({ name }, _, last = 0) => ({ generate: () => `${name} ${++last}` });
+  const diverging = uniqueIds({ ...BRIEF, server, servers: 2, participant, limits: { overtimeUs: 1_000_000 } });
+  const { reason } = (await run(diverging, CALM)).properties.find(({ verdict }) => verdict === "invalid");
+  expect(reason).toMatch(/^note: set hasState: false.*\nAfter .*\n(.*\n)*It had not recovered after [\d.]+ s\.$/m);
+});
+
 test.each([
   ["is no function", { count: 1 }, {}],
   ["needs arguments", (id) => id.length, {}],

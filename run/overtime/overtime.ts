@@ -79,8 +79,9 @@ export class Overtime {
     if (missed.kind !== "invalid" || at < 0) return this.#outcome;
     const evidence = this.#amended(missed.evidence, cause);
     const property = result.properties[at]!; // the two lists are made together
-    const notes = property.reason.slice(missed.evidence.lines.join("\n").length);
-    const properties = result.properties.with(at, { ...property, reason: evidence.lines.join("\n") + notes });
+    // Notes may stand both before and after the evidence.
+    const reason = property.reason.replace(missed.evidence.lines.join("\n"), () => evidence.lines.join("\n"));
+    const properties = result.properties.with(at, { ...property, reason });
     const amended = verdicts.with(at, { name: property.name, verdict: { ...missed, evidence } });
     return { ...this.#outcome, result: { ...result, properties }, verdicts: amended };
   }
