@@ -36,7 +36,7 @@ test.each([
   (token) => `<p data-page="{&quot;t&quot;:&quot;${token}&quot;}">`,
   (token) => `<a href="/x?a=1&amp;t=${encodeURIComponent(token)}">`,
   (token) =>
-    `<form action=/b><input type=hidden name=t value=x1><form action=/a><input type=hidden name=t value=${token}>`,
+    `<form action=/b><input type=hidden name=t value=x1></form><form action=/a><input type=hidden name=t value=${token}>`,
 ])("a token is found whatever its escapes (%#)", (page) => {
   const run = (token) => [exchange("GET /", page(token)), exchange(`POST /a t=${encodeURIComponent(token)}`)];
   const token = fc.base64String({ minLength: 24, maxLength: 60 }).map((text) => `${text[0]}7${text.slice(2)}`);
