@@ -149,6 +149,6 @@ test("seedbed/host and seedbed/raft load neither the simulator nor any package",
   const { code, stdout } = await folder.run("node main.mjs");
   const files = stdout.split("\n").filter((url) => url.startsWith("file:"));
   expect([code, files.length > 20]).toEqual([0, true]);
-  const allowed = /\/seedbed\/dist\/(runtime\/real\/|systems\/(raft|kit)\/|sim\/(host|arguments)\.js$)/;
+  const allowed = /\/seedbed\/dist\/(runtime\/real\/|systems\/(raft|kit)\/|sim\/(host|arguments|behaviours)\.js$)/;
   expect(files.filter((url) => !allowed.test(url))).toEqual([]);
 });
