@@ -22,6 +22,7 @@ export async function scoreExplanations(args: string[]): Promise<void> {
       label: { type: "string", default: "now" },
       until: { type: "string", default: "explain" },
       seconds: { type: "string", default: "15" },
+      "shrink-seconds": { type: "string", default: "30" },
       systems: { type: "string" },
     },
     allowPositionals: true,
@@ -31,16 +32,22 @@ export async function scoreExplanations(args: string[]): Promise<void> {
     Object.entries(bugs).map(([id, probes]) => ({ ...system, id, probes })),
   );
   if (named.length === 0 || named.some((name) => !all.some(({ id, half }) => name === id || name === half)))
-    throw new UsageError(`expected tuning, other, or some of ${all.map(({ id }) => id).join(", ")}`);
+    throw new UsageError(
+      `expected tuning, other, applications, unseen, or some of ${all.map(({ id }) => id).join(", ")}`,
+    );
   if (!["find", "shrink", "explain"].includes(values.until))
     throw new UsageError("--until: expected find, shrink or explain");
   const places = { tree: path.resolve(values.tree), store: path.resolve(values.store) };
+  const budgets = {
+    findSeconds: integerOf("--seconds", values.seconds, 1),
+    shrinkSeconds: integerOf("--shrink-seconds", values["shrink-seconds"], 1),
+  };
   const loader = new URL("../../setup/strip-types.mjs", import.meta.url).href;
   const entry = fileURLToPath(new URL("trial.ts", import.meta.url));
   const counts = { explained: 0, shown: 0, small: 0 };
   console.log(`| bug | ${COLUMNS.join(" | ")} |`);
   for (const bug of all.filter(({ id, half }) => named.includes(id) || named.includes(half))) {
-    const trial: Trial = { ...values, ...places, ...bug, findSeconds: integerOf("--seconds", values.seconds, 1) };
+    const trial: Trial = { ...values, ...places, ...bug, ...budgets };
     const command = [...engineFlags({ heapMbMax: 2048 }), "--import", loader, entry, JSON.stringify(trial)];
     const row = JSON.parse(String(execFileSync(process.execPath, command, { env: { ...process.env, BUG: bug.id } })));
     const cells = COLUMNS.map((name) => (name.endsWith("Seconds") ? row[name]?.toFixed(1) : row[name]));

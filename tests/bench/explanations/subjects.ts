@@ -7,13 +7,14 @@
 export type Probe = readonly [file: string, anchor: string, code: string];
 
 export type System = {
-  readonly half: "tuning" | "other";
+  readonly half: "tuning" | "other" | "applications" | "unseen";
   /** Its file, absolute or relative to the sources. The variable BUG selects a bug. Absent for catalogued bugs. */
   readonly scenario?: string;
   readonly bugs: { readonly [id: string]: readonly Probe[] };
 };
 
 const [RAFT, LEASE, BACKUP] = ["raft.mjs", "lease.mjs", "primary-backup.mjs"];
+const [CHAIN, SAGA, SEATS] = ["chain.ts", "service.ts", "seats.ts"];
 // biome-ignore format: a table
 const staleRead = (file: string): Probe[] => [
   ["store.mjs", 'return { type: "result"', "if (value !== undefined && !memo[[session, seq]]) [memo[[session, seq]], memo[key]] = [true, value]"],
@@ -72,5 +73,45 @@ export const SYSTEMS: readonly System[] = [
     "LASHUP-14": [["systems/membership/gm/table.ts", 'return { kind: "older", known: trimmed.version };', "effect(true)"]],
     "HPV-1": [["systems/membership/overlay/core.ts", "this.#letGo(this.#random.pick(this.views.active), nowUs);\n      return;", "effect(true)"]],
     "L4LB-14": [["systems/balancer/relay.ts", 'this.#parts.host.mark("proxy.back-pressure");', "effect(true)"]],
+  } },
+  { half: "applications", scenario: "tests/bench/systems/chain/chain.scenario.ts", bugs: {
+    "tail-reads-early": [[CHAIN, "return isTail() && isCurrent", 'effect(isTail() && isCurrent && !stored.isComplete, "get", key)']],
+    "no-resend": [[CHAIN, "if (entry.from <= stored", 'effect(entry.from > stored.log.length && entry.updates.length > 0, "copy", entry.updates[0]?.value)']],
+    "no-lease-wait": [[CHAIN, "if (rest.length > 0 && hasLease", 'effect(rest.length > 0 && hasLease, "appends", "epoch", epoch + 1)']],
+    "old-epoch-accepted": [[CHAIN, "if (entry.from <= stored", 'effect(entry.epoch < stored.config.epoch && entry.from <= stored.log.length && entry.from + entry.updates.length > stored.log.length, "copy", entry.updates.at(-1)?.value)']],
+    "rejoin-keeps-log": [[CHAIN, "stored = { config: entry.config", 'effect(stored.log.length > 0, "appends", "joiner", entry.config.epoch)']],
+  } },
+  { half: "applications", scenario: "tests/bench/systems/saga/saga.scenario.ts", bugs: {
+    "dual-write": [
+      [SAGA, "await commit({ key: order.key", 'if (send.length > 0) memo[[send[0].type, order.key]] = effect(true, "received", id)'],
+      [SAGA, "count += added", "for (const { type, order } of added) memo[[type, order.key]]?.()"],
+    ],
+    "marked-before-sent": [
+      [SAGA, 'if (BUG === "marked-before', 'memo[message.id]?.(); memo[message.id] = effect(true, "sent", message.id)'],
+      [SAGA, "count += added", "memo[received]?.()"],
+    ],
+    "inbox-checked-early": [[SAGA, 'if (BUG === "inbox-checked', 'effect(!wasSeen && inbox.has(id), "received", id)']],
+    "refund-leaves-no-mark": [["payments.ts", "if (!row && BUG", 'effect(!row, "refunded", order.key)']],
+    "ids-restart": [
+      [SAGA, 'if (BUG !== "dual-write")', 'for (const { id } of messages) effect(memo[id], "outbox", id, order.key)'],
+      [SAGA, "count += added", "for (const { id } of added) memo[id] = true"],
+    ],
+  } },
+  { half: "applications", scenario: "tests/bench/systems/seats/seats.scenario.ts", bugs: {
+    "sweep-unconditional": [
+      [SEATS, "store.serve(host", "memo[host.boot.incarnation] = true"],
+      [SEATS, "if (due.length > 0)", "for (const key of due) memo[key] = rows[key].version"],
+      [SEATS, "for (const [key, value] of", 'for (const key in entry.set) effect(memo[host.boot.incarnation] && Object.keys(entry.expect).length === 0 && row(key).value !== null && row(key).version !== memo[key], "set", key, null)'],
+    ],
+    "second-seat-unchecked": [
+      [SEATS, "const seat = (k", "memo[key] = rows"],
+      [SEATS, "for (const [key, value] of", 'const [id] = Object.keys(entry.expect); for (const key in entry.set) effect(memo[id]?.[key] && memo[id][key].version !== row(key).version, "set", id)'],
+    ],
+    "answer-stored-later": [
+      [SEATS, "for (const [key, value] of", "memo[Object.keys(entry.expect)[0]] = true"],
+      [SEATS, "const seat = (k", 'effect(memo[key], "get", key)'],
+    ],
+    "timeout-means-no": [[SEATS, 'if (BUG === "timeout-means', 'effect(true, "change", key, false)']],
+    "wall-clock-expiry": [[SEATS, "if (due.length > 0)", 'for (const key of due) effect(nowUs - firstSeenUs.get(id(key)) < HOLD_US - 200_000, "commit", key, null)']],
   } },
 ];

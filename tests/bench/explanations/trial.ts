@@ -17,11 +17,10 @@ export type Trial = { readonly [name in "id" | "tree" | "store" | "label" | "unt
   readonly scenario?: string | undefined;
   readonly probes: readonly Probe[];
   readonly findSeconds: number;
+  readonly shrinkSeconds: number;
 };
 type Effect = { readonly event: number; readonly timeUs: number; readonly words: readonly unknown[] };
 
-/** The default of a campaign. */
-const SHRINK_SECONDS = 30;
 /** A line with an event's content stands for that event only if it is this near. */
 const MERGED_US = 300_000;
 
@@ -29,12 +28,13 @@ const trial: Trial = JSON.parse(process.argv[2]!);
 const { id, tree, store, label } = trial;
 const from = (file: string) => import(pathToFileURL(path.resolve(tree, file)).href);
 const read = (file: string): string => fs.readFileSync(path.resolve(tree, file), "utf8");
+const wordsOf = (text: string): string[] => text.split(/[^\w./]+/);
 const seconds = (): number => (process.cpuUsage().user + process.cpuUsage().system) / 1e6;
 
 const { BUGS, patchPath } = await from("scenarios/bugs.ts");
 const bug: Bug | undefined = BUGS.find((each: Bug) => each.id === id);
 const root = bug ? tree : path.join(store, "systems", id);
-if (!fs.existsSync(root)) fs.cpSync(path.dirname(path.resolve(tree, trial.scenario!)), root, { recursive: true });
+if (!bug) fs.cpSync(path.dirname(path.resolve(tree, trial.scenario!)), root, { recursive: true });
 register("./hooks.mjs", import.meta.url, { data: { tree: pathToFileURL(tree).href, copies: editedCopies() } });
 const scenario: Scenario = bug
   ? await (await from("campaign/catalog.ts")).loadScenario({ name: bug.scenario, file: null })
@@ -69,8 +69,13 @@ function editedCopies(): { [url: string]: string } {
     if (parts.length !== 2) throw new Error(`${id}: ${file} must contain ${JSON.stringify(anchor)} once`);
     texts.set(file, parts.join(`if (globalThis.probe) { const { effect, memo } = probe; ${code} } ${anchor}`));
   }
+  // Guests read their files themselves, so the copy of a system is edited in place.
+  for (const [file, text] of bug ? [] : texts) fs.writeFileSync(path.join(root, file), text);
   return Object.fromEntries(
-    [...texts].map(([file, text]) => [pathToFileURL(path.join(root, file)), write(`${label}/${id}/${file}`, text)]),
+    [...(bug ? texts : [])].map(([file, text]) => [
+      pathToFileURL(path.join(root, file)),
+      write(`${label}/${id}/${file}`, text),
+    ]),
   );
 }
 
@@ -94,7 +99,7 @@ async function shrinkFound(): Promise<object> {
   const start = seconds();
   const failing = failingIn(await execute(scenario, found.input));
   if (failing?.details.result.digest !== found.digest) throw new Error(`${id}: the stored failure does not repeat`);
-  const run = (...args: unknown[]) => (seconds() - start < SHRINK_SECONDS ? laboratory.run(...args) : []);
+  const run = (...args: unknown[]) => (seconds() - start < trial.shrinkSeconds ? laboratory.run(...args) : []);
   const { smallest, record } = await shrink({ workers: 1, run }, as, failing, kindsOf(failing.details), { pass });
   return { ...record, seconds: seconds() - start, input: smallest.details.result.input };
 }
@@ -109,7 +114,8 @@ async function explainAndScore(input: RunInput): Promise<object> {
   const steps: StoryLine[] = explanation.story.filter(({ step }: StoryLine) => step !== null);
   const isShown = ({ event, timeUs, words }: Effect): boolean =>
     steps.some(({ step, text }) => {
-      const hasContent = words.length > 1 && words.every((word) => text.split(/[^\w./]+/).includes(String(word)));
+      const hasContent =
+        words.length > 1 && wordsOf(words.map(String).join(" ")).every((word) => wordsOf(text).includes(word));
       return step!.event === event || (hasContent && Math.abs(step!.timeUs - timeUs) <= MERGED_US);
     });
   write(`${label}/${id}.txt`, `${explanationLines(explanation, run.outcome).join("\n")}\n`);
