@@ -6,9 +6,12 @@ import type { Tested } from "../result.ts";
 import type { Run } from "../run.ts";
 import type { Eventually } from "../scenario.ts";
 import { milliseconds } from "../stuck/stuck.ts";
+import type { Course } from "../verdict/denials.ts";
 import type { LoggedCall } from "./call-log.ts";
+import { WRITES_ANSWER } from "./last-writes.ts";
 
 export const CALLS_SUCCEED = "calls-succeed";
+const CALLS_RETURN = "calls-return";
 
 /** A system that keeps completing old calls is working off a backlog, and gets up to this many deadlines. */
 const BACKLOG_DEADLINES = 10;
@@ -29,7 +32,7 @@ export function callsReturn(run: Run): Eventually {
   const left = (): LoggedCall[] => awaited.filter((call) => call.boot.open.has(call));
   const withinUs = Math.max(limits.livenessUsMax, ...calls.boots.map(({ rules }) => rules.timeoutUs));
   return {
-    name: "calls-return",
+    name: CALLS_RETURN,
     withinUs,
     withinUsMax: BACKLOG_DEADLINES * withinUs,
     applies: () => isAccounted(run),
@@ -65,6 +68,16 @@ export function callsSucceed(run: Run): Verdict[] {
   const mismatch = { about: [call.boot.host], kinds: throws.map(([kind]) => kind) };
   const verdict = invalidVerdict(CALLS_SUCCEED, calls.endedCount, all, [], mismatch);
   return [verdict.kind === "invalid" ? { ...verdict, evidence: { ...verdict.evidence, timeUs } } : verdict];
+}
+
+/** For each property of the log, the refusals during each call that it blames if it has failed. */
+export function refusalsInBlamedCalls({ calls }: Run): Course["refusalsInBlamed"] {
+  const during = (blamed: readonly LoggedCall[]): string[][] => blamed.map((call) => calls.refusalsDuring(call));
+  return {
+    [CALLS_SUCCEED]: [...calls.throws.values()].map(({ refusals }) => refusals),
+    [CALLS_RETURN]: during(calls.overdue()),
+    [WRITES_ANSWER]: during(calls.open().filter(({ f }) => calls.unanswered.includes(f))),
+  };
 }
 
 /** For the account: the calls that were still open at the end, by function. `error` describes the oldest. */

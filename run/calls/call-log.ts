@@ -53,6 +53,8 @@ export type Throw = {
   readonly lines: readonly string[];
   readonly overlapping: readonly LoggedCall[];
   times: number;
+  /** The add-ons and APIs that Seedbed has refused during every call that threw it. */
+  refusals: readonly string[];
 };
 
 /** Errors may have words that differ in each call. */
@@ -144,10 +146,21 @@ export class CallLog {
     if (this.#boots.get(call.boot.host) !== call.boot) return;
     if (!call.isWarm || !this.isCalm || timeUs >= this.calmUntilUs || hasBuggified(world)) return;
     const kind = `${call.f}() threw ${errorKind(error, [])}`;
-    if (!this.throws.has(kind) && this.throws.size < KINDS_MAX)
-      this.throws.set(kind, { call, timeUs, lines: [error, ...details()], overlapping: this.open(), times: 0 });
+    const refusals = this.refusalsDuring(call);
     const first = this.throws.get(kind);
-    if (first !== undefined) first.times++;
+    if (first !== undefined) {
+      first.times++;
+      first.refusals = first.refusals.filter((what) => refusals.includes(what));
+    } else if (this.throws.size < KINDS_MAX) {
+      const lines = [error, ...details()];
+      this.throws.set(kind, { call, timeUs, lines, overlapping: this.open(), times: 1, refusals });
+    }
+  }
+
+  /** What Seedbed has refused to any program since the call began. */
+  refusalsDuring({ startUs }: LoggedCall): string[] {
+    const denials = [...this.#run.control.world.properties.denials.values()];
+    return denials.filter(({ lastUs = -1 }) => lastUs >= startUs).map(({ what }) => what);
   }
 
   /** The open calls of the functions that must return, the oldest first. */

@@ -55,39 +55,62 @@ export function endedByRefusal({ denials, uncaught, violations }: Properties): U
 }
 
 /** What the clients and programs of a simulated run did. */
-export type Course = { readonly calls: readonly CallFate[]; readonly exits: readonly Exit[] };
+export type Course = {
+  readonly calls: readonly CallFate[];
+  readonly exits: readonly Exit[];
+  /** The properties that had to come true before a deadline. */
+  readonly conditions: readonly string[];
+  /** For a property that blames certain calls: what was refused during each of them. */
+  readonly refusalsInBlamed: { readonly [property: string]: readonly (readonly string[])[] };
+};
 
-/** Frameworks turn a refusal into a status 500, or an exit. `failed` are the properties that the run has violated. */
+/**
+ * Frameworks turn a refusal into a status 500, or an exit. `failed` are the properties that the run has violated, and a
+ * refusal must account for each of them.
+ */
 export function stalledByRefusal(
   { denials }: Properties,
-  { calls, exits }: Course,
+  { calls, exits, conditions, refusalsInBlamed }: Course,
   failed: readonly string[],
 ): Undecided | undefined {
-  if (failed.length === 0 || !failed.every((name) => PROGRESS.includes(name))) return undefined;
+  const refused = [...denials.values()]
+    .filter(({ kind, refusal }) => kind === "refused" && refusal !== undefined)
+    .sort((x, y) => y.eventIndex - x.eventIndex);
+  const endsEachBoot = ({ host, firstUs, lastUs }: Denial): boolean =>
+    [firstUs, lastUs].every((atUs) => exits.some((exit) => exit.host === host && exit.timeUs === atUs));
+  const fatal = failed.includes(CRASH_LOOP_PROPERTY) ? refused.find(endsEachBoot) : undefined;
+  const needed = refused.filter((denial) => !isDispensable(denial, calls));
   const hasOpenCalls = failed.some((name) => name !== CRASH_LOOP_PROPERTY);
-  for (const denial of [...denials.values()].toSorted((x, y) => y.eventIndex - x.eventIndex)) {
-    const { kind, refusal, host } = denial;
-    if (kind !== "refused" || refusal === undefined) continue;
-    const hasExitedAt = (atUs?: number): boolean => exits.some((exit) => exit.host === host && exit.timeUs === atUs);
-    if (failed.includes(CRASH_LOOP_PROPERTY) && hasExitedAt(denial.firstUs) && hasExitedAt(denial.lastUs))
-      return unsupported(refusal, `the program on ${host} ended.`);
-    if (hasOpenCalls && blocksCalls(denial, calls))
-      return unsupported(refusal, `the program on ${host} used it during calls that never completed.`);
-  }
-  return undefined;
+  const stalling = fatal ?? needed.find((denial) => hasOpenCalls && blocksCalls(denial, calls));
+  const causeOf = (property: string): Denial | undefined => {
+    if (!Object.hasOwn(refusalsInBlamed, property))
+      return PROGRESS.includes(property) || conditions.includes(property) ? stalling : undefined;
+    const causes = refusalsInBlamed[property]!.map((during) => needed.find(({ what }) => during.includes(what)));
+    return causes.includes(undefined) ? undefined : causes[0];
+  };
+  const causes = failed.map(causeOf);
+  const [first] = causes;
+  if (first?.refusal === undefined || causes.includes(undefined)) return undefined;
+  const consequence = first === fatal ? "ended" : "used it during calls that never completed";
+  return unsupported(first.refusal, `the program on ${first.host} ${consequence}.`);
+}
+
+function callsOpenAt(calls: readonly CallFate[], atUs: number): CallFate[] {
+  return calls.filter(({ startUs, endUs, isOk }) => startUs <= atUs && (isOk === undefined || atUs <= endUs));
+}
+
+/** Whether the program has shown that it can do without what was refused. */
+function isDispensable({ firstUs = 0, lastUs = 0, bootUs = 0 }: Denial, calls: readonly CallFate[]): boolean {
+  // What a package tries at its start, it tries again at each restart, whichever calls are open then.
+  const startLengthUs = Math.max(WORKLOAD_START_US, calls[0]?.startUs ?? 0);
+  if (firstUs < startLengthUs && lastUs - bootUs < startLengthUs) return true;
+  const earliest = callsOpenAt(calls, firstUs);
+  return earliest.length > 0 && earliest.every(({ isOk }) => isOk);
 }
 
 /** Whether the refusal came during a call that failed, and a client has been unable to go on since. */
-function blocksCalls({ firstUs = 0, lastUs = 0, bootUs = 0 }: Denial, calls: readonly CallFate[]): boolean {
-  // What a package tries at its start, it tries again at each restart, whichever calls are open then.
-  const startLengthUs = Math.max(WORKLOAD_START_US, calls[0]?.startUs ?? 0);
-  if (firstUs < startLengthUs && lastUs - bootUs < startLengthUs) return false;
-  const openAt = (atUs: number): CallFate[] =>
-    calls.filter(({ startUs, endUs, isOk }) => startUs <= atUs && (isOk === undefined || atUs <= endUs));
-  // The program has shown that it can do without.
-  const earliest = openAt(firstUs);
-  if (earliest.length > 0 && earliest.every(({ isOk }) => isOk)) return false;
-  const affected = openAt(lastUs).flatMap(({ isOk, operation }) => (isOk ? [] : operation.f));
+function blocksCalls({ firstUs = 0, lastUs = 0 }: Denial, calls: readonly CallFate[]): boolean {
+  const affected = callsOpenAt(calls, lastUs).flatMap(({ isOk, operation }) => (isOk ? [] : operation.f));
   if (affected.length === 0) return false;
   const lastCalls = new Map(calls.map((call) => [call.operation.process, call]));
   return [...lastCalls.values()].some(({ isOk, operation: { process, f } }) => {

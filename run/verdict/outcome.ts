@@ -1,12 +1,13 @@
 /** Turns what a simulated run has left into its outcome: judge.ts decides the verdict, and the rest is copied. */
 import type { Undecided } from "../../runtime/undecided.ts";
-import { callsSucceed } from "../calls/accounting.ts";
+import { callsSucceed, refusalsInBlamedCalls } from "../calls/accounting.ts";
 import { missingActions } from "../actions/actions.ts";
 import { withPresumedExports } from "../actions/presumed.ts";
 import { invalidVerdict } from "../checks.ts";
 import { insightOf } from "../clients/call-order.ts";
 import { hasFinalOperations } from "../clients/completion.ts";
 import { around } from "../extension.ts";
+import { LEAK_PROPERTY } from "../leaks.ts";
 import type { NodeState, ResolvedInput, RunOutcome, RunResult } from "../result.ts";
 import type { Run } from "../run.ts";
 import type { Scenario } from "../scenario.ts";
@@ -79,7 +80,12 @@ function judgeRun(run: Run, { stuck, history, windows }: Ending): Judgement {
       ...halfOpenNotes(control),
     ],
     stuck,
-    course: { calls: workload.fates, exits: control.exits },
+    course: {
+      calls: workload.fates,
+      exits: control.exits,
+      conditions: [...run.eventually.keys()].filter((name) => name !== LEAK_PROPERTY),
+      refusalsInBlamed: refusalsInBlamedCalls(run),
+    },
     undecided: run.undecided() ?? (run.isOutOfEvents && limits.isEventsMaxUnknown === true ? bounded : undefined),
   });
 }
