@@ -16,10 +16,10 @@ const refusals = new WeakMap<object, { readonly what: string; readonly refusal: 
 /** Thrown when a guest uses a Node feature that cannot be simulated. The message suggests an alternative. */
 export class GuestError extends Error {
   readonly code = "ERR_SEEDBED_GUEST";
-  constructor(what: string, instead: string) {
+  constructor(what: string, instead: string, advice: string = instead) {
     super(`${what} cannot run in a simulation: ${instead}`);
     this.name = "GuestError";
-    const refusal = { cause: `${what} cannot run in a simulation`, advice: instead };
+    const refusal = { cause: `${what} cannot run in a simulation`, advice };
     refusals.set(this, { what: this.message, refusal });
     current()?.deny?.("refused", this.message, refusal);
   }
@@ -58,7 +58,10 @@ export function refusing(what: string, instead: string, real?: { readonly protot
 /** The error for a call that the program or one of its packages is making. */
 export function refusedCall(what: string, instead: string): GuestError {
   const name = callingPackage();
-  return new GuestError(what, name === null ? instead : `${instead} The package ${name} has called it.`);
+  if (name === null) return new GuestError(what, instead);
+  // The usual advice is for the author of the call, and the user cannot change a package.
+  const remedy = `the package ${name} has called it: turn that feature off in its options, or use the guest option replace.`;
+  return new GuestError(what, `${instead} The package ${name} has called it.`, remedy);
 }
 
 /** Null if the program's own code is running. The stack of a guest has no frames of Seedbed. */

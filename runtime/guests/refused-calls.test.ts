@@ -12,6 +12,11 @@ const PROBE = `try { ${SPAWN} } catch {}`;
 /** A bug of the service: after a restart, it fails every request. */
 const BREAKS = 'if (process.pid > 1001) throw new Error("broken");';
 const KILL = { kind: "kill", hosts: ["n1"], atUs: 1_000_000, forUs: 300_000 };
+const isZero = ({ type, value }) => type !== "ok" || value === "0";
+const ZERO = {
+  name: "zero",
+  check: ({ history }) => (history.every(isZero) ? validVerdict("zero", 1) : invalidVerdict("zero", 1, ["not zero"])),
+};
 
 /** The failed or unknown properties of a counter that turns errors into the status 500, and that is killed once. */
 async function openPropertiesOf(atStart: string, inRequest: string): Promise<string[]> {
@@ -29,7 +34,6 @@ async function openPropertiesOf(atStart: string, inRequest: string): Promise<str
     });`,
   });
   const read = { process: 0, afterUs: 100_000, f: "read", value: null };
-  const isZero = ({ type, value }) => type !== "ok" || value === "0";
   const counter = scenario({
     name: "counter",
     title: "a counter",
@@ -40,13 +44,7 @@ async function openPropertiesOf(atStart: string, inRequest: string): Promise<str
     livenessOperations: (process) => (process === 0 ? [read] : []),
     faults: { kinds: ["kill"] },
     limits: { livenessUsMax: 3_000_000 },
-    checks: [
-      {
-        name: "zero",
-        check: ({ history }) =>
-          history.every(isZero) ? validVerdict("zero", 1) : invalidVerdict("zero", 1, ["not zero"]),
-      },
-    ],
+    checks: [ZERO],
   });
   const { result } = await execute(counter, { seed: "1", plan: { format: 1, faults: [KILL] } });
   return result.properties.flatMap(({ name, verdict }) =>
@@ -65,6 +63,21 @@ test.each([
   ],
 ])("a service that makes no progress because it is refused %s is unknown", async (_, atStart, inRequest) => {
   expect(await openPropertiesOf(atStart, inRequest)).toEqual(["unsupported"]);
+});
+
+test("the advice for a call that a package makes is one that its user can follow", async () => {
+  const server = project({ "server.js": 'require("agent");', "node_modules/agent/index.js": SPAWN });
+  const starts = scenario({
+    name: "starts",
+    title: "starts",
+    nodeNames: ["n1"],
+    node: () => guest(server),
+    faults: { kinds: [] },
+    watch: () => ({}),
+    checks: [ZERO],
+  });
+  const { properties } = (await execute(starts, { seed: "1" })).result;
+  expect(properties[0].reason).toMatch(/ended\.\nThe package agent has called it: turn that feature off/);
 });
 
 test.each([
