@@ -18,9 +18,6 @@ export const longEvents = { abandonedMs: 0, longestMs: 0, areWatched: (): boolea
 /** Describes the calls that the present run is waiting for, in one line. A run that is killed names them. */
 export const progress = { openCalls: (): string => "" };
 
-/** Begins that line in the reason of a killed run. */
-export const OPEN_CALLS = "Open calls: ";
-
 let listener: ((sign: Sign) => void) | null = null;
 let settingsListener: ((seed: string, settings: RunSettings) => void) | null = null;
 let notedUs = 0;

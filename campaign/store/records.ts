@@ -90,9 +90,11 @@ export class Records {
     };
   }
 
-  lineOfKilled(task: Task, { reason, advice = "", settings }: Killed, how: string): RunLine {
-    const line = this.lineWithout(task, { name: "bounded", reason: `${reason}, ${how}\n${advice}`.trim() });
-    return { ...line, reason, ...(settings && { settings }) };
+  lineOfKilled(task: Task, { reason, advice, settings, openCalls }: Killed, how: string): RunLine {
+    const cause = [`${reason}, ${how}`, advice].filter(Boolean).join("\n");
+    const whole = openCalls === undefined ? cause : `${cause}\nOpen calls: ${openCalls}`;
+    const line = this.lineWithout(task, { name: "bounded", reason: whole });
+    return { ...line, reason, cause, ...(settings && { settings }) };
   }
 
   lineOfBug(task: Task, { message, stack }: Extract<PoolResult, { type: "error" }>): RunLine {

@@ -78,6 +78,8 @@ export type RunLine = {
   /** For an entry of the corpus: what the search near it did. */
   readonly entry?: EntryResult;
   readonly reason?: string;
+  /** Only for a run that was killed: why, without the calls that were open. Such runs are grouped by it. */
+  readonly cause?: string;
   /** Only for a run that was killed, which has no repro. */
   readonly settings?: RunResult["input"]["settings"];
   readonly notes?: NonNullable<RunResult["notes"]>;

@@ -3,7 +3,6 @@ import { distinctWarnings } from "../../run/warnings.ts";
 import { episodeNumber } from "../../run/episodes/episodes.ts";
 import type { FaultCounts } from "../../run/result.ts";
 import { quoted } from "../../runtime/errors.ts";
-import { OPEN_CALLS } from "../../runtime/progress.ts";
 import { FaultEvidence } from "../runs/added-seeds.ts";
 import { type AimedReport, PairCoverage } from "../search/aimed.ts";
 import type { Account } from "../../run/service.ts";
@@ -417,7 +416,7 @@ function addUnknown(unknowns: Map<string, UnknownReport>, line: RunLine): void {
   const found = line.properties.find(({ verdict }) => verdict === "unknown");
   const property = found?.name ?? "unknown";
   const reason = found?.reason ?? line.reason ?? "no reason was recorded";
-  const told = `${property} ${reason.split(`\n${OPEN_CALLS}`)[0]!.replace(/\d+/g, "#")}`;
+  const told = `${property} ${(line.cause ?? reason).replace(/\d+/g, "#")}`;
   const key = unknowns.has(told) || unknowns.size < UNKNOWNS_MAX ? told : "others";
   const before = unknowns.get(key);
   // Lines come in any order: the first seed by number keeps the report the same for any number of workers.

@@ -2,7 +2,7 @@
 import type { ChildProcess } from "node:child_process";
 import { workersMbMax } from "../../runtime/capacity.ts";
 import { deathOf } from "../../runtime/last-words.ts";
-import { OPEN_CALLS, type RunSettings } from "../../runtime/progress.ts";
+import type { RunSettings } from "../../runtime/progress.ts";
 import { askRunner } from "../../runtime/watchdog.ts";
 import type { RunClock } from "./run-clock.ts";
 
@@ -12,6 +12,8 @@ export type Killed = {
   readonly reason: KillReason;
   /** Lines that say what to do about it. */
   readonly advice?: string;
+  /** The calls that its clients were waiting for. */
+  readonly openCalls?: string;
   /** Absent if it was killed before it began. */
   readonly settings?: RunSettings;
   /** One event took a noticeable share of its time. */
@@ -76,8 +78,7 @@ export async function enforceLimits(runner: WatchedRunner, bytes: number, limits
 /** For a runner that has exited in the midst of a run. */
 export function killedOf({ killing, settings, openCalls }: WatchedRunner): Killed {
   const cause = killing ?? { reason: "killed: crash" };
-  const killed: Killed = { ...cause, ...(settings && { settings }) };
-  return openCalls ? { ...killed, advice: `${killed.advice ?? ""}\n${OPEN_CALLS}${openCalls}`.trim() } : killed;
+  return { ...cause, ...(settings && { settings }), ...(openCalls && { openCalls }) };
 }
 
 /** For a runner that has exited. If it died by itself in a run, its last words decide the reason. */

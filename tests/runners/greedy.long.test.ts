@@ -108,8 +108,9 @@ test("a slow run ends at its scenario's limit unless the campaign has one, is no
     return results[0]!;
   };
   const limits = vi.spyOn(RunClock.prototype, "advice");
-  const advice = expect.stringMatching(/^The run is slow.*\nOpen calls: client c1 waits for noop since/);
-  expect(await killedAt()).toMatchObject({ reason: "killed: time", advice });
+  const advice = expect.stringMatching(/^The run is slow/);
+  const openCalls = expect.stringMatching(/^client c1 waits for noop since/);
+  expect(await killedAt()).toMatchObject({ reason: "killed: time", advice, openCalls });
   expect(await killedAt(1)).toMatchObject({ reason: "killed: time" });
   expect(limits.mock.contexts.map((clock) => (clock as RunClock).limitMs)).toEqual([3_000, 1]);
   limits.mockRestore();
