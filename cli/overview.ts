@@ -1,15 +1,21 @@
 /** The text of `seedbed --help` before and after the global flags. It fits 80 columns without wrapping. */
-import { DEFINITIONS, GROUPS } from "./definitions/index.ts";
+import { GROUPS } from "./definitions/index.ts";
 
+/** Only the first group has summaries, so that a newcomer sees where to begin. */
 export function overview(): string {
-  const width = Math.max(...DEFINITIONS.map(({ name }) => name.length));
-  const sections = GROUPS.map(({ title, commands }) =>
-    [`${title}:`, ...commands.map(({ name, summary }) => `  seedbed ${name.padEnd(width)}  ${summary}`)].join("\n"),
+  const { title, commands } = GROUPS[0]!;
+  const others = GROUPS.slice(1);
+  const nameWidth = Math.max(...commands.map(({ name }) => name.length));
+  const titleWidth = Math.max(...others.map((group) => group.title.length));
+  const main = commands.map(({ name, summary }) => `  seedbed ${name.padEnd(nameWidth)}  ${summary}`);
+  const more = others.map(
+    (group) => `  ${group.title.padEnd(titleWidth)}  ${group.commands.map(({ name }) => name).join(", ")}`,
   );
   return [
     "Usage: seedbed <command> [options]",
     "Deterministic simulation and fault injection for distributed systems.",
-    ...sections,
+    [`${title}:`, ...main].join("\n"),
+    ["More commands:", ...more].join("\n"),
   ].join("\n\n");
 }
 

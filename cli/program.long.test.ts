@@ -18,8 +18,10 @@ async function printed(...words: string[]): Promise<string> {
 
 test("the help lists every command once, in groups, within 80 columns", async () => {
   const help = await printed("--help");
-  const listed = [...help.matchAll(/^ {2}seedbed (\S+)/gm)].map(([, name]) => name);
-  expect(listed).toEqual(DEFINITIONS.map(({ name }) => name));
+  const inFull = [...help.matchAll(/^ {2}seedbed (\S+) +\w/gm)].map(([, name]) => name);
+  const byName = [...help.matchAll(/^ {2}[A-Z].* {2}(.+)$/gm)].flatMap(([, names]) => names.split(", "));
+  expect(inFull).toHaveLength(8);
+  expect([...inFull, ...byName]).toEqual(DEFINITIONS.map(({ name }) => name));
   expect(help.split("\n").filter((line) => line.length > 80)).toEqual([]);
   expect(await printed("--no-color", "-h")).toBe(help);
 });

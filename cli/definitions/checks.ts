@@ -63,7 +63,7 @@ const TLA_COMMANDS = [
 ];
 
 export const CHECKING: CommandGroup = {
-  title: "Check histories, crash safety and specifications",
+  title: "Run a checker",
   commands: [
     command({
       name: "check",

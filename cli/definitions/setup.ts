@@ -20,7 +20,7 @@ const PROCESSES = {
 };
 
 export const STARTING: CommandGroup = {
-  title: "Test a service, or take the tour",
+  title: "Test a service",
   commands: [
     START,
     command({
@@ -83,11 +83,6 @@ export const STARTING: CommandGroup = {
       },
       run: async (args) => (await import("../commands/init.ts")).initCommand(args),
     }),
-    command({
-      name: "lesson",
-      summary: "watch Seedbed find, shrink and explain a bug",
-      run: async ({ color }) => (await import("../commands/lesson.ts")).lessonCommand({ color }),
-    }),
   ],
 };
 
@@ -117,6 +112,11 @@ const bugsRun = command({
 export const OTHER: CommandGroup = {
   title: "Other",
   commands: [
+    command({
+      name: "lesson",
+      summary: "watch Seedbed find, shrink and explain a bug",
+      run: async ({ color }) => (await import("../commands/lesson.ts")).lessonCommand({ color }),
+    }),
     command({
       name: "bugs",
       summary: "list the bug catalogue, or measure detection (bugs run)",

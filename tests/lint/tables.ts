@@ -31,11 +31,11 @@ function commands(): string {
   return tables.join("\n\n");
 }
 
-/** A command without an entry in `HELP`, such as `mysql`, shares one row with its subcommands. */
+/** A command without another page, such as `mysql`, has no link, and shares one row with its subcommands. */
 function commandRows(command: Command): Row[] {
   const { name, summary, subcommands = [] } = command;
   const page = HELP[name]?.page;
-  if (page === undefined) {
+  if (page === undefined || page === "reference/cli.md") {
     const below = subcommands.length === 0 ? "" : ` (${subcommands.map((each) => code(each.name)).join(", ")})`;
     return [[code(usageOf(command)) + below, summary, flagsOf(command)]];
   }
