@@ -7,6 +7,9 @@ import { COMMON_SETTINGS, type Setting, type Settings } from "../run/settings.ts
 
 export type Feature = Extract<Setting, { readonly kind: "boolean" }>;
 
+/** The core's systems write at offsets and never call `append`, for which the default triggers wait. */
+export const CORE_DISK_POINTS: readonly string[] = ["sync", "sync-done", "write", "write-done"];
+
 /** A setting that is on in this share of the runs that allow it (run/definition/features.ts). */
 export function feature(truePerMillion: number, about: string, requires: Feature["requires"] = {}): Feature {
   return { kind: "boolean", truePerMillion, inOlderRepros: false, requires, about };

@@ -112,6 +112,9 @@ const CORRECTIONS = {
       excusesDamagedMembers: "A damaged node that refuses to start need not serve as a client, or report its state.",
       hastensImmediates:
         "Time passes in a `Host` program's chain of immediates, and ever faster in a guest's long one.",
+      // Built-in scenarios.
+      checksPromises: "The core's scenarios rebuild states from notifications, and deliver messages in adverse orders.",
+      keepsChoices: "A rerun with other timing keeps the edits and awkward callbacks that the core's scenarios draw.",
       // Workloads.
       accountsForCalls: "With an edition, a call that throws or never returns fails a run without faults.",
       repeatsWrites: "Each kind of write must get a response once more after the final reads.",

@@ -12,7 +12,7 @@ import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { type RunData, type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 import { balancerTcp } from "./tcp.ts";
-import { feature, withOtherProgram, withStorms } from "../features.ts";
+import { CORE_DISK_POINTS, feature, withOtherProgram, withStorms } from "../features.ts";
 import { withOldClocks } from "../untidy.ts";
 import { floorsOf } from "../floors.ts";
 import { BUILT_IN } from "../listed.ts";
@@ -73,6 +73,7 @@ function balancerScenario(variant: {
       selfQuarantined: UNDETECTABLE_KINDS,
       intensityPerMille: 1_500,
       points: {
+        disk: CORE_DISK_POINTS,
         message: ["syn", "syn-ack", "ask", "answer", "fin"],
         mark: ["balancer.attempt-overdue"],
         state: BALANCER_STATES,

@@ -34,8 +34,11 @@ import {
   scenario,
 } from "../../run/scenario.ts";
 import type { NoSettings, Settings, SettingsSpec } from "../../run/settings.ts";
+import { unite } from "../../run/compose/faults.ts";
+import { CORE_DISK_POINTS } from "../features.ts";
 import { floorsOf } from "../floors.ts";
 import { BUILT_IN } from "../listed.ts";
+import { withAnyOrder } from "./any-order.ts";
 import { awkwardCalls } from "./awkward.ts";
 import { runSecondReplica } from "./second-replica.ts";
 
@@ -87,6 +90,8 @@ export type CrdtFamily<S extends SettingsSpec> = {
   /** For types that keep a history: how it is trimmed; null where it is kept whole in this run. */
   readonly trimming?: (settings: Settings<S>) => StoreOptions["trimming"];
   readonly kinds?: readonly FaultKind[];
+  /** Whether `apply` takes operations in any order, also for a type without `isDeltaOp`. */
+  readonly appliesAnyOrder?: boolean;
 };
 
 /**
@@ -98,6 +103,13 @@ export const KINDS_WITH_WALL_CLOCK: readonly FaultKind[] = FAULT_KINDS.filter((k
 
 /** Most types never read the wall clock. */
 const KINDS: readonly FaultKind[] = KINDS_WITH_WALL_CLOCK.filter((kind) => !WALL_CLOCK_KINDS.includes(kind));
+
+/** Each way of replication has its own messages and marks. A trigger on those of another would never fire. */
+const POINTS = {
+  deltas: { disk: CORE_DISK_POINTS, message: ["delta", "digest", "ack", "want", "part"], mark: ["crdt.delta-gap"] },
+  operations: { disk: CORE_DISK_POINTS, message: ["operations", "have"], mark: ["crdt.held-back"] },
+  keyed: { disk: CORE_DISK_POINTS, message: ["objects", "nodes", "have", "want"], mark: [] },
+};
 
 export function crdtScenario<const S extends SettingsSpec = NoSettings>(
   family: Declaring<S, CrdtFamily<NoInfer<S>>>,
@@ -154,10 +166,8 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
       killsClients: true,
       storms: true,
       intensityPerMille: 2000,
-      points: {
-        message: ["delta", "operations", "digest", "have", "want", "part"],
-        mark: ["crdt.delta-gap", "crdt.held-back"],
-      },
+      points: unite(Object.values(POINTS)),
+      variant: (settings) => ({ points: POINTS[family.types[settings.type]!.kind.isKeyed ? "keyed" : settings.mode] }),
       episodes: (settings) => episodesOf(family.types[settings.type]!.kind, settings.mode),
     },
     targets: STORE_TARGETS,
@@ -167,7 +177,9 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
       const stores = watchStores(spec)(control, context, options);
       const trims = trimming === null ? stores : withTrimMonitor(stores, spec, control, context, options);
       const replication = replicationOf(context, typeOf(context), trimming);
-      const watch = withProtocolMonitor(trims, spec, control, replication, options);
+      const steps = withProtocolMonitor(trims, spec, control, replication, options);
+      const hasOrders = options.hasMonitors && behavioursOf(context.settings).checksPromises;
+      const watch = hasOrders ? withAnyOrder(steps, control, family.appliesAnyOrder ?? false, options) : steps;
       const eventually = [converged(control, context.nodes), ...(watch.eventually ?? [])];
       return { ...watch, silently: eventually, eventually };
     },

@@ -1,62 +1,116 @@
-/** Listeners that do all that a document allows: they throw, edit, receive, and replace each other. */
-import type { Host } from "../../sim/host.ts";
-import type { CrdtDocument, DocumentEvent } from "../../systems/crdt/index.ts";
+/**
+ * Listeners that do all that a document allows: they throw, edit, receive, and replace each other. Each rebuilds the
+ * document from its events, and must have all of it whenever a call has returned.
+ */
+import type { Host, HostRandom } from "../../sim/host.ts";
+import { type DocumentEvent, equalBytes } from "../../systems/crdt/index.ts";
+import { type Change, namesIn, type Receiver } from "./document-orders.ts";
 
-type Document = Pick<CrdtDocument<never>, "receive" | "save"> & {
+type Document = Receiver & {
   subscribe(listener: (event: DocumentEvent) => void): () => void;
 };
+
+const PROPERTY = "document-listeners";
 
 export class AwkwardListeners {
   readonly #host: Host;
   readonly #document: Document;
+  readonly #random: HostRandom;
+  readonly #create: () => Receiver;
   readonly #edit: () => void;
-  readonly #cancels: (() => void)[] = [];
+  readonly #followers: Set<Receiver> = new Set();
+  #cancelLast = (): void => {};
   #throws = 0;
 
-  constructor(host: Host, document: Document, edit: () => void) {
+  constructor(host: Host, random: HostRandom, document: Document, create: () => Receiver, edit: () => void) {
     this.#host = host;
     this.#document = document;
+    this.#random = random;
+    this.#create = create;
     this.#edit = edit;
   }
 
-  /** `follower` is a copy of the document. It gets only this listener's events, so it shows a gap or a wrong order. */
-  add(follower: Document): void {
-    const host = this.#host;
-    this.#document.subscribe(({ changes }) => {
-      host.always(follower.receive(changes), "document-listeners", () => "an event came before one that it needs");
-      this.#misbehave();
+  addAwkward(): void {
+    this.#follow(() => this.#misbehave());
+  }
+
+  /** Adds a listener that checks what each event says about itself, and keeps it for the check of orders. */
+  addObserver(): void {
+    let before: { readonly [field: string]: unknown } = this.#document.read();
+    let past = namesIn(this.#document);
+    const own = `${this.#host.name}#${this.#host.boot.incarnation}/`;
+    this.#follow(({ fields, changes, isLocal }, follower) => {
+      const after: typeof before = follower.read();
+      const unnamed = Object.keys(after).filter((at) => !fields.includes(at) && !isEqual(before[at], after[at]));
+      this.#host.always(unnamed.length === 0, PROPERTY, () => `an event did not name the changed fields ${unnamed}`);
+      const known = new Set(past);
+      const news = namesIn(follower).filter((name) => !known.has(name));
+      const isOwn = news.length === 1 && news[0]!.startsWith(own);
+      this.#host.always(isLocal === isOwn, PROPERTY, () => `the event of [${news}] had isLocal: ${isLocal}`);
+      const change: Change = { bytes: changes, isLocal, news, past };
+      this.#host.observe("document.event", () => () => change);
+      before = after;
+      past = [...past, ...news];
     });
   }
 
-  /** Makes a change, which must throw exactly the errors of the listeners. */
+  /** Makes a change, which must throw exactly the errors of the listeners, and notify all of them. */
   during(change: () => void): void {
+    const version = this.#document.version();
     let actual = 0;
     this.#throws = 0;
     try {
       change();
     } catch (error) {
+      this.#compare();
       if (!(error instanceof AggregateError)) throw error;
       actual = error.errors.length;
     }
+    if (actual === 0 && !equalBytes(version, this.#document.version())) this.#compare();
     const expected = this.#throws;
-    this.#host.always(actual === expected, "document-listeners", () => ({ about: "errors", actual, expected }));
+    this.#host.always(actual === expected, PROPERTY, () => ({ about: "errors", actual, expected }));
+  }
+
+  #compare(): void {
+    const real = JSON.stringify(this.#document.read());
+    for (const follower of this.#followers) {
+      const missed = (): string[] => namesIn(this.#document).filter((name) => !namesIn(follower).includes(name));
+      const details = (): string => `a listener's copy differs after a call; the updates that it lacks: [${missed()}]`;
+      this.#host.always(JSON.stringify(follower.read()) === real, PROPERTY, details);
+    }
+  }
+
+  /** A follower is a copy of the document that gets only one listener's events. Returns what cancels the listener. */
+  #follow(then: (event: DocumentEvent, follower: Receiver) => void): () => void {
+    const follower = this.#create();
+    follower.receive(this.#document.save());
+    this.#followers.add(follower);
+    const cancel = this.#document.subscribe((event) => {
+      this.#host.always(this.#followers.has(follower), PROPERTY, () => "a cancelled one was called");
+      this.#host.always(follower.receive(event.changes), PROPERTY, () => "an event came before one that it needs");
+      then(event, follower);
+    });
+    return () => {
+      cancel();
+      this.#followers.delete(follower);
+    };
   }
 
   #misbehave(): void {
-    const { random } = this.#host;
+    const random = this.#random;
     // Every listener of every node sees an edit, so a higher rate would never let the edits end.
     if (random.chance(20_000)) this.#edit();
     if (random.chance(20_000)) this.#document.receive(this.#document.save());
-    if (random.chance(50_000)) this.#replaceLast();
+    if (random.chance(50_000)) {
+      this.#cancelLast();
+      this.#cancelLast = this.#follow(() => {});
+    }
     if (!random.chance(100_000)) return;
     this.#throws += 1;
     throw new Error("This listener throws on purpose.");
   }
+}
 
-  #replaceLast(): void {
-    for (const cancel of this.#cancels.splice(0)) cancel();
-    let isActive = true;
-    const listener = (): void => this.#host.always(isActive, "document-listeners", () => "a cancelled one was called");
-    this.#cancels.push(this.#document.subscribe(listener), () => (isActive = false));
-  }
+function isEqual(a: unknown, b: unknown): boolean {
+  return JSON.stringify(a) === JSON.stringify(b);
 }

@@ -1,20 +1,24 @@
 /** Each node edits a document, journals its events and relays them. One field lists the updates, to check the rest. */
 import { CORE_STORMS } from "../../run/definition/storm-settings.ts";
-import { listenTo } from "../../run/monitors.ts";
+import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import { type Client, type Scenario, scenario } from "../../run/scenario.ts";
 import { behavioursOf } from "../../sim/behaviours.ts";
-import type { Codec, Host } from "../../sim/host.ts";
+import type { Codec, Host, HostRandom } from "../../sim/host.ts";
+import { Random } from "../../sim/random.ts";
 import * as crdt from "../../systems/crdt/index.ts";
 import { Journal } from "../../systems/kit/journal.ts";
 import { openLarge } from "../../systems/kit/large-datagrams.ts";
+import { CORE_DISK_POINTS, feature } from "../features.ts";
 import { floorsOf } from "../floors.ts";
 import { AwkwardListeners } from "./document-listeners.ts";
+import { documentOrders } from "./document-orders.ts";
 import { listed } from "./index.ts";
 
 const PORT = 7100;
 const TEXTS = ["", "a", "__proto__", "\ud83d", "\ude00\0", "é😀", "long".repeat(50)];
-/** `after` is an update that its writer had seen. */
-type Update = { id: number; text: string; after: number | null };
+/** `after` is an update that its writer had seen. A client may repeat an `id`, but a `name` is unique. */
+type Update = { id: number; text: string; after: number | null; name?: string };
+type Settings = { readonly logBytesMax: number; readonly hasAwkwardListeners: boolean; readonly choiceSeed: number };
 type Records = { "document.view": () => string; "document.stored": number };
 const TYPE = crdt.crdtRecord({
   updates: crdt.fugueList(crdt.jsonValueCodec as crdt.ValueCodec<Update>),
@@ -22,6 +26,10 @@ const TYPE = crdt.crdtRecord({
   counts: crdt.crdtMap(crdt.textCodec, crdt.counter.store),
   open: crdt.orSet(crdt.integerCodec),
 });
+
+/** These documents never write, so they need no name of their own. */
+const createReceiver = (): crdt.CrdtDocument<typeof TYPE.fields> =>
+  new crdt.CrdtDocument(TYPE, { random: { uint32: () => 0 } });
 
 export const crdtDocument: Scenario = scenario({
   ...listed("crdt-document"),
@@ -31,12 +39,13 @@ export const crdtDocument: Scenario = scenario({
     storm: CORE_STORMS,
     healing: { kind: "choice", of: ["all"], about: "all nodes are healed, because all must converge" },
     logBytesMax: { kind: "choice", of: [0, 500, 65_536], about: "bytes of recent updates that are kept" },
+    hasAwkwardListeners: feature(400_000, "listeners throw, edit, receive and replace each other"),
+    choiceSeed: { kind: "integer", min: 0, max: 999_999, about: "decides edits and listeners' acts" },
   },
   nodesAreClients: true,
   node: () => () => {},
   client: (host, { nodes, settings }) => {
-    const isAwkward = behavioursOf(settings).hasAwkwardCallbacks && host.random.chance(400_000);
-    const started = start(host, nodes, settings.logBytesMax, isAwkward);
+    const started = start(host, nodes, settings);
     return { invoke: async (operation) => (await started).invoke(operation) };
   },
   operations: (random, { nodes, settings }) =>
@@ -49,8 +58,9 @@ export const crdtDocument: Scenario = scenario({
   faults: {
     kinds: ["partition", "loss", "duplicate", "reorder", "corrupt", "pause", "kill", "power-loss"],
     storms: true,
+    points: { disk: CORE_DISK_POINTS },
   },
-  watch: (control, { nodes }) => {
+  watch: (control, { nodes, settings }, options) => {
     const [views, stored] = [new Map<string, () => string>(), new Set<number>()];
     listenTo<Records>(control, {
       "document.view": (view, { host }) => void views.set(host, view),
@@ -64,38 +74,52 @@ export const crdtDocument: Scenario = scenario({
       return lost === undefined ? null : `the acknowledged update ${lost} is lost`;
     };
     const eventually = [{ name: "crdt-converged", withinUs: 5_000_000, pending }];
-    return { silently: eventually, eventually };
+    const monitors = behavioursOf(settings).checksPromises ? [documentOrders(createReceiver)] : [];
+    return { silently: eventually, eventually, monitors: watchMonitors(control, [], options, monitors).monitors };
   },
   floors: floorsOf(10),
 });
 
-async function start(host: Host, nodes: readonly string[], logBytesMax: number, isAwkward: boolean): Promise<Client> {
-  const { random } = host;
-  const document = new crdt.CrdtDocument(TYPE, { random, logBytesMax });
+async function start(host: Host, nodes: readonly string[], settings: Settings): Promise<Client> {
+  const { hasAwkwardCallbacks, checksPromises, keepsChoices } = behavioursOf(settings);
+  const boot = `${host.name}#${host.boot.incarnation}`;
+  // A rerun with other timing draws `host.random` again, and would then test other edits and listeners.
+  const streamOf = (name: string): HostRandom =>
+    keepsChoices ? new Random(String(settings.choiceSeed), `${boot}/${name}`) : host.random;
+  const isAwkward = keepsChoices ? settings.hasAwkwardListeners : hasAwkwardCallbacks && host.random.chance(400_000);
+  const document = new crdt.CrdtDocument(TYPE, { random: streamOf("actor"), logBytesMax: settings.logBytesMax });
   const files = { folder: "/document", name: "document", bytesMax: 2000, snapshot: () => [document.save()] };
   const journal = await Journal.open(host, { ...files, absorb: (bytes) => document.receive(bytes) });
-  const edit = (id: number, isValid: boolean): void => {
+  let edits = 0;
+  const edit = (id: number, isValid: boolean, random: HostRandom): void => {
     const after = random.pick([null, ...document.fields.open.read()]);
-    const update = { id, text: random.pick(TEXTS), after };
+    const update = { id, text: random.pick(TEXTS), after, ...(checksPromises && { name: `${boot}/${++edits}` }) };
     document.update(({ updates, text, counts, open }) => {
       text.insert(random.between(0, text.length), update.text);
       counts.at(update.text).add(1);
-      if (isAwkward && random.chance(300_000)) failInside(host, document, () => edit(-1, false));
+      if (isAwkward && random.chance(300_000)) failInside(host, random, document, () => edit(-1, false, random));
       open.add(id);
       if (after !== null) open.delete(after);
       updates.insert(random.between(0, updates.length), [isValid ? update : { ...update, id: NaN }]);
     });
   };
-  const listeners = new AwkwardListeners(host, document, () => edit(1_000_000 + random.uint32(), true));
-  const addListener = (): void => listeners.add(crdt.CrdtDocument.load(TYPE, document.save(), { random }));
+  const acts = streamOf("listeners");
+  const editInListener = (): void => edit(1_000_000 + acts.uint32(), true, acts);
+  const listeners = new AwkwardListeners(host, acts, document, createReceiver, editInListener);
+  const addListener = (): void => {
+    // In older repros, the listener's copy of the document drew six bytes for its name.
+    if (!keepsChoices) for (let i = 0; i < 6; i++) acts.uint32();
+    listeners.addAwkward();
+  };
   const changes = openChannel(host, PORT, "changes", (bytes) => listeners.during(() => document.receive(bytes)));
   const versions = openChannel(host, PORT + 1, "version", (bytes, from) => changes(from, document.changesSince(bytes)));
   let stored = Promise.resolve();
+  if (checksPromises) listeners.addObserver();
   if (isAwkward) addListener();
   document.subscribe((event) => {
     check(host, document);
     stored = journal.append(event.changes);
-    changes(random.pick(nodes), event.changes);
+    changes(host.random.pick(nodes), event.changes);
   });
   if (isAwkward) addListener();
   host.observe("document.view", () => () => JSON.stringify(document.read()));
@@ -105,7 +129,7 @@ async function start(host: Host, nodes: readonly string[], logBytesMax: number, 
   return {
     invoke: async ({ f, value }) => {
       try {
-        listeners.during(() => edit(value as number, f === "edit"));
+        listeners.during(() => edit(value as number, f === "edit", streamOf(`edit ${value}`)));
       } catch (error) {
         host.always(f !== "edit", "document-accepts", () => String(error));
         return { type: "fail", error: String(error) };
@@ -118,13 +142,18 @@ async function start(host: Host, nodes: readonly string[], logBytesMax: number, 
 }
 
 /** A call that must throw inside an update, and leave the earlier edits of that update as they are. */
-function failInside(host: Host, document: crdt.CrdtDocument<typeof TYPE.fields>, editBadly: () => void): void {
+function failInside(
+  host: Host,
+  random: HostRandom,
+  document: crdt.CrdtDocument<typeof TYPE.fields>,
+  editBadly: () => void,
+): void {
   const calls = {
     "an invalid nested update": editBadly,
     "a nested update with a promise": () => document.update(({ open }) => Promise.resolve(open.add(-1))),
     "a receive inside an update": () => document.receive(document.save()),
   };
-  const [what, call] = host.random.pick(Object.entries(calls));
+  const [what, call] = random.pick(Object.entries(calls));
   try {
     call();
   } catch {

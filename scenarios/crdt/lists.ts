@@ -76,6 +76,7 @@ const RGA: Interleaving = { forward: true };
 export const crdtLists: Scenario = crdtScenario({
   ...listed("crdt-lists"),
   settings: SETTINGS,
+  appliesAnyOrder: true,
   types: {
     "fugue-list": listType("fugue-list", FUGUE),
     "fugue-text": listType("fugue-text", FUGUE),

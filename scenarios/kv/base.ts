@@ -24,6 +24,7 @@ import { withStoreMonitor } from "./store-watch.ts";
 import { kvKeys, kvOperations } from "./workload.ts";
 import { drillStorage } from "./storage.ts";
 import { type Check, type PlannedOperation, type Scenario, type Specification, scenario } from "../../run/scenario.ts";
+import { CORE_DISK_POINTS } from "../features.ts";
 import { floorsOf } from "../floors.ts";
 import { BUILT_IN } from "../listed.ts";
 
@@ -39,6 +40,12 @@ const LOYAL = 2;
 const DEPOSED_US = 1_500_000;
 /** Long enough for the leader to compact away what the stalled reader has missed. */
 const STALLED_US = 1_000_000;
+const POINTS = {
+  disk: CORE_DISK_POINTS,
+  message: ["append", "append-reply", "vote", "vote-reply", "snapshot-chunk", "heartbeat"],
+  mark: ["raft.segment-changed", "raft.snapshot-taken", "kv.write-retried"],
+  state: RAFT_STATES,
+};
 /** Long enough for several further operations of the client, or for a short-lived session to expire. */
 const LATE_COPIES_US = 1_000_000;
 const SMALL_CHUNK_BYTES = 100;
@@ -116,7 +123,11 @@ export function kvScenario(variant: KvVariant): Scenario {
       })),
     faults: {
       kinds: variant.kinds,
-      variant: (settings) => (featuresOf(settings).hasLeaseReads ? { kinds: leaseKinds(variant.kinds) } : {}),
+      variant: (settings) => ({
+        ...(featuresOf(settings).hasLeaseReads && { kinds: leaseKinds(variant.kinds) }),
+        // On connections, triggers cannot tell Raft's messages apart.
+        ...(settings.transport === "connections" && { points: { ...POINTS, message: ["stream"] } }),
+      }),
       // In a changing group, a host may lose its disk again once another member has its place.
       lastingHarmMax: (settings) =>
         Math.floor(((foundersOf(featuresOf(settings), settings.nodes) ?? settings.nodes) - 1) / 2),
@@ -124,11 +135,7 @@ export function kvScenario(variant: KvVariant): Scenario {
       selfQuarantined: ["wipe"],
       intensityPerMille: variant.intensityPerMille ?? 1000,
       storms: variant.storms ?? false,
-      points: {
-        message: ["append", "append-reply", "vote", "vote-reply", "snapshot-chunk", "heartbeat"],
-        mark: ["raft.segment-changed", "raft.snapshot-taken", "kv.write-retried"],
-        state: RAFT_STATES,
-      },
+      points: POINTS,
       episodes: (settings) => ({
         ...episodesOf(settings, variant),
         damage: damageOf(featuresOf(settings)),
@@ -163,12 +170,13 @@ export function kvScenario(variant: KvVariant): Scenario {
 function episodesOf(settings: KvContext["settings"], { proxy }: KvVariant): FaultChains {
   const { transport, hasLoyalClients, chunkBytes, electionTimeoutUsMin } = settings;
   const transfers = [transport === "datagrams" ? "snapshot-chunk" : "stream"];
+  const message = [transport === "datagrams" ? "append" : "stream"];
   // Only in these runs does a snapshot take enough messages to have a middle.
   if (transport === "datagrams" && chunkBytes <= SMALL_CHUNK_BYTES) return { transfers, perMillion: 900_000 };
   return {
     // Failover episodes steer clients to a certain server. Behind proxies, clients do not choose one.
     ...(proxy === undefined ? { failoverUs: 2 * electionTimeoutUsMin } : {}),
-    recovery: { disk: ["rename", "unlink", "sync"], message: ["append"], state: ["snapshot-installed"] },
+    recovery: { disk: ["rename", "unlink", "sync"], message, state: ["snapshot-installed"] },
     ...(hasLoyalClients ? { deposedUs: DEPOSED_US } : {}),
     ...(transport === "connections" ? { transfers, stalledUs: STALLED_US } : {}),
   };

@@ -3,6 +3,7 @@ import type { Client, Outcome, PlannedOperation, Watch, WatchOptions } from "../
 import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host, Program } from "../../sim/host.ts";
+import { Random } from "../../sim/random.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { type Replica, ReplicaError, startReplica } from "../../systems/raft/index.ts";
 import { raftOptions } from "../raft/options.ts";
@@ -50,11 +51,13 @@ export function replicaNode({ nodes, settings }: KvContext, port: number): Progr
   return async (host) => {
     const options = { members: nodes, port, raft: raftOptions(settings), timeoutUs: 2 * settings.attemptTimeoutUs };
     const replica = await startReplica(host, { ...options, initial: (): State => ({}), apply });
-    const { hasAwkwardCallbacks } = behavioursOf(settings);
+    const { hasAwkwardCallbacks, keepsChoices } = behavioursOf(settings);
     const onMessage = async ({ id, body }: Message, from: { host: string; port: number }): Promise<void> => {
       if (seen.has(id)) return;
       seen.add(id);
-      const isAwkward = (): boolean => hasAwkwardCallbacks && host.random.chance(100_000);
+      // A rerun with other timing draws `host.random` again, but has the same operations.
+      const random = keepsChoices ? new Random(JSON.stringify([id, body]), "awkward") : host.random;
+      const isAwkward = (): boolean => hasAwkwardCallbacks && random.chance(100_000);
       const op: Command = { ...(body as PlannedOperation), ...(isAwkward() && { throws: true }) };
       const settled = (call: Promise<Outcome>): Promise<Outcome> =>
         call.then(

@@ -20,6 +20,7 @@ import { KV_DEFAULTS } from "../../systems/membership/kv/options.ts";
 import { MULTICAST_DEFAULTS } from "../../systems/membership/multicast/options.ts";
 import { type MembershipOptions, membershipOptions } from "../../systems/membership/options.ts";
 import { OVERLAY_DEFAULTS } from "../../systems/membership/overlay/options.ts";
+import { mirror } from "./mirror.ts";
 import { observedNode, plainNode, SERVICE_PORT } from "./program.ts";
 import { tightened } from "./tight.ts";
 import { MEMBERSHIP_TARGETS, watchMembership } from "./watch.ts";
@@ -34,6 +35,7 @@ import { listenReentrantly } from "./reentrant-listeners.ts";
 import { MEMBERSHIP_SETTINGS, type MembershipContext, type MembershipSettingsOverride } from "./settings.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import type { Setting } from "../../run/settings.ts";
+import { CORE_DISK_POINTS } from "../features.ts";
 import { floorsOf } from "../floors.ts";
 import { BUILT_IN } from "../listed.ts";
 
@@ -95,6 +97,8 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
             // Only here, because the protocol monitor would find no cause for what these listeners send.
             if (variant.hasReentrantListeners && behavioursOf(context.settings).hasAwkwardCallbacks)
               listenReentrantly(host, membership, optionsOf(context).kv.flushUs);
+            // In a large cluster, comparing all records would dominate the cost of a run.
+            if (context.nodes.length <= 20) mirror(host, membership);
           }),
     client: (host, context) => createProcess(host, { port: SERVICE_PORT, nodes: context.nodes }),
     operations: membershipOperations,
@@ -108,6 +112,7 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
       selfQuarantined: variant.kinds,
       intensityPerMille: variant.intensityPerMille ?? 1000,
       points: {
+        disk: CORE_DISK_POINTS,
         message: ["join-success", "neighbour-accept", "disconnect", "gm-records", "multicast-packet", "kv-entry"],
         mark: ["kv.journal-replaced", "multicast.grafted"],
       },

@@ -6,6 +6,7 @@ import type { Membership, MembershipKv } from "../../systems/membership/membersh
 import { startMembership } from "../../systems/membership/node.ts";
 import type { MembershipOptions } from "../../systems/membership/options.ts";
 import { serveMembership } from "../../systems/membership/service.ts";
+import { mirror } from "./mirror.ts";
 import { type Report, reporter, tapped } from "./tap.ts";
 
 export const SERVICE_PORT = 7200;
@@ -50,6 +51,7 @@ export function observedNode(options: MembershipOptions, isSubscriber: boolean):
     membership.routes.onReach((change) => report("reachChanged", change));
     queryRoutes(membership, report);
     if (isSubscriber) subscribe(membership.kv, report);
+    mirror(host, membership);
     serveMembership(host, membership, SERVICE_PORT);
     report("started", { topics });
   };

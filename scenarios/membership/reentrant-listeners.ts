@@ -1,6 +1,6 @@
 /**
- * Listeners that call back into membership, and check the order of what they get. They do not throw, because that
- * crashes the node like any uncaught error.
+ * Listeners that call back into membership. Those of mirror.ts come after them, and check the effect. They do not throw,
+ * because that crashes the node like any uncaught error.
  */
 import type { Host } from "../../sim/host.ts";
 import type { Membership } from "../../systems/membership/membership.ts";
@@ -22,22 +22,9 @@ export function listenReentrantly(host: Host, membership: Membership, flushUs: n
     return (peer) => (host.random.chance(200_000) && calls++ < CALLS_MAX ? call(peer) : undefined);
   };
 
-  const [neighbours, onNeighbour] = [new Set(overlay.activeView()), occasionally(callBack)];
+  const [onNeighbour, onReach] = [occasionally(callBack), occasionally(callBack)];
   overlay.onChange(({ peer }) => onNeighbour(peer));
-  overlay.onChange(({ kind, peer }) => {
-    host.always(neighbours.delete(peer) !== (kind === "up"), PROPERTY, () => `${peer} was reported ${kind} twice`);
-    if (kind === "up") neighbours.add(peer);
-  });
-
-  const [reached, onReach] = [new Set(routes.advertisedNodes()), occasionally(callBack)];
   routes.onReach(({ added, removed }) => onReach(added[0] ?? removed[0]!));
-  routes.onReach(({ added, removed }) => {
-    for (const node of added) reached.add(node);
-    for (const node of removed) reached.delete(node);
-    const expected = routes.advertisedNodes();
-    const isEqual = expected.length === reached.size && expected.every((node) => reached.has(node));
-    host.always(isEqual, PROPERTY, () => ({ actual: [...reached], expected }));
-  });
 
   const [onRecord, onMessage] = [occasionally(callBack), occasionally(callBack)];
   gm.onChange(({ after }) => onRecord(after?.node ?? host.name));

@@ -14,6 +14,7 @@ import { onSinglePort } from "../../systems/kit/single-port.ts";
 import type { KvUpdate, KvValue } from "../../systems/membership/membership.ts";
 import { startMembership } from "../../systems/membership/node.ts";
 import { productionOptions } from "../../systems/membership/production.ts";
+import { CORE_DISK_POINTS } from "../features.ts";
 import { floorsOf } from "../floors.ts";
 import { listed } from "./index.ts";
 
@@ -63,7 +64,7 @@ export const membershipServed: Scenario = scenario({
       ...(["partition", "loss", "delay", "duplicate", "reorder", "corrupt", "hold"] as const),
       ...(["kill", "power-loss", "pause", "disk-torn", "disk-stall", "disk-full"] as const),
     ],
-    points: { message: ["envelope"], mark: ["pieces.repeated"] },
+    points: { disk: CORE_DISK_POINTS, message: ["envelope"], mark: ["pieces.repeated"] },
     // Long enough for SWIM to declare a node dead.
     timing: () => ({ timeoutsUs: [3_000_000] }),
     episodes: () => ({ recovery: { message: ["envelope"] }, transfers: ["envelope"] }),

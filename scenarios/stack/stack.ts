@@ -16,6 +16,7 @@ import { healUsOf, membershipScenario } from "../membership/base.ts";
 import { VALUE_BYTES_MAX } from "../membership/workload.ts";
 import { PROXY_PORT, reportHealth, startBalancer, withBalancerMonitors } from "./balancing.ts";
 import { listed } from "./index.ts";
+import { mirror } from "../membership/mirror.ts";
 import { plainNode } from "../membership/program.ts";
 import { MEMBERSHIP_SETTINGS } from "../membership/settings.ts";
 import { watchMembership } from "../membership/watch.ts";
@@ -42,9 +43,10 @@ const membership: Scenario = {
   ...membershipScenario({ ...listed("stack"), kinds }),
   settings: { keys, keysDrift, thinkUsMax, clientPace },
   node: (_name, { nodes, settings }) =>
-    plainNode(servedOptions(nodes), (host, started) =>
-      startBalancer(host, started, behavioursOf(settings).hasAwkwardCallbacks),
-    ),
+    plainNode(servedOptions(nodes), (host, started) => {
+      startBalancer(host, started, behavioursOf(settings).hasAwkwardCallbacks);
+      mirror(host, started);
+    }),
   finalOperations: () => [],
   sentences: async (): Promise<Sentences> => ({
     ...(await import("../membership/sentences.ts")).membershipSentences(),

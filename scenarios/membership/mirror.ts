@@ -1,0 +1,68 @@
+/** Rebuilds a node's neighbours, records, reachable nodes and map from notifications alone, and compares them. */
+import { behavioursOn } from "../../sim/behaviours.ts";
+import type { Host } from "../../sim/host.ts";
+import type { Membership } from "../../systems/membership/membership.ts";
+
+type Table = Map<string, unknown>;
+
+const PROPERTY = "membership-listeners";
+/** Far longer than the time for which the map gathers changes. */
+const COMPARE_US = 250_000;
+
+export function mirror(host: Host, { overlay, gm, routes, kv }: Membership): void {
+  const compare = (source: string, rebuilt: Table, real: Table, names = [...real.keys(), ...rebuilt.keys()]): void => {
+    const about = names.find((name) => !isEqual(rebuilt.get(name), real.get(name)));
+    host.always(about === undefined, PROPERTY, () => {
+      const what = !real.has(about!) ? "still has" : rebuilt.has(about!) ? "has an outdated" : "lacks";
+      return `a listener of ${source} ${what} ${JSON.stringify(about)}, unlike its node`;
+    });
+  };
+  const toggle = (names: Table, name: string, isIn: boolean): void => {
+    host.always(names.delete(name) !== isIn, PROPERTY, () => `${name} was reported ${isIn ? "up" : "down"} twice`);
+    if (isIn) names.set(name, name);
+  };
+  const neighbours = named(overlay.activeView());
+  overlay.onChange(({ kind, peer }) => toggle(neighbours, peer, kind === "up"));
+  const reached = named(routes.advertisedNodes());
+  routes.onReach(({ added, removed }) => {
+    for (const node of [...added, ...removed]) toggle(reached, node, added.includes(node));
+    compare("onReach", reached, named(routes.advertisedNodes()));
+  });
+  // The timers of the rest would change an older repro.
+  if (!behavioursOn(host).checksPromises) return;
+
+  const realRecords = (): Table => new Map(gm.records().map((record) => [record.node, record]));
+  const records = realRecords();
+  gm.onChange(({ before, after }) => {
+    const { node } = after ?? before!; // one of them is there
+    compare("gm.onChange", records, new Map(before === null ? [] : [[node, before]]), [node]);
+    if (after === null) records.delete(node);
+    else records.set(node, after);
+  });
+  const realReadings = (): Table => new Map(kv.keys().map((key) => [key, kv.read(key)]));
+  const readings: Table = new Map();
+  let earlier: Table[] = [];
+  kv.subscribe("", ({ entries }) => {
+    for (const reading of entries) readings.set(reading.key, reading);
+    compare("kv.subscribe", readings, realReadings());
+    earlier = [];
+  });
+  const compareAll = (): void => {
+    compare("overlay.onChange", neighbours, named(overlay.activeView()));
+    compare("gm.onChange", records, realRecords());
+    compare("onReach", reached, named(routes.advertisedNodes()));
+    // Without a notice, the map cannot have changed until two turns ago. A pause makes one turn too short.
+    if (earlier.push(realReadings()) > 2) compare("kv.subscribe", readings, earlier.shift()!);
+    host.timers.after(COMPARE_US, compareAll, { sync: true });
+  };
+  compareAll();
+}
+
+function named(names: readonly string[]): Table {
+  return new Map(names.map((name) => [name, name]));
+}
+
+function isEqual(a: unknown, b: unknown): boolean {
+  const text = (value: unknown): string => JSON.stringify(value, (_, it) => (it instanceof Map ? [...it] : it));
+  return a === b || text(a) === text(b);
+}
