@@ -111,6 +111,8 @@ export type CampaignEvent =
       /** As in the last `run` event. They count each entry once, and no run near it. */
       readonly done: number;
       readonly total: number;
+      /** The entries whose recorded runs have no result yet. */
+      readonly entriesToReplay?: number;
       readonly nearRuns: number;
       /** The most that `nearRuns` can reach. It falls when the search near an entry ends early. */
       readonly nearRunsMax: number;

@@ -21,6 +21,7 @@ export type Search = Pick<PlacedEntry, "run"> & {
   readonly attempts: Map<number, Attempt>;
   handedOut: number;
   results: number;
+  isFinished?: true;
 };
 
 export function brokenIn({ run, recorded, attempts }: Search): string | undefined {
@@ -47,6 +48,11 @@ export function runOf({ run, recorded, attempts }: Search, number: number): Plan
 export function firstOf({ attempts }: Search, matches: (attempt: Attempt) => boolean): number | undefined {
   const numbers = [...attempts].flatMap(([number, attempt]) => (matches(attempt) ? [number] : []));
   return numbers.length === 0 ? undefined : Math.min(...numbers);
+}
+
+/** Whether the recorded runs, and all others that were handed out, have their results. */
+export function isWhole({ results, handedOut, recorded }: Search): boolean {
+  return results === handedOut && results >= recorded.length;
 }
 
 export function isKnownEntry({ run }: PlacedEntry): boolean {

@@ -78,6 +78,23 @@ test("progress moves with every run, and an entry that fails gives up the rest o
   ]);
 });
 
+test("an entry is reported as soon as it is decided, so that --bail need not replay the rest", () => {
+  const runs = [kept("a", { 0: ["p: own"] }), kept("b", {})];
+  const reported = [];
+  const subject = new CorpusSearch(
+    runs.map((run, index) => ({ index, run })),
+    {
+      workers: 1,
+      taskOf: (index, run) => ({ index, run, job: { id: index } }),
+      onEntry: ({ run }) => reported.push(run.corpusId),
+      stopReason: () => null,
+    },
+  );
+  const [[first]] = subject.rounds();
+  subject.take(first, resultOf(["p: own"]));
+  expect([reported, subject.progress().entriesToReplay]).toEqual([["a"], 1]);
+});
+
 test("an entry's own default applies only if no budget is given", () => {
   const own = { ...kept("a", {}), neighboursDefault: 3 };
   const { entries } = search([own, kept("b", {})], { neighboursMax: null });

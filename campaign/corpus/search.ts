@@ -14,6 +14,7 @@ import {
   firstOf,
   firstWith,
   isKnownEntry,
+  isWhole,
   type PlacedEntry,
   runOf,
   type Search,
@@ -99,14 +100,18 @@ export class CorpusSearch {
     const found = details === null ? { kinds: [] } : { kinds: describeKinds(details), ...formerKindsOf(details) };
     const hasHeld = result.type === "done" && result.summary.verdict === "held";
     if (!hasHeld || number < search.recorded.length) search.attempts.set(number, { task, result, ...found });
+    // An entry does not wait for the end of its round, which may be the whole corpus.
+    const isDecided = this.#endOf(search) !== undefined || this.#isExhausted(search);
+    if (isDecided && isWhole(search) && !isKnownEntry(search)) this.#finish(search);
     return true;
   }
 
-  progress(): { readonly nearRuns: number; readonly nearRunsMax: number; readonly wallMs: number } {
+  progress(): Readonly<Record<"entriesToReplay" | "nearRuns" | "nearRunsMax" | "wallMs", number>> {
     const near = (runs: (search: Search) => number): number =>
       this.#searches.reduce((sum, search) => sum + Math.max(0, runs(search) - search.recorded.length), 0);
     const hasEnded = (search: Search): boolean => this.#isCut || this.#endOf(search) !== undefined;
     return {
+      entriesToReplay: this.#searches.filter(({ results, recorded }) => results < recorded.length).length,
       nearRuns: near(({ results }) => results),
       nearRunsMax: near((search) => (hasEnded(search) ? search.handedOut : this.#runsMax(search))),
       wallMs: this.#wallMs,
@@ -149,7 +154,7 @@ export class CorpusSearch {
     for (const search of searches)
       for (const end = upTo(search); search.handedOut < end; ) {
         const number = search.handedOut;
-        if (this.#isCut && number >= search.recorded.length) break;
+        if (search.isFinished || (this.#isCut && number >= search.recorded.length)) break;
         search.handedOut++;
         const task = this.#options.taskOf(search.index, runOf(search, number));
         this.#inHand.set(task.job.id, { search, number });
@@ -159,8 +164,7 @@ export class CorpusSearch {
 
   #goesOn(search: Search): boolean {
     if (this.#options.stopReason() !== null) return false;
-    const isWhole = search.results === search.handedOut && search.results >= search.recorded.length;
-    return isWhole && !this.#isCut && this.#endOf(search) === undefined && search.handedOut < this.#runsMax(search);
+    return isWhole(search) && !this.#isCut && this.#endOf(search) === undefined && !this.#isExhausted(search);
   }
 
   #runsMax(search: Search): number {
@@ -236,6 +240,8 @@ export class CorpusSearch {
   }
 
   #finish(search: Search): void {
+    if (search.isFinished) return;
+    search.isFinished = true;
     const end = this.#endOf(search);
     // Only the time limit may cut a search. After any other stop the entry counts as not run, and `--resume` runs it.
     const mayBeCut = [null, "time"].includes(this.#options.stopReason());

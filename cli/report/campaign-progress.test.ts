@@ -25,4 +25,6 @@ test("runs near the corpus are progress, and have their own pace", () => {
   const progress = after(steady, 30);
   progress.add({ type: "search", done: 20, total: 30, nearRuns: 100, nearRunsMax: 300, wallMs: 1000 });
   expect(progress.text(3000)).toBe("20 of 30 runs, 100 of 300 near the corpus, 0 failed, about 3 s left");
+  progress.add({ type: "search", done: 0, total: 30, entriesToReplay: 7, nearRuns: 0, nearRunsMax: 30, wallMs: 1 });
+  expect(progress.text(3000)).toBe("0 of 30 runs, 7 of the corpus left to replay, 0 failed");
 });

@@ -12,7 +12,11 @@ const DAY_MS = 86_400_000;
 export class CampaignProgress {
   readonly #timeLimitMs: number;
   #runs = { done: 0, total: Number.POSITIVE_INFINITY };
-  #search = { nearRuns: 0, nearRunsMax: 0, wallMs: 0 };
+  #search: Omit<Extract<CampaignEvent, { type: "search" }>, "type" | "done" | "total"> = {
+    nearRuns: 0,
+    nearRunsMax: 0,
+    wallMs: 0,
+  };
   #failed = 0;
   #seeds = 0;
   #seedsMs = 0;
@@ -40,10 +44,11 @@ export class CampaignProgress {
 
   text(elapsedMs: number): string {
     const { done, total } = this.#runs;
-    const { nearRuns, nearRunsMax } = this.#search;
+    const { entriesToReplay = 0, nearRuns, nearRunsMax } = this.#search;
+    const near = nearRuns < nearRunsMax ? [`${grouped(nearRuns)} of ${grouped(nearRunsMax)} near the corpus`] : [];
     return [
       Number.isFinite(total) ? `${grouped(done)} of ${counted(total, "run")}` : counted(done, "run"),
-      ...(nearRuns < nearRunsMax ? [`${grouped(nearRuns)} of ${grouped(nearRunsMax)} near the corpus`] : []),
+      ...(entriesToReplay > 0 ? [`${grouped(entriesToReplay)} of the corpus left to replay`] : near),
       `${grouped(this.#failed)} failed`,
       ...this.#left(elapsedMs),
     ].join(", ");
