@@ -56,8 +56,14 @@ test("a kind is gone only after enough runs have held", () => {
   expect(statuses(held(needed), { nemesis: "kill" })).toEqual(["not seen", "not seen"]);
   expect(compared(before, [failed(1, ["b", "c"])])).toMatchObject({
     failureKinds: [{ status: "persisting" }, { status: "new" }],
-    baseline: { lostMarks: [{ mark: "rare", count: 94 }] },
   });
+});
+
+test("a mark is lost only if chance hardly explains its absence, however often one run reached it", () => {
+  const report = reportOf(held(100, { marks: { usual: 1, rare: 1 } }));
+  const runsWith = (_scenario, mark) => (mark === "rare" ? 2 : 100);
+  const lost = (runs) => withBaseline(reportOf(held(runs)), {}, { flags: {}, report, runsWith }).baseline.lostMarks;
+  expect([1, 100, 400].map((runs) => lost(runs).map(({ mark }) => mark))).toEqual([[], ["usual"], ["rare", "usual"]]);
 });
 
 test("a baseline may have the former name of a kind", () => {

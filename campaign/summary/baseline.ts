@@ -4,7 +4,13 @@ import type { FailureKindReport } from "../failures/kinds.ts";
 import { type Share, shareIn, withHigherShares } from "../corpus/known-shares.ts";
 import { StoredCampaign, type StoredFlags, type StoredReport } from "../store/stored-campaign.ts";
 
-export type Baseline = { readonly folder: string; readonly flags: StoredFlags; readonly report: StoredReport };
+export type Baseline = {
+  readonly folder: string;
+  readonly flags: StoredFlags;
+  readonly report: StoredReport;
+  /** How many runs of the baseline reached a mark. The report only counts how often they did. */
+  readonly runsWith?: (scenario: string, mark: string) => number;
+};
 
 /** A kind of the baseline that this campaign does not have. */
 export type AbsentKind = {
@@ -25,7 +31,7 @@ export type BaselineReport = {
   /** An earlier release wrote the baseline, which has only signatures. They separate fewer causes than kinds. */
   readonly isBySignature: boolean;
   readonly absentKinds: readonly AbsentKind[];
-  /** The marks that the baseline reached `count` times, and that no run of this campaign reached. */
+  /** The marks that the baseline reached `count` times, and whose absence from this campaign is hardly chance. */
   readonly lostMarks: readonly { readonly scenario: string; readonly mark: string; readonly count: number }[];
 };
 
@@ -36,7 +42,15 @@ const RUN_FLAGS = ["set", "plan", "nemesis", "strategy", "monitors", "validation
 /** Throws UsageError unless the folder holds a finished campaign. */
 export function readBaseline(folder: string): Baseline {
   const stored = new StoredCampaign(folder);
-  return { folder, flags: stored.config().flags, report: stored.report() };
+  return { folder, flags: stored.config().flags, report: stored.report(), runsWith: markRunsOf(stored) };
+}
+
+function markRunsOf(stored: StoredCampaign): NonNullable<Baseline["runsWith"]> {
+  const counts = new Map<string, number>();
+  for (const { line } of stored.has("results") ? stored.results() : [])
+    for (const key of Object.keys(line.marks).map((mark) => `${line.scenario} ${mark}`))
+      counts.set(key, (counts.get(key) ?? 0) + 1);
+  return (scenario, mark) => counts.get(`${scenario} ${mark}`) ?? 0;
 }
 
 /**
@@ -73,9 +87,12 @@ export function withBaseline(report: CampaignReport, flags: StoredFlags, baselin
         runsNeeded: needed,
       };
     });
-  const lostMarks = baseline.report.scenarios.flatMap(({ name, marks }) => {
+  const lostMarks = baseline.report.scenarios.flatMap(({ name, marks, runs }) => {
     const own = report.scenarios.find((each) => each.name === name && each.runs > 0);
-    const lost = Object.entries(marks).filter(([mark]) => own !== undefined && !Object.hasOwn(own.marks, mark));
+    const lost = Object.entries(marks).filter(([mark, times]) => {
+      const count = baseline.runsWith?.(name, mark) || Math.min(times, runs);
+      return own !== undefined && !Object.hasOwn(own.marks, mark) && own.held >= runsNeeded({ count, runs });
+    });
     return lost.map(([mark, count]) => ({ scenario: name, mark, count }));
   });
   return {
