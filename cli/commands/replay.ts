@@ -132,6 +132,7 @@ function conclude(
       outcome: leadingWith(outcome, kind),
       scenario: entry.scenario,
       recordedDigest: repro.digest,
+      recordedPlan: repro.input.plan,
       changed,
       notices,
       next:

@@ -1,9 +1,11 @@
 /** A replay as text: whether the run came to what was recorded, and what that says. */
+import type { Plan } from "../../nemesis/plan.ts";
 import { printStory, printTrace, printVerdict, type RunText, shownWarnings } from "./run.ts";
 import type { Terminal } from "./reporters.ts";
 
 export type ReplayText = Pick<RunText, "outcome" | "scenario" | "next"> & {
   readonly recordedDigest: string | null;
+  readonly recordedPlan?: Plan | undefined;
   /** What the run came to and the recorded one did not, a sentence each. */
   readonly changed: readonly string[];
   readonly notices: readonly string[];
@@ -26,7 +28,10 @@ export function printReplay(terminal: Terminal, text: ReplayText): void {
   // A run that was stopped in an endless loop has no digest.
   if ((result.digest ?? recordedDigest) !== null) terminal.out(`digest ${result.digest ?? "none"}${recorded}\n`);
   // That it does not fail any more is said already.
-  for (const each of [...(result.verdict === "held" ? [] : changed), ...shownWarnings(result, terminal)])
+  for (const each of [
+    ...(result.verdict === "held" ? [] : changed),
+    ...shownWarnings(result, terminal, text.recordedPlan),
+  ])
     terminal.err(`${each}\n`);
 }
 

@@ -2,6 +2,7 @@
  * One run as text: its settings, operations and faults in their order of time, its verdict, and what a reader should
  * know besides.
  */
+import type { Plan } from "../../nemesis/plan.ts";
 import { limitWarnings } from "../../run/production-limits.ts";
 import type { RunOutcome, RunResult } from "../../run/result.ts";
 import { formatTraceRecord } from "../../sim/trace.ts";
@@ -58,13 +59,30 @@ export function printVerdict(terminal: Terminal, { outcome, scenario, next }: Ru
 /** With the 15 lines of a failure and what differs from the repro, a replay stays within 30 lines. */
 const SHOWN_MAX = 6;
 
-/** The warnings of a replay. Faults that did nothing do not weaken a failure, so those need --verbose. */
-export function shownWarnings(result: RunResult, { isVerbose }: Pick<Terminal, "isVerbose">): string[] {
+/**
+ * The warnings of a replay. Faults that did nothing do not weaken a failure, so those need --verbose. Otherwise they
+ * share one line, except for those of the `recorded` run, without which it may hold for the wrong reason.
+ */
+export function shownWarnings(
+  result: RunResult,
+  { isVerbose }: Pick<Terminal, "isVerbose">,
+  recorded?: Plan,
+): string[] {
   if (isVerbose) return warningsOf(result);
-  const all = warningsOf(result.verdict === "failed" ? { ...result, faults: {}, unstruck: [] } : result);
+  const all = warningsOf({ ...result, faults: {}, unstruck: [] });
+  if (result.verdict !== "failed") {
+    const missing = result.unstruck.filter(({ index }) => recorded?.faults[index]?.struck !== undefined);
+    const idle = warningsOf({ ...result, unstruck: result.unstruck.filter((it) => !missing.includes(it)) }).length;
+    if (idle > all.length) all.push("some faults were not injected or had no effect: --verbose lists them");
+    all.unshift(...missing.map(notInjectedText));
+  }
   return all.length <= SHOWN_MAX
     ? all
     : [...all.slice(0, SHOWN_MAX - 1), `and ${all.length - SHOWN_MAX + 1} more warnings, with --verbose`];
+}
+
+function notInjectedText({ index, kind, reason }: RunResult["unstruck"][number]): string {
+  return `faults[${index}] (${kind}) was not injected: ${reason}`;
 }
 
 const WARNINGS_MAX = 10;
@@ -81,8 +99,7 @@ export function warningsOf(result: RunResult): string[] {
   const { planned, thrown } = result;
   // A storm waits for rare points in each of its rounds, so many of its triggers never fire.
   const unstruck = result.unstruck.filter(({ index }) => result.input.plan?.faults[index]?.layer === undefined);
-  for (const { index, kind, reason } of unstruck.slice(0, WARNINGS_MAX))
-    warnings.push(`faults[${index}] (${kind}) was not injected: ${reason}`);
+  warnings.push(...unstruck.slice(0, WARNINGS_MAX).map(notInjectedText));
   if (unstruck.length > WARNINGS_MAX)
     warnings.push(`${result.unstruck.length} of the ${planned} planned faults were not injected`);
   for (const { error, times } of thrown) warnings.push(`invoke threw ${counted(times, "time")}: ${error}`);
