@@ -89,6 +89,13 @@ export const STARTING: CommandGroup = {
 /** yargs implements it. */
 export const COMPLETION: Command = { name: "completion", summary: "print a completion script for bash or zsh" };
 
+const bugsList = command({
+  name: "list",
+  summary: "list the bug catalogue",
+  flags: { json: toggle("print one JSON document, with the patches") },
+  run: async (args) => (await import("../commands/bugs.ts")).bugsListCommand(args),
+});
+
 const bugsRun = command({
   name: "run",
   summary: "apply each bug and count the seeds needed to find it",
@@ -117,13 +124,12 @@ export const OTHER: CommandGroup = {
       summary: "watch Seedbed find, shrink and explain a bug",
       run: async ({ color }) => (await import("../commands/lesson.ts")).lessonCommand({ color }),
     }),
-    command({
+    {
+      ...bugsList,
       name: "bugs",
       summary: "list the bug catalogue, or measure detection (bugs run)",
-      flags: { json: toggle("print one JSON document, with the patches") },
-      subcommands: [bugsRun],
-      run: async (args) => (await import("../commands/bugs.ts")).bugsListCommand(args),
-    }),
+      subcommands: [bugsList, bugsRun],
+    },
     command({
       name: "doctor",
       summary: "print versions and test determinism on this machine",
