@@ -13,6 +13,7 @@ import { type CampaignReport, conclude } from "./summary/campaign-report.ts";
 import type { Cataloged, ScenarioRef } from "./catalog.ts";
 import { type ChosenRuns, chooseRuns, type RunChoice } from "./runs/choose.ts";
 import { chooseLastFailed } from "./runs/choose-failed.ts";
+import { type CostRequest, concludeCosts } from "./costs/conclude.ts";
 import { Controls } from "./failures/controls.ts";
 import { Measurement } from "./coverage/measurement.ts";
 import type { Coordinator } from "./queue/coordinator.ts";
@@ -29,7 +30,7 @@ import { campaignIn, linkLatest, outputFolder, Store } from "./store/store.ts";
 import { COVERAGE_FOLDER } from "./store/store-files.ts";
 import { type ReportFiles, storeReport } from "./store/store-report.ts";
 import type { StoredFlags } from "./store/stored-campaign.ts";
-import { shrinkMs, shrinkReserveMs } from "./runs/time-limit.ts";
+import { comparisonMs, shrinkMs, shrinkReserveMs } from "./runs/time-limit.ts";
 import { savedFiles, withPinnedFiles } from "./workers/pinned-files.ts";
 
 export type CampaignRequest = {
@@ -53,6 +54,7 @@ export type CampaignRequest = {
   readonly reportFiles?: ReportFiles;
   /** Adds to the report before it is stored. */
   readonly completeReport?: (report: CampaignReport) => CampaignReport;
+  readonly costs?: CostRequest;
   /** Stops the runs and the shrinking. The report is still written. */
   readonly signal?: AbortSignal;
   readonly onNotice: (message: string) => void;
@@ -194,22 +196,31 @@ async function runAndShrink(
     },
   });
   const ended = await campaign.run().finally(() => controls.settled());
-  for (const notice of validationNotices({ ...running, scenarios: chosen.selected }, ended.report))
-    request.onNotice(notice);
-  const saved = savedFiles().join(", ");
-  if (saved !== "") request.onNotice(`Saved during the campaign: ${saved}. Run it again to test the change.`);
+  noteOmissions(request, chosen, ended.report);
   await coordinator?.close();
   const codeCoverage = await measurement?.write(path.join(folder, COVERAGE_FOLDER), request.onNotice);
   const found = controls.findings.length === 0 ? {} : { controlFindings: controls.findings };
   const failureKinds = ended.report.failureKinds?.map((row) => controls.withCalmExample(row)) ?? [];
   const whole = { ...ended.report, failureKinds, ...found, ...(codeCoverage && { codeCoverage }) };
-  const report = request.completeReport?.(whole) ?? whole;
-  const exitCode = codeCoverage === null ? worstExit([ended.exitCode, EXIT.nothingMatched]) : ended.exitCode;
+  const completed = {
+    report: request.completeReport?.(whole) ?? whole,
+    exitCode: codeCoverage === null ? worstExit([ended.exitCode, EXIT.nothingMatched]) : ended.exitCode,
+  };
+  const { report, exitCode } = await concludeCosts(completed, {
+    ...{ ...request, ...request.costs, store, selected: chosen.selected, samples: campaign.aggregate.samples },
+    budgetMs: comparisonMs(running.timeLimitMs, performance.now() - startMs),
+  });
   storeReport(store, report, request.reportFiles);
   await onStep?.({ type: "reported", folder, report });
   const budgetMs = shrinkMs(running.timeLimitMs, shrinkBudgetMs, performance.now() - startMs);
   const shrunk = await shrinkAfterwards(request, campaign.aggregate.kinds.open(), chosen.selected, budgetMs);
   return { exitCode, shrunk, stored: { folder, report, scenarios: chosen.selected.map(({ ref }) => ref) } };
+}
+
+function noteOmissions({ running, onNotice }: CampaignRequest, { selected }: ChosenRuns, report: CampaignReport): void {
+  for (const notice of validationNotices({ ...running, scenarios: selected }, report)) onNotice(notice);
+  const saved = savedFiles().join(", ");
+  if (saved !== "") onNotice(`Saved during the campaign: ${saved}. Run it again to test the change.`);
 }
 
 /** Shrinks the example of each kind. */

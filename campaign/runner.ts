@@ -11,6 +11,7 @@ import { failedOperations } from "./corpus/operations.ts";
 import type { Collector } from "./coverage/collector.ts";
 import type { Selection } from "./coverage/selection.ts";
 import { execute } from "../run/execute.ts";
+import { learnedProfile } from "../run/fitted/learn.ts";
 import type { FailureDetails, FromRunner, Job, ToRunner } from "./workers/protocol.ts";
 import type { RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
@@ -22,6 +23,8 @@ installGuards();
 
 const queue: Job[] = [];
 const loaded = new Map<string, Scenario>();
+/** The scenarios whose profile was sent. */
+const profiled = new Set<Scenario>();
 let isRunning = false;
 let isStopping = false;
 let selection: Selection | null = null;
@@ -87,10 +90,12 @@ async function runJob(job: Job): Promise<void> {
     ownModules.clear();
     const failed = input.workload === undefined ? [] : failedOperations(outcome);
     const isWanted = job.isTracing || outcome.result.verdict !== "held";
+    const profile = input.workload === undefined && !profiled.has(scenario) ? learnedProfile(scenario) : undefined;
+    if (profile !== undefined) profiled.add(scenario);
     send({
       type: "done",
       id: job.id,
-      summary: failed.length === 0 ? summary : { ...summary, failedOperations: failed },
+      summary: { ...summary, ...(failed.length > 0 && { failedOperations: failed }), ...(profile && { profile }) },
       wallMs,
       cpuMs: (user + system) / 1000,
       details: isWanted ? details(outcome) : null,

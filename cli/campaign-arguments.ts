@@ -36,6 +36,8 @@ export type CampaignArguments = ShrinkFlags & {
   readonly timeLimit?: string | undefined;
   readonly corpusRuns?: string | undefined;
   readonly baseline?: string | undefined;
+  readonly costLimit?: string | undefined;
+  readonly saveBaseline?: string | undefined;
   readonly runTimeout?: string | undefined;
   readonly workers?: string | undefined;
   readonly bail: boolean;

@@ -1,18 +1,40 @@
 /** What the command line adds to the report of a campaign: replay commands, and the comparison with a baseline. */
+import * as fs from "node:fs";
 import * as path from "node:path";
+import type { CostRequest } from "../campaign/costs/conclude.ts";
 import { readBaseline, withBaseline } from "../campaign/summary/baseline.ts";
 import type { CampaignReport } from "../campaign/summary/campaign-report.ts";
 import type { StoredFlags } from "../campaign/store/stored-campaign.ts";
 import { StoredFailure } from "../campaign/store/stored-failure.ts";
-import { UsageError } from "../runtime/errors.ts";
+import { quoted, UsageError } from "../runtime/errors.ts";
 import { makeTerminal } from "./terminal.ts";
 
-/** Reads the baseline now, so that a wrong folder is refused before any run. Throws UsageError. */
+export type BaselineFlags = {
+  readonly baseline?: string | undefined;
+  readonly costLimit?: string | number | undefined;
+  readonly saveBaseline?: string | undefined;
+};
+
+/** Reads the baseline now, so that a wrong path is refused before any run. Throws UsageError. */
+export function costRequestOf({ baseline, costLimit, saveBaseline: saveTo }: BaselineFlags): CostRequest {
+  if (costLimit !== undefined && baseline === undefined)
+    throw new UsageError("--cost-limit needs --baseline. To make a baseline, use --save-baseline FILE.");
+  const isFolder = (name: string): boolean => fs.existsSync(name) && fs.statSync(name).isDirectory();
+  if (saveTo !== undefined && (isFolder(path.resolve(saveTo)) || !isFolder(path.dirname(saveTo))))
+    throw new UsageError(`--save-baseline must be a file in a folder that exists, not ${quoted(saveTo)}.`);
+  return { baseline: baseline === undefined ? undefined : baselineIn(baseline), limit: costLimitOf(costLimit), saveTo };
+}
+
+export function costLimitOf(given: BaselineFlags["costLimit"]): number | undefined {
+  if (given === undefined) return undefined;
+  if (/^\d{1,9}(\.\d+)?$/.test(`${given}`) && Number(given) >= 1) return Number(given);
+  throw new UsageError(`--cost-limit must be a ratio of at least 1, such as 1.25, not ${quoted(given)}.`);
+}
+
 export function reportCompleter(
   flags: StoredFlags,
-  baselineFolder: string | undefined,
+  { baseline }: CostRequest,
 ): (report: CampaignReport) => CampaignReport {
-  const baseline = baselineFolder === undefined ? undefined : baselineIn(baselineFolder);
   const { replayCommand } = makeTerminal({});
   return (report) => {
     const failureKinds = (report.failureKinds ?? []).map((each) =>

@@ -91,7 +91,7 @@ permissions:
 jobs:
   campaign:
     runs-on: ubuntu-latest
-    timeout-minutes: 15
+    timeout-minutes: 20
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
@@ -100,7 +100,8 @@ jobs:
       # package.json must name seedbed: a git URL, or a tarball that is committed.
       - run: ${install}${within(project)}
       # Repros in corpus/${name}.jsonl run first. To add one: npx seedbed keep path/to/repro.json [--known "reason"]
-      - run: npx --no-install seedbed campaign ${scenario} --seeds 200 --base "$GITHUB_SHA" --time-limit 10m --out seedbed-results${within(folder)}
+      # To compare costs, commit a baseline: npx seedbed campaign ${scenario} --base main --save-baseline ${name}.baseline.json
+      - run: npx --no-install seedbed campaign ${scenario} --seeds 200 --base "$GITHUB_SHA" --time-limit 10m --out seedbed-results $([ -f ${name}.baseline.json ] && echo --baseline ${name}.baseline.json)${within(folder)}
       - uses: actions/upload-artifact@v7
         if: failure()
         with: { name: seedbed-results, path: ${folder === "" ? "seedbed-results" : JSON.stringify(`${folder}/seedbed-results`)} }

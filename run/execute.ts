@@ -7,6 +7,7 @@ import { installGuards } from "../runtime/guards.ts";
 import { noteSettings } from "../runtime/progress.ts";
 import { hashText } from "../sim/hash.ts";
 import { ignoringUsualWaits } from "./calls/usual-waits.ts";
+import { Traffic } from "./costs/traffic.ts";
 import { guarded } from "./definition/checked-scenario.ts";
 import { malformedOperations } from "./definition/malformed-operations.ts";
 import { underGuards } from "./definition/under-guards.ts";
@@ -72,19 +73,21 @@ async function simulate(given: Scenario, input: RunInput, options: SimulationOpt
   const malformed = input.workload === undefined ? malformedOperations(given, parts) : null;
   if (malformed !== null) return unstarted(withoutWorkload, malformed);
 
-  // Only the runs that need them load the TLA+ engine and the protocols of servers.
+  // Only the runs that need it load the TLA+ engine.
   const isValidating = (options.isValidating ?? hasOwnSpecification(scenario)) && scenario.specification !== undefined;
   const validate = isValidating
     ? (await import("./specification/validate.ts")).validateRun.bind(null, options.mayBatch ?? false)
     : null;
-  const describeWrite = options.isTracing ? (await import("../servers/traffic.ts")).trafficDecoder() : undefined;
+  const { trafficDecoder, requestReaderOf } = await import("../servers/traffic.ts");
+  const describeWrite = options.isTracing ? trafficDecoder() : undefined;
+  const traffic = new Traffic(requestReaderOf);
   const provided = { extensions: extensionsOf(scenario), validate, describeWrite, aim: input.aim, warnings };
 
   return withNodeEngine(engineOptionsOf(options), async (engine) => {
     let made: Run | undefined;
     const unwatch = collectWarnings(warnings);
     try {
-      made = new Run(scenario, parts as WholeInput, options, { ...provided, engine });
+      made = new Run(scenario, parts as WholeInput, options, { ...provided, engine, traffic });
       watchForHangs(made);
       await goThroughPhases(made);
     } catch (thrown) {

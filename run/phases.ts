@@ -116,6 +116,7 @@ async function liveness(run: Run): Promise<void> {
   const silentUs = control.nowUs - run.faultsEndUs!; // healing has set it
   const withinUs = Math.max(limits.livenessUsMax - silentUs, Math.ceil(limits.livenessUsMax / 3));
   await complete(run, operations, { name: "liveness", withinUs, silentUs });
+  run.recoveryUs.set("liveness", control.nowUs - run.faultsEndUs! - silentUs);
 }
 
 /** The conditions must all be true at one time. Their deadlines count from `startUs`. */
@@ -158,6 +159,7 @@ async function awaitConditions(
       const kinds = (): readonly string[] => pending.flatMap((condition) => condition.mismatch?.().kinds ?? []);
       return missDeadline(run, verdict, { startUs, reason: late.lateReason?.() ?? late.reason, pending: poll, kinds });
     }
+    for (const { name } of pending) run.recoveryUs.set(name, (run.recoveryUs.get(name) ?? 0) + POLL_US);
     await run.runUntil(control.nowUs + POLL_US);
   }
 }

@@ -190,6 +190,10 @@ export type RunResult = {
   readonly aimed?: AimedCoverage;
   /** Statistics such as `leaderChanges`, `hottestKeyConcurrency` and `invokedInFaultWindow`. */
   readonly counts: { readonly [name: string]: number };
+  /** What the run has cost, by kind and subject (docs/campaigns/costs.md). Absent unless it was simulated. */
+  readonly costs?: Counts;
+  /** A hash of the settings, the plan and the workload. Costs are compared only between runs that have the same. */
+  readonly inputHash?: number;
   /** Present if the run was validated against its specification. */
   readonly specification?: ValidationResult;
   /** A hash of the files that each guest has loaded or read, by program name. With guests, the digest depends on the exact Node version. */

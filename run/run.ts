@@ -17,6 +17,7 @@ import { simulatedClients } from "./clients/client-stage.ts";
 import { FINAL_US_MAX } from "./clients/completion.ts";
 import { Workload } from "./clients/workload.ts";
 import { checkCodecs } from "./codecs.ts";
+import type { Traffic } from "./costs/traffic.ts";
 import { callScenario } from "./definition/checked-scenario.ts";
 import { ScenarioError } from "./definition/scenario-error.ts";
 import { environmentOf } from "./environment.ts";
@@ -50,6 +51,7 @@ type Provided = {
   /** Null for a run that no specification judges. */
   readonly validate: ValidateRun | null;
   readonly describeWrite: DescribeWrite | undefined;
+  readonly traffic: Traffic;
   /** Only for an aimed run, which adds faults at the points that it reaches (nemesis/execute/aiming.ts). */
   readonly aim: PairHits | undefined;
   readonly warnings: Set<string>;
@@ -59,6 +61,8 @@ export class Run {
   readonly scenario: Scenario;
   /** After a script, its settings have the time that the script took. */
   input: WholeInput;
+  /** The input as it was at the start. */
+  readonly drawn: WholeInput;
   readonly options: SimulationOptions;
   readonly extensions: readonly Extension[];
   readonly context: ScenarioContext;
@@ -71,6 +75,7 @@ export class Run {
   readonly testedNodes: string[] = [];
   readonly workload: Workload;
   readonly calls: CallLog;
+  readonly traffic: Traffic;
   readonly order: CallOrder | null;
   readonly watch: Watch;
   /** Those that `watch` listens to. */
@@ -89,6 +94,8 @@ export class Run {
   /** Of the liveness operations, or of the final reads if those have failed. */
   liveness: Verdict | null = null;
   readonly eventually: Map<string, Verdict> = new Map();
+  /** For each deadline after healing: how long it took to meet. */
+  readonly recoveryUs: Map<string, number> = new Map();
   readonly warnings: Set<string>;
   readonly unplanned: FaultWindow[] = [];
   /** The nodes that healing has left down. */
@@ -113,6 +120,7 @@ export class Run {
     const isAimed = aim !== undefined && context.settings.hasFaults;
     this.scenario = scenario;
     this.input = input;
+    this.drawn = input;
     this.options = options;
     this.extensions = provided.extensions;
     this.warnings = provided.warnings;
@@ -128,6 +136,8 @@ export class Run {
     );
     const { world } = control;
     this.control = control;
+    this.traffic = provided.traffic;
+    control.network.measureWith(this.traffic);
     world.onObserverError = (kind, error) =>
       new ScenarioError(`watch(), which observes ${JSON.stringify(kind)}`, null, error);
     world.hasObservationPoints = isAimed || input.plan.faults.some(({ when }) => when?.on === "observation");

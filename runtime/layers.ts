@@ -102,7 +102,7 @@ export const LAYERS: readonly Layer[] = [
     ...DRIVER,
   },
   { name: "pglite", path: "servers/postgres/emulator", imports: ["servers/postgres/wire.ts"], ...SHIPPED },
-  // A run loads these two files only to write a trace, and for the `fetch` of a script.
+  // A run loads these two files only to name requests, and for the `fetch` of a script.
   {
     name: "run",
     path: "run",

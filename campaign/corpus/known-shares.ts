@@ -1,10 +1,16 @@
 /** A second bug of a known kind is excused too, and often shows only as a higher share of the runs. */
 import type { CampaignReport } from "../summary/campaign-report.ts";
 import type { FailureKindReport } from "../failures/kinds.ts";
-import type { StoredReport } from "../store/stored-campaign.ts";
+import type { StoredScenario } from "../store/stored-campaign.ts";
 
 /** In how many of a scenario's runs a kind occurred. */
 export type Share = { readonly count: number; readonly runs: number };
+
+/** The part of a report that a comparison of failures needs. */
+export type EarlierReport = {
+  readonly failureKinds?: readonly Pick<FailureKindReport, "scenario" | "kind" | "count" | "corpusCount">[];
+  readonly scenarios: readonly Pick<StoredScenario, "name" | "runs" | "corpusRuns" | "marks" | "failures">[];
+};
 
 /** A bound on the chance that an unchanged share is reported. */
 const ERROR_MAX = 0.05;
@@ -12,7 +18,7 @@ const ERROR_MAX = 0.05;
 const RATIO_MIN = 1.5;
 
 /** Undefined if the report has no kinds, or no run of the scenario. */
-export function shareIn({ failureKinds, scenarios }: StoredReport, scenario: string, kind: string): Share | undefined {
+export function shareIn({ failureKinds, scenarios }: EarlierReport, scenario: string, kind: string): Share | undefined {
   const own = scenarios.find(({ name, runs }) => name === scenario && runs > 0);
   const rows = failureKinds?.filter((each) => each.scenario === scenario && each.kind === kind);
   return own && rows && { count: rows.reduce((sum, { count }) => sum + count, 0), runs: own.runs + own.corpusRuns };

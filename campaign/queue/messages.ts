@@ -130,6 +130,9 @@ const summary = z
     states: z.array(z.tuple([count, count, count])).optional(),
     aimed: aimedCoverageSchema.optional(),
     counts,
+    costs: counts.optional(),
+    inputHash: count.optional(),
+    profile: z.looseObject({}).optional(),
     specification: z
       .looseObject({
         module: z.string(),

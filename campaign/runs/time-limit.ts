@@ -18,6 +18,11 @@ export function shrinkMs(timeLimitMs: number | undefined, budgetMs: number, used
   return Math.floor(Math.min(budgetMs, Math.max(leftMs, shrinkReserveMs(timeLimitMs, budgetMs), SHRINK_MS_MIN)));
 }
 
+/** The time for the runs that a comparison of costs adds. If the seeds have used up the limit, it adds up to half. */
+export function comparisonMs(timeLimitMs: number | undefined, usedMs: number): number | undefined {
+  return timeLimitMs === undefined ? undefined : Math.max(timeLimitMs - usedMs, timeLimitMs / 2);
+}
+
 export class TimeLimit {
   readonly isSet: boolean;
   isOver = false;

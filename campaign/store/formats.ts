@@ -16,6 +16,7 @@ export const FORMAT_VERSIONS = {
   verdict: 1,
   trace: 1,
   mutation: 1,
+  baseline: 1,
 } as const;
 
 export type StoredFormat = keyof typeof FORMAT_VERSIONS;

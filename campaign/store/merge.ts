@@ -6,6 +6,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { UsageError } from "../../runtime/errors.ts";
 import { Aggregate } from "../summary/aggregate.ts";
+import { readBaselineFile } from "../costs/baseline-file.ts";
 import { TRACES_MAX } from "../failures/traces.ts";
 import type { CampaignReport, Conclusion, StopReason } from "../summary/campaign-report.ts";
 import type { ChosenRuns } from "../runs/choose.ts";
@@ -117,6 +118,8 @@ export function mergeInto(store: Store, { parts, whole, isPlanGiven }: Merging):
   let hasBug = false;
   for (const { folder } of parts) {
     const stored = new StoredCampaign(folder);
+    for (const { name, profile } of stored.has("baseline") ? readBaselineFile(stored.path("baseline")).scenarios : [])
+      if (profile !== undefined) store.profiles.set(name, profile);
     for (const { line } of stored.results()) {
       const failure = stored.failure(line);
       const moved = moveFailure(line, failure, store);

@@ -34,6 +34,7 @@ export class Records {
 
   /** The line of a run that came to its end. `write` adds its repro. */
   lineOf({ run }: Task, { summary, wallMs, details }: Extract<PoolResult, { type: "done" }>): RunLine {
+    if (summary.profile !== undefined) this.#store?.profiles.set(summary.scenario, summary.profile);
     return {
       scenario: summary.scenario,
       seed: nameOf(run).seed,
@@ -47,6 +48,8 @@ export class Records {
       planned: summary.planned,
       unstruck: Object.fromEntries(countsOf(summary.unstruck.map(({ code }) => code))),
       counts: summary.counts,
+      ...(summary.costs && { costs: summary.costs }),
+      ...(summary.inputHash !== undefined && { inputHash: summary.inputHash }),
       sometimes: summary.sometimes,
       ...(summary.distances === undefined ? {} : { distances: summary.distances }),
       ...(summary.restarts === undefined ? {} : { restarts: summary.restarts }),

@@ -34,6 +34,9 @@ export type RunLine = {
   readonly planned?: number;
   readonly unstruck?: { readonly [code: string]: number };
   readonly counts: { readonly [name: string]: number };
+  /** As in `RunResult`. */
+  readonly costs?: { readonly [name: string]: number };
+  readonly inputHash?: number;
   readonly sometimes: { readonly [name: string]: boolean };
   /** How close each reachability property came to being true; absent if none reported a distance. */
   readonly distances?: { readonly [name: string]: number };
@@ -125,6 +128,8 @@ const lineSchema = z.looseObject({
   planned: count.optional(),
   unstruck: counts.optional(),
   counts,
+  costs: counts.optional(),
+  inputHash: count.optional(),
   sometimes: z.record(z.string(), z.boolean()),
   distances: counts.optional(),
   restarts: counts.optional(),

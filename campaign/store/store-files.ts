@@ -10,6 +10,7 @@ export const CAMPAIGN_FILES = {
   config: "campaign.json",
   results: "results.jsonl",
   report: "report.json",
+  baseline: "baseline.json",
   junit: "junit.xml",
   page: "report.html",
 } as const;

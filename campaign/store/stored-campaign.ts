@@ -52,6 +52,7 @@ export type StoredReport = Pick<
     | "missingShards"
     | "endedByDefaultSeeds"
     | "baseline"
+    | "costs"
   > & {
     readonly scenarios: readonly StoredScenario[];
     readonly totals: Omit<CampaignReport["totals"], "notRun">;

@@ -151,6 +151,13 @@ export const reportSchema: z.ZodType = z.looseObject({
       lostMarks: z.array(z.looseObject({ scenario: z.string(), mark: z.string(), count })),
     })
     .optional(),
+  costs: z
+    .looseObject({
+      baseline: z.string(),
+      scenarios: z.array(z.looseObject({ name: z.string(), seeds: count })),
+      rows: z.array(z.looseObject({ cost: z.string(), before: count, after: count, ratio: count })),
+    })
+    .optional(),
   scenarios: z.array(scenario),
   totals: z.looseObject({ runs: count, wallMs: count, eventsPerSecond: count }),
   residentMbPeak: count,

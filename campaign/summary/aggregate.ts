@@ -1,4 +1,5 @@
 /** What a campaign adds up to: the document that `--json` prints, from the lines of its runs. */
+import { Samples } from "../costs/samples.ts";
 import { distinctWarnings } from "../../run/warnings.ts";
 import { episodeNumber } from "../../run/episodes/episodes.ts";
 import type { FaultCounts } from "../../run/result.ts";
@@ -210,6 +211,7 @@ export class Aggregate {
   readonly #sums: Map<string, Sum> = new Map();
   readonly kinds: FailureKinds = new FailureKinds();
   readonly corpusLines: RunLine[] = [];
+  readonly samples: Samples = new Samples();
   readonly reachability: Reachability = new Reachability();
   readonly determinism: { checked: number; differed: number } = { checked: 0, differed: 0 };
 
@@ -224,6 +226,7 @@ export class Aggregate {
     else sum.lines++;
     sum[isKnown(line) ? "known" : line.verdict]++;
     this.kinds.add(line);
+    this.samples.add(line);
     if (line.warnings !== undefined) sum.warnings = distinctWarnings([...(sum.warnings ?? []), ...line.warnings]);
     if (line.isCorpus) this.corpusLines.push(line);
     sum.events += line.events;

@@ -1,13 +1,18 @@
 /** Compares a campaign with an earlier one: which kinds of failure are new or gone, and which marks were lost. */
+import * as fs from "node:fs";
+import { type BaselineFile, RUN_FLAGS, readBaselineFile } from "../costs/baseline-file.ts";
 import type { CampaignReport } from "./campaign-report.ts";
 import type { FailureKindReport } from "../failures/kinds.ts";
-import { type Share, shareIn, withHigherShares } from "../corpus/known-shares.ts";
-import { StoredCampaign, type StoredFlags, type StoredReport } from "../store/stored-campaign.ts";
+import { type EarlierReport, type Share, shareIn, withHigherShares } from "../corpus/known-shares.ts";
+import { StoredCampaign, type StoredFlags } from "../store/stored-campaign.ts";
 
 export type Baseline = {
+  /** The path that was given, which may also be that of a file. */
   readonly folder: string;
   readonly flags: StoredFlags;
-  readonly report: StoredReport;
+  readonly report: EarlierReport;
+  /** Absent in the folder of an earlier release. */
+  readonly file?: BaselineFile;
   /** How many runs of the baseline reached a mark. The report only counts how often they did. */
   readonly runsWith?: (scenario: string, mark: string) => number;
 };
@@ -37,12 +42,18 @@ export type BaselineReport = {
 
 /** The accepted chance of calling a kind gone although its rate has not changed. */
 const ERROR_MAX = 0.05;
-const RUN_FLAGS = ["set", "plan", "nemesis", "strategy", "monitors", "validation"];
 
-/** Throws UsageError unless the folder holds a finished campaign. */
+/** Throws UsageError unless the path is that of a finished campaign's folder, or of a baseline file. */
 export function readBaseline(folder: string): Baseline {
+  if (fs.existsSync(folder) ? fs.statSync(folder).isFile() : folder.endsWith(".json")) {
+    const file = readBaselineFile(folder);
+    // Its marks are compared as costs.
+    const scenarios = file.scenarios.map((each) => ({ ...each, marks: {}, failures: [] }));
+    return { folder, flags: file.flags, report: { ...file, scenarios }, file };
+  }
   const stored = new StoredCampaign(folder);
-  return { folder, flags: stored.config().flags, report: stored.report(), runsWith: markRunsOf(stored) };
+  const baseline = { folder, flags: stored.config().flags, report: stored.report(), runsWith: markRunsOf(stored) };
+  return stored.has("baseline") ? { ...baseline, file: readBaselineFile(stored.path("baseline")) } : baseline;
 }
 
 function markRunsOf(stored: StoredCampaign): NonNullable<Baseline["runsWith"]> {
@@ -111,7 +122,7 @@ export function withBaseline(report: CampaignReport, flags: StoredFlags, baselin
 type Named = Pick<FailureKindReport, "scenario" | "kind">;
 type Counted = Pick<FailureKindReport, "scenario" | "kind" | "count" | "corpusCount">;
 
-function withCurrentNames(stored: StoredReport, { failureKinds: now = [] }: CampaignReport): StoredReport {
+function withCurrentNames(stored: EarlierReport, { failureKinds: now = [] }: CampaignReport): EarlierReport {
   const failureKinds = stored.failureKinds?.flatMap((row) => {
     const same = now.filter(
       (each) => each.scenario === row.scenario && [each.kind, ...(each.formerKinds ?? [])].includes(row.kind),
@@ -122,7 +133,7 @@ function withCurrentNames(stored: StoredReport, { failureKinds: now = [] }: Camp
 }
 
 /** A report of an earlier release has only signatures. Each stands for the kinds of today's runs that have it. */
-function earlierKinds({ failureKinds, scenarios }: StoredReport, now: CampaignReport): readonly Counted[] {
+function earlierKinds({ failureKinds, scenarios }: EarlierReport, now: CampaignReport): readonly Counted[] {
   if (failureKinds !== undefined) return failureKinds;
   return scenarios.flatMap(({ name, failures }) => {
     const known = (now.failureKinds ?? []).flatMap((each) =>

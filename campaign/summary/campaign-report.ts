@@ -4,6 +4,7 @@ import { EXIT, exitOfVerdict, worstExit } from "../../runtime/errors.ts";
 import { toolVersion } from "../../runtime/version.ts";
 import type { Aggregate, CampaignTotals, ScenarioReport } from "./aggregate.ts";
 import type { BaselineReport } from "./baseline.ts";
+import type { CostReport } from "../costs/conclude.ts";
 import type { ControlFinding } from "../failures/control-findings.ts";
 import { type CorpusReport, corpusReport, outdatedKnown, uncheckedEntries } from "../corpus/report.ts";
 import type { CodeCoverage } from "../coverage/summary.ts";
@@ -57,6 +58,8 @@ export type CampaignReport = {
   readonly endedByDefaultSeeds?: number;
   /** With --baseline. */
   readonly baseline?: BaselineReport;
+  /** With --baseline: how the costs have changed. */
+  readonly costs?: CostReport;
   readonly scenarios: readonly ScenarioReport[];
   readonly totals: CampaignTotals;
   readonly residentMbPeak: number;

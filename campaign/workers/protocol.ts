@@ -1,5 +1,6 @@
 /** What the coordinator of a campaign and its runner processes say to each other; all of it JSON. */
 import type { HistoryEvent } from "../../checkers/history.ts";
+import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
 import type { HostDiskOptions } from "../../sim/disk/host-disk.ts";
 import type { ScenarioRef } from "../catalog.ts";
 import type { FailedOperation } from "../corpus/operations.ts";
@@ -49,6 +50,8 @@ export type FailureDetails = {
 export type RunSummary = Omit<RunResult, "input"> & {
   /** Only for a job with a recorded workload. */
   readonly failedOperations?: readonly FailedOperation[];
+  /** Only with the first run for which the runner has learned it. */
+  readonly profile?: Profile;
 };
 
 export type ToRunner =

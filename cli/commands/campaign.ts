@@ -15,7 +15,7 @@ import {
   optionsOf,
   reporterNames,
 } from "../campaign-arguments.ts";
-import { reportCompleter } from "../complete-report.ts";
+import { costRequestOf, reportCompleter } from "../complete-report.ts";
 import { printEnd } from "../campaign-end.ts";
 import { ownScenariosHint } from "../own-scenarios.ts";
 import { makeReporters, type Reporter } from "../report/reporters.ts";
@@ -58,7 +58,7 @@ export async function campaignWithShrinking(
   if (args.resume !== undefined) demandResumable(args, campaignIn(args.resume));
   const choice = choiceOf(args);
   const flags = flagsOf(args, choice);
-  const completeReport = reportCompleter(flags, args.baseline);
+  const costs = costRequestOf(args);
 
   const interrupt = new AbortController();
   let releaseSignals = (): void => {};
@@ -93,7 +93,8 @@ export async function campaignWithShrinking(
       choice,
       isLastFailed: args.lastFailed,
       flags,
-      completeReport,
+      completeReport: reportCompleter(flags, costs),
+      costs,
       out: args.out,
       resume: args.resume,
       queue: args.queue,

@@ -46,7 +46,8 @@ test("the workflow installs what is locked, is bounded in time, may only read, a
   for (const part of [
     "npm ci",
     "cache: ",
-    "timeout-minutes: 15",
+    "timeout-minutes: 20",
+    "--baseline register.baseline.json",
     "--time-limit 10m",
     "contents: read",
     "corpus/register.jsonl",

@@ -4,6 +4,7 @@ import { campaignIn, writeWhole, withStoreError } from "../../campaign/store/sto
 import { UsageError } from "../../runtime/errors.ts";
 import { reporterNames } from "../campaign-arguments.ts";
 import { printEnd } from "../campaign-end.ts";
+import { costLimitOf } from "../complete-report.ts";
 import { mergeShards } from "../library/merge.ts";
 import { noticePrinter } from "../print-notice.ts";
 import { type CampaignFlags, campaignTerminal } from "../repeat-run.ts";
@@ -14,6 +15,8 @@ export type MergeArguments = {
   readonly folders: readonly string[];
   readonly out?: string | undefined;
   readonly baseline?: string | undefined;
+  readonly costLimit?: string | undefined;
+  readonly saveBaseline?: string | undefined;
   readonly reporter?: string | undefined;
   readonly partial: boolean;
   readonly json: boolean;
@@ -27,7 +30,9 @@ export async function mergeCommand(args: MergeArguments): Promise<number> {
   if (args.json && args.reporter !== undefined)
     throw new UsageError("--json prints one document and nothing else: it cannot be given with --reporter.");
   const names = reporterNames(args);
-  const options = { out: args.out, baseline: args.baseline, isPartial: args.partial, onNotice: noticePrinter(plain) };
+  const { out, baseline, saveBaseline } = args;
+  const costLimit = costLimitOf(args.costLimit);
+  const options = { out, baseline, costLimit, saveBaseline, isPartial: args.partial, onNotice: noticePrinter(plain) };
   const { folder, report, exitCode, scenarios } = await mergeShards(args.folders, options);
   const terminal = campaignTerminal(plain, flagsIn(folder));
   const reporters = makeReporters(names, terminal);

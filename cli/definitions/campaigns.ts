@@ -28,7 +28,11 @@ import { MAELSTROM } from "./maelstrom.ts";
 import { MUTATE } from "./mutation.ts";
 
 const REPORTER = text("output formats: progress (default), dot, json, junit, github, html");
-const BASELINE = text("the directory of an earlier campaign: report which kinds of failure are new or gone");
+const BASELINE = {
+  baseline: text("a baseline file, or an earlier campaign's directory: compare kinds of failure and costs"),
+  "cost-limit": text("fail if a cost has risen by more than this ratio: 1.25"),
+  "save-baseline": text("write this campaign's baseline to this file"),
+};
 
 const CAMPAIGN_INPUT = {
   positionals: { scenarios: zeroOrMore("names, globs, or files that export scenarios") },
@@ -45,7 +49,7 @@ const CAMPAIGN_INPUT = {
     bail: toggle("stop at the first failure that is not known", "x"),
     "max-failures": text("stop after this many failures"),
     "corpus-runs": text("how many runs search near each entry of the corpus (default 100; 3 for Seedbed's own)"),
-    baseline: BASELINE,
+    ...BASELINE,
     "last-failed": toggle("repeat only the failures of the last campaign"),
     grep: text("run only scenarios whose name matches this regular expression", "g"),
     nemesis: text("inject only these kinds of faults: partition,kill"),
@@ -161,7 +165,7 @@ export const MORE_CAMPAIGNS: CommandGroup = {
       positionals: { folders: oneOrMore("directories written by campaign --shard") },
       flags: {
         out: RESULTS_FOLDER,
-        baseline: BASELINE,
+        ...BASELINE,
         reporter: REPORTER,
         partial: toggle("accept missing or interrupted shards"),
         ...OUTPUT,

@@ -18,7 +18,8 @@ const CAMPAIGN_GROUPS = {
   Shrinking: "shrink shrink-budget shrink-attempts",
   Workers: "workers queue",
   "Services only": "episodes exhaustive isolation",
-  Output: "baseline reporter dashboard json quiet",
+  Comparison: "baseline cost-limit save-baseline",
+  Output: "reporter dashboard json quiet",
 };
 
 const ONE_RUN = { "Without a repro": "seed set plan strategy" };

@@ -4,6 +4,7 @@ import * as path from "node:path";
 import { z } from "zod";
 import { type CampaignReport, conclude } from "../../campaign/summary/campaign-report.ts";
 import type { ScenarioRef } from "../../campaign/catalog.ts";
+import { concludeCosts } from "../../campaign/costs/conclude.ts";
 import { chooseRuns } from "../../campaign/runs/choose.ts";
 import { demandWhole, mergeInto, type Part, partsOf, remarksOf } from "../../campaign/store/merge.ts";
 import { configOf, demandSameConfig } from "../../campaign/store/resume.ts";
@@ -12,8 +13,9 @@ import { COVERAGE_FOLDER } from "../../campaign/store/store-files.ts";
 import { storeReport } from "../../campaign/store/store-report.ts";
 import type { CampaignConfig, StoredFlags } from "../../campaign/store/stored-campaign.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
+import { workerCount } from "../arguments.ts";
 import { storedChoice } from "../campaign-arguments.ts";
-import { reportCompleter } from "../complete-report.ts";
+import { costRequestOf, reportCompleter } from "../complete-report.ts";
 import { REPORT_FILES } from "../report-files.ts";
 import { demandOptions, demandPath, NOTICE_OPTION, type Notice, PATH_OPTION } from "./options.ts";
 
@@ -22,8 +24,12 @@ export type MergeOptions = {
   readonly out?: string | undefined;
   /** Accept missing and interrupted shards. The report then counts their runs as not run. Default: false. */
   readonly isPartial?: boolean | undefined;
-  /** The folder of an earlier campaign. The report then says which kinds of failure are new, and which are gone. */
+  /** A baseline file, or the folder of an earlier campaign. The report then compares kinds of failure and costs. */
   readonly baseline?: string | undefined;
+  /** Fails the campaign if a cost has risen by more than this ratio, such as 1.25. */
+  readonly costLimit?: number | undefined;
+  /** The file to which the merged campaign's own baseline is written. */
+  readonly saveBaseline?: string | undefined;
   /** Receives what the command would print to stderr. */
   readonly onNotice?: ((notice: Notice) => void) | undefined;
 };
@@ -38,7 +44,14 @@ export type MergeResult = {
   readonly scenarios: readonly ScenarioRef[];
 };
 
-const OPTIONS = { out: PATH_OPTION, baseline: PATH_OPTION, isPartial: z.boolean().optional(), onNotice: NOTICE_OPTION };
+const OPTIONS = {
+  out: PATH_OPTION,
+  baseline: PATH_OPTION,
+  isPartial: z.boolean().optional(),
+  onNotice: NOTICE_OPTION,
+  costLimit: z.number().optional(),
+  saveBaseline: PATH_OPTION,
+};
 
 export async function mergeShards(folders: readonly string[], options: MergeOptions = {}): Promise<MergeResult> {
   if (!Array.isArray(folders) || folders.length === 0)
@@ -48,10 +61,9 @@ export async function mergeShards(folders: readonly string[], options: MergeOpti
   const { out, isPartial = false, onNotice } = options;
   const parts = partsOf(folders);
   const [{ campaign }] = parts;
-  const complete = reportCompleter(campaign.flags, options.baseline);
-  const whole = await chooseRuns(storedChoice(campaign), campaign.base, (message) =>
-    onNotice?.({ kind: "info", message }),
-  );
+  const costs = costRequestOf(options);
+  const choice = storedChoice(campaign);
+  const whole = await chooseRuns(choice, campaign.base, (message) => onNotice?.({ kind: "info", message }));
   const config = configOf(withoutShard(campaign), whole);
   for (const part of parts) demandPartOf(config, part, parts[0].folder);
   const merging = { parts, whole, isPartial, isPlanGiven: campaign.flags["plan"] !== undefined };
@@ -63,8 +75,14 @@ export async function mergeShards(folders: readonly string[], options: MergeOpti
     });
   const store = Store.create(outputFolder(out), config, "Choose another --out.");
   try {
-    const { report: merged, exitCode } = conclude(mergeInto(store, merging));
-    const report = complete({ ...merged, ...remarksOf(parts) });
+    const conclusion = mergeInto(store, merging);
+    const merged = conclude(conclusion);
+    const { flags } = campaign;
+    const running = { workers: workerCount(undefined), hasMonitors: flags["monitors"] !== false };
+    const { report, exitCode } = await concludeCosts(
+      { ...merged, report: reportCompleter(flags, costs)({ ...merged.report, ...remarksOf(parts) }) },
+      { ...costs, store, flags, choice, running, selected: whole.selected, samples: conclusion.aggregate.samples },
+    );
     storeReport(store, report, REPORT_FILES);
     return { folder: store.folder, report, exitCode, scenarios: whole.selected.map(({ ref }) => ref) };
   } finally {

@@ -5,6 +5,8 @@ import type { RunLine } from "../../campaign/store/run-line.ts";
 import { compareSeeds } from "../../campaign/runs/seed-order.ts";
 import { shellFlag, shellPath } from "../../runtime/shell.ts";
 import { corpusLine } from "./corpus.ts";
+import { costLines } from "./costs.ts";
+import { baselineLines } from "./kinds.ts";
 import { progressReporter, type Reporter, type Terminal } from "./reporters.ts";
 import { counted, grouped, table } from "./style.ts";
 import { formatSummary, gapLines } from "./summary.ts";
@@ -65,6 +67,8 @@ export function coreReporter(terminal: Terminal, folder: string | undefined, has
             "",
             ...executedAgain(report),
             ...(hasOwnSeeds || report.base !== null ? corpusLine(report) : []),
+            ...baselineLines(report),
+            ...costLines(report),
             ...gapLines(report, wish).map((line) => style.yellow(line)),
             `${style.green.bold("held")}: ${countsLine(report)}`,
             "",

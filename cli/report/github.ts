@@ -10,6 +10,7 @@ import type { ScenarioPlace } from "../../campaign/scenario-place.ts";
 import { controlText } from "../../campaign/failures/control-findings.ts";
 import { printable } from "../../runtime/printable.ts";
 import { corpusConcerns, corpusLine } from "./corpus.ts";
+import { COST_HEADS, costCells, costLines, limitText } from "./costs.ts";
 import { baselineLines, failureKinds, remarksOf, shareText } from "./kinds.ts";
 import { counted, grouped } from "./style.ts";
 import { notRunLines, skippedLines } from "./not-run.ts";
@@ -33,6 +34,7 @@ export const MESSAGE_MAX = 4096;
 export const SUMMARY_BYTES_MAX: number = 1024 * 1024;
 const UNKNOWNS_SHOWN_MAX = 5;
 const KINDS_SHOWN_MAX = 50;
+const COSTS_SHOWN_MAX = 300;
 const REASON_MAX = 300;
 
 /** A failure of each kind, as GitHub and a person need it. */
@@ -50,6 +52,7 @@ export function githubAnnotations(report: CampaignReport, wish: GithubWish): str
 
 function errorsOf(report: CampaignReport, wish: GithubWish): Finding[] {
   const { differed } = report.determinism;
+  const overLimit = limitText(report);
   return [
     ...(differed === 0
       ? []
@@ -60,6 +63,7 @@ function errorsOf(report: CampaignReport, wish: GithubWish): Finding[] {
           ),
         ]),
     ...findingsOf(report, wish),
+    ...(overLimit === null ? [] : [{ title: overLimit, lines: costLines(report), place: null }]),
   ];
 }
 
@@ -76,9 +80,10 @@ export function githubSummary(report: CampaignReport, wish: GithubWish): string 
       "\n",
     ),
     ...kindRows(report, wish),
-    ...[...corpusLine(report), ...baselineLines(report), ...concernsOf(report, wish)].map(
+    ...[...corpusLine(report), ...baselineLines(report), ...costLines(report), ...concernsOf(report, wish)].map(
       (text) => `- ${plainMarkdown(text.trim())}`,
     ),
+    ...costTable(report),
   ];
   const findings = errorsOf(report, wish).map(({ title, lines }) => `### ${plainMarkdown(title)}\n\n${fenced(lines)}`);
   return withinBytes(head, findings);
@@ -111,6 +116,16 @@ function kindRows(report: CampaignReport, { replayCommand }: GithubWish): string
     "| --- | --- | --: | --: | --- | --- |",
   ];
   return rows.length === 0 ? [] : [[...head, ...rows].join("\n")];
+}
+
+/** It is folded unless a cost has changed. */
+function costTable({ costs }: CampaignReport): string[] {
+  if (costs === undefined || costs.rows.length === 0) return [];
+  const shown = costs.rows.slice(0, COSTS_SHOWN_MAX);
+  const rows = shown.map((row) => costCells(row, costs.limit).map(plainMarkdown).join(" | "));
+  const table = [COST_HEADS.join(" | "), "--- | --- | --: | --: | --: | --: | ---", ...rows].map(tableRow).join("\n");
+  const title = `${shown.length} of ${counted(costs.rows.length, "cost")}`;
+  return [`<details${shown[0]?.change ? " open" : ""}><summary>${title}</summary>`, table, "</details>"];
 }
 
 /** What a green check would hide. */

@@ -10,6 +10,7 @@ import type { FailureReport, ScenarioReport } from "../../campaign/summary/aggre
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import { printable } from "../../runtime/printable.ts";
 import { remarkLines } from "./account.ts";
+import { costLines, limitText } from "./costs.ts";
 import { failureKinds, kindTable } from "./kinds.ts";
 import { skippedLines } from "./not-run.ts";
 import { counted } from "./style.ts";
@@ -20,7 +21,7 @@ type Counts = { readonly tests: number; readonly failures: number; readonly erro
 
 export function formatJunit(report: CampaignReport): string {
   const suites = report.scenarios.map((scenario) => ({ scenario, counts: countsOf(scenario) }));
-  const others = [...report.scenarios.flatMap(accountSuite), vacuousSuite(report.vacuous ?? [])];
+  const others = [...report.scenarios.flatMap(accountSuite), vacuousSuite(report.vacuous ?? []), ...costSuite(report)];
   const sum = (pick: (counts: Counts) => number): number =>
     [...suites, ...others].reduce((all, { counts }) => all + pick(counts), 0);
   // Jenkins has no place for what was skipped in all: junit.xsd.
@@ -45,6 +46,15 @@ function accountSuite({ name, account }: ScenarioReport): { counts: Counts; text
   const remarks = `    <system-out>${escapeText(remarkLines(account).join("\n"))}</system-out>\n`;
   const text = `  <testsuite name="${title}" ${attributes(counts)} time="0.000">\n${cases.join("")}${remarks}  </testsuite>\n`;
   return [{ counts, text }];
+}
+
+function costSuite(report: CampaignReport): { counts: Counts; text: string }[] {
+  const message = limitText(report);
+  if (message === null) return [];
+  const counts = { tests: 1, failures: 1, errors: 0, skipped: 0 };
+  const failure = `<failure message="${escapeAttribute(message)}">${escapeText(costLines(report).join("\n"))}</failure>`;
+  const only = `    <testcase classname="costs" name="--cost-limit" time="0.000">${failure}</testcase>\n`;
+  return [{ counts, text: `  <testsuite name="costs" ${attributes(counts)} time="0.000">\n${only}  </testsuite>\n` }];
 }
 
 function vacuousSuite(reasons: readonly string[]): { counts: Counts; text: string } {

@@ -8,6 +8,7 @@ import type { RunOutcome, RunResult } from "../../run/result.ts";
 import { formatTraceRecord } from "../../sim/trace.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { clientsIn } from "./client-names.ts";
+import { runCostLines } from "./costs.ts";
 import { episodeLines, episodeRemarks } from "./episodes.ts";
 import { type FailureText, formatFailure } from "./failure.ts";
 import type { Terminal } from "./reporters.ts";
@@ -30,6 +31,7 @@ export function printRun(
   const { result } = outcome;
   if (terminal.isVerbose) printTrace(terminal, outcome);
   if (hasStory && !terminal.isQuiet) printStory(terminal, outcome, text.scenario);
+  if (terminal.isVerbose) for (const line of runCostLines(result.costs ?? {})) terminal.out(`${line}\n`);
   printVerdict(
     terminal,
     text,

@@ -12,6 +12,7 @@ import { limitWarnings } from "../../run/production-limits.ts";
 import { accountLines } from "./account.ts";
 import { codeCoverageLines } from "./code-coverage.ts";
 import { corpusConcerns, corpusLine } from "./corpus.ts";
+import { costLines } from "./costs.ts";
 import { episodeLines, isRealTime } from "./episodes.ts";
 import { baselineLines, remarksOf, shareText } from "./kinds.ts";
 import { notRunLines, skippedLines } from "./not-run.ts";
@@ -69,6 +70,7 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
     ...together([...(hasCorpus ? corpusLine(report) : []), ...corpusConcerns(report, wish.command)]),
     ...together(knownLines(report)),
     ...together(baselineLines(report)),
+    ...costLines(report),
     ...gapLines(report, wish).map((line) => style.yellow(line)),
     ...report.scenarios.flatMap((scenario) => unknownLines(scenario, style, replayCommand)),
     ...places,

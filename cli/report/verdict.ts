@@ -5,6 +5,7 @@ import { ENTRY_PROPERTY } from "../../campaign/corpus/report.ts";
 import type { MissCode } from "../../nemesis/index.ts";
 import { UNSUPPORTED_PROPERTY } from "../../run/verdict/denials.ts";
 import { shellFlag } from "../../runtime/shell.ts";
+import { limitText } from "./costs.ts";
 import { isRealTime } from "./episodes.ts";
 import { MISS_REASONS } from "./statistics.ts";
 import { counted } from "./style.ts";
@@ -41,7 +42,7 @@ export function verdictLines(report: CampaignReport, style: ChalkInstance): stri
   const vacuous = (report.vacuous ?? []).map(withoutCodes);
   const reasons = vacuous.map((reason) => style.yellow(`unknown: ${reason}`));
   const head = interrupted === true ? "interrupted: " : "";
-  const counts = countsLine(report);
+  const counts = [limitText(report) ?? [], countsLine(report)].flat().join("; ");
   if (verdict !== "unknown")
     return [...reasons, `${head}${(verdict === "held" ? style.green : style.red).bold(verdict)}: ${counts}`];
   if (determinism.differed > 0) {

@@ -46,12 +46,21 @@ export async function withProfile(scenario: Scenario, execute: Execute): Promise
   if (!needsProfile(scenario)) return scenario;
   const known = learned.get(scenario);
   if (known !== undefined) return known;
-  const profile = await learn(scenario, execute);
-  const about = "length of the chaos phase, in simulated microseconds; fitted to the programs";
-  const chaosUs = { kind: "integer", ...profile.chaosUs, isExtensible: true, about } as const;
-  const fitted = { ...scenario, settings: { chaosUs, ...scenario.settings }, faults: { ...scenario.faults, profile } };
+  const fitted = fittedTo(scenario, await learn(scenario, execute));
   learned.set(scenario, fitted);
   return fitted;
+}
+
+/** A comparison of costs passes the profile of its baseline. */
+export function fittedTo(scenario: Scenario, profile: Profile): Scenario {
+  const about = "length of the chaos phase, in simulated microseconds; fitted to the programs";
+  const chaosUs = { kind: "integer", ...profile.chaosUs, isExtensible: true, about } as const;
+  return { ...scenario, settings: { chaosUs, ...scenario.settings }, faults: { ...scenario.faults, profile } };
+}
+
+/** Undefined until this process has learned it. */
+export function learnedProfile(scenario: Scenario): Profile | undefined {
+  return learned.get(scenario)?.faults.profile;
 }
 
 async function learn({ script: _, ...scenario }: Scenario, execute: Execute): Promise<Profile> {

@@ -6,6 +6,7 @@ import { withPresumedExports } from "../actions/presumed.ts";
 import { invalidVerdict } from "../checks.ts";
 import { insightOf } from "../clients/call-order.ts";
 import { hasFinalOperations } from "../clients/completion.ts";
+import { costsOf, inputHashOf } from "../costs/costs.ts";
 import { around } from "../extension.ts";
 import { LEAK_PROPERTY } from "../leaks.ts";
 import type { NodeState, ResolvedInput, RunOutcome, RunResult } from "../result.ts";
@@ -124,6 +125,8 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Endi
     ...(states === null ? {} : { states }),
     ...(aiming === null ? {} : { aimed: aiming.coverage() }),
     counts: { ...judged.counts, messages: control.network.datagramsSent },
+    costs: costsOf(run, history, windows),
+    inputHash: inputHashOf(run.drawn),
     ...(validation === null ? {} : { specification: validation.result() }),
     ...(world.programs.size === 0 ? {} : { programs: Object.fromEntries(world.programs) }),
     input: { ...input, plan },

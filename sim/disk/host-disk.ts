@@ -52,6 +52,8 @@ const GUEST_CAPACITY_BYTES = 64 * 1024 * 1024 * 1024;
 export class HostDisk {
   readonly hostName: string;
   readonly options: DiskOptions;
+  /** The syncs and reads that have completed, and the bytes of the writes. */
+  readonly usage: { syncs: number; reads: number; written: number } = { syncs: 0, reads: 0, written: 0 };
   readonly #kernel: Kernel;
   readonly #consumer: Consumer;
   readonly #queue: ServiceQueue;
@@ -452,6 +454,9 @@ export class HostDisk {
     const kernel = this.#kernel;
     const outcome =
       failure === null ? 0 : failure.code.charCodeAt(1) * 256 + failure.code.charCodeAt(failure.code.length - 1);
+    if (kind === KINDS.write || kind === KINDS.append) this.usage.written += failure === null ? length : 0;
+    else if (kind === KINDS.read) this.usage.reads++;
+    else if (isSync(kind)) this.usage.syncs++;
     kernel.note(kind.code ^ outcome);
     kernel.note(operation.pathHash ^ avalanche(length));
     if (kernel.isTracing) {

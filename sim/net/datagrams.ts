@@ -14,6 +14,7 @@ import { noteContact } from "./contacts.ts";
 import { flipBits } from "./damage.ts";
 import type { Group, GroupOptions, GroupSocket } from "./groups.ts";
 import { type Link, makePacket, type Packet, type Protocol, removeFromFlight } from "./link.ts";
+import type { Meter } from "./meter.ts";
 import { type DatagramPort, freePort, type NetHost, PORT_DYNAMIC_MIN, PORT_MAX, variesPorts } from "./net-host.ts";
 import type { Effective } from "./rule.ts";
 import { Snapshot } from "./snapshot.ts";
@@ -47,6 +48,7 @@ export class Datagrams implements Protocol {
   /** If set, a datagram above DATAGRAM_BYTES_MAX is reported here and not sent. */
   onOversized: ((datagram: Oversized) => void) | null = null;
   checkCodec: CheckCodec | null = null;
+  meter: Meter | null = null;
   readonly watchers: OnDelivery[] = [];
   /** The datagram that the triggers are being offered, if its codec describes it. */
   offered: Packet | null = null;
@@ -163,6 +165,7 @@ export class Datagrams implements Protocol {
     host.datagramBytesSent += sizeBytes;
     const packet = makePacket(this, link.flow, sizeBytes, message, port, to.port);
     packet.snapshot = snapshot;
+    this.meter?.onDatagram(typeOf(packet), sizeBytes);
     if (kernel.isDeepChecking) checkSize(packet, codec, message);
     const receiver = snapshot && portOf(link, to.port);
     if (snapshot && receiver) {

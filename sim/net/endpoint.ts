@@ -13,6 +13,7 @@ import { type ActiveFault, type EventId, type EventKind, type Kernel, PURPOSE, t
 import { Commands } from "./commands.ts";
 import { KeepAlive } from "./keep-alive.ts";
 import type { Flow } from "./link.ts";
+import type { Meter } from "./meter.ts";
 import type { NetHost } from "./net-host.ts";
 import type { ProcessSide } from "./process-side.ts";
 import { ReceiveSide } from "./receive-side.ts";
@@ -27,6 +28,7 @@ export type EndpointContext = {
   readonly options: StreamOptions;
   /** In place of `options.sendBufferBytes`, for an endpoint that follows Linux. */
   readonly linuxSendBufferBytes: number;
+  readonly meter?: Meter | null;
   transmit(endpoint: Endpoint, kind: SegmentKind, seq: number, bytes: Uint8Array | null): void;
   /** The handshake is done. */
   opened(endpoint: Endpoint): void;
@@ -168,6 +170,7 @@ export class Endpoint {
     }
     if (this.#state !== "open" || this.#sendSide.isEnding) return false;
     if (bytes.length > 0) {
+      this.#context.meter?.onWrite(this.start, bytes);
       // A Buffer's `slice` does not copy.
       this.#sendSide.queue(behavioursOn(this.#context.kernel).copiesBuffers ? new Uint8Array(bytes) : bytes.slice());
       this.#flush();

@@ -13,6 +13,7 @@ import { type HalfOpen, halfOpenOf, type Unanswered, unansweredOf } from "./cont
 import { keepingContexts } from "./contexts.ts";
 import { type CheckCodec, describedName, Datagrams, type OnDelivery, type Oversized } from "./datagrams.ts";
 import { withIsolation } from "./isolation.ts";
+import type { Meter } from "./meter.ts";
 import { makeNetHost, type NetHost } from "./net-host.ts";
 import { LINK_DEFAULT, type LinkProperties } from "./properties.ts";
 import { PORT_DYNAMIC_MIN } from "./net-host.ts";
@@ -119,6 +120,12 @@ export class Network {
   /** Calls back with each datagram and the codecs of both ends, before its sender has changed it. */
   checkCodecsWith(check: CheckCodec): void {
     this.#datagrams.checkCodec = check;
+  }
+
+  /** Tells the meter of everything that programs send. */
+  measureWith(meter: Meter): void {
+    this.#datagrams.meter = meter;
+    this.#streams.meter = meter;
   }
 
   /** Drops every datagram that is too large for UDP, and calls back for each. */

@@ -21,6 +21,7 @@ import { Breaks } from "./breaks.ts";
 import { noteContact } from "./contacts.ts";
 import { Endpoint, type EndpointContext, type EndpointStart } from "./endpoint.ts";
 import { type Flow, type Link, makeFlow, makePacket, type Packet, type Protocol } from "./link.ts";
+import type { Meter } from "./meter.ts";
 import { freePort, type NetHost, PORT_DYNAMIC_MIN, PORT_MAX, variesPorts } from "./net-host.ts";
 import { makeProcessSide, nextTelling, takeTelling, traceTelling } from "./process-side.ts";
 import {
@@ -54,6 +55,7 @@ export class Streams implements Protocol, EndpointContext {
   /** The connection whose data or command the triggers are being offered. */
   offered: Endpoint | null = null;
   acceptsInOrder = false;
+  meter: Meter | null = null;
   readonly #topology: Topology;
   readonly #wire: Wire;
   /** The upper limit of what a listener may ask for. */
@@ -120,6 +122,7 @@ export class Streams implements Protocol, EndpointContext {
     const timeoutUs = options?.timeoutUs ?? this.options.connectTimeoutUs;
     assertInteger(timeoutUs, 1, Number.MAX_SAFE_INTEGER, "timeoutUs");
     if (!behavioursOn(this.kernel).checksArguments) assertInteger(to.port, 1, PORT_MAX, "port");
+    this.meter?.onConnect(to.port);
     return new Promise((resolve, reject) => {
       const link = isPort(to.port) ? this.#topology.linkTo(host, to.host) : undefined;
       const localPort = link === undefined ? null : this.#choosePort(host, link, to.port, options?.localPort);

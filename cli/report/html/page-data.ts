@@ -274,6 +274,14 @@ export type CampaignPage = {
   readonly notes?: readonly string[];
   /** Reachability properties that no run reached. */
   readonly missed: readonly string[];
+  readonly costs?: PageCosts;
+};
+
+export type PageCosts = {
+  readonly baseline: string;
+  readonly limit: number | undefined;
+  readonly heads: readonly string[];
+  readonly rows: readonly { readonly cells: readonly string[]; readonly ratio: number; change: string | undefined }[];
 };
 
 export type PageData = RunPage | CampaignPage;

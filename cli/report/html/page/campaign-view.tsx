@@ -5,6 +5,7 @@ import type { JSX } from "preact";
 import { counted, grouped } from "../../../../runtime/numbers.ts";
 import type { CampaignPage, CampaignPageFinding, CampaignPageScenario } from "../page-data.ts";
 import { AccountView } from "./account-view.tsx";
+import { CostsView } from "./costs-view.tsx";
 import { EpisodesView } from "./episodes-view.tsx";
 
 export function CampaignView({ page }: { readonly page: CampaignPage }): JSX.Element {
@@ -37,6 +38,7 @@ export function CampaignView({ page }: { readonly page: CampaignPage }): JSX.Ele
         {missed.length > 0 && <p>Never reached, and so not tested: {missed.join(", ")}</p>}
       </header>
       {scenarios.length > 0 && <Scenarios page={page} />}
+      {page.costs && <CostsView costs={page.costs} />}
       <Faults page={page} />
       <Marks page={page} />
     </>

@@ -1,0 +1,122 @@
+/**
+ * Compares the costs of each seed with its own earlier costs. Seeds differ tenfold, so only ratios within a seed count.
+ * A harmless edit makes each run take another course, and then a ratio is as likely as its inverse.
+ */
+import { type CostKind, costNamed } from "../../run/costs/kinds.ts";
+import type { Sample } from "./samples.ts";
+
+/** One cost of one scenario. */
+export type CostRow = {
+  readonly scenario: string;
+  /** Its name in `RunResult.costs`, or "marks" and the name of a mark. */
+  readonly cost: string;
+  /** The number of seeds that have this cost. */
+  readonly seeds: number;
+  /** The means over those seeds, for each successful operation if the cost grows with their number. */
+  readonly before: number;
+  readonly after: number;
+  /** The geometric mean of the seeds' ratios. */
+  readonly ratio: number;
+  /** The seed that shows the change best. */
+  readonly seed: string;
+  /** Absent if chance may explain the ratio. "new": the baseline has no cost of this subject, which may be renamed. */
+  readonly change?: "more" | "less" | "new";
+};
+
+export type Pair = { readonly before: Sample; readonly after: Sample };
+
+/** With fewer seeds that differ, even all in one direction are too likely. */
+export const SEEDS_MIN = 8;
+/** The accepted chance of reporting any change although there is none. */
+const ERROR_MAX = 0.02;
+/** In the test, one seed counts as at most this ratio, so that an outlier neither hides a change nor makes one. */
+const LOG_RATIO_MAX = Math.log(4);
+/** A smaller change is not worth a line, however certain it is. */
+export const RATIO_MIN = 1.05;
+
+/** The largest changes come first, and then the other costs. */
+export function compareCosts(pairsOf: ReadonlyMap<string, readonly Pair[]>, ratioMin: number = RATIO_MIN): CostRow[] {
+  const all = [...pairsOf].flatMap(([scenario, pairs]) => {
+    const names = new Set(pairs.flatMap(({ before, after }) => Object.keys({ ...before.costs, ...after.costs })));
+    return [...names].sort().flatMap((cost) => measure(scenario, cost, pairs) ?? []);
+  });
+  // Bonferroni's correction: each cost that is tested is another chance of a false report.
+  const tests = all.filter(({ chance }) => chance < 1).length;
+  const rows = all.map(({ row, chance, isNew }): CostRow => {
+    const isChanged = chance < 1 && chance * tests < ERROR_MAX && Math.max(row.ratio, 1 / row.ratio) >= ratioMin;
+    return isChanged ? { ...row, change: isNew ? "new" : row.ratio > 1 ? "more" : "less" } : row;
+  });
+  const sizeOf = ({ ratio, change }: CostRow): number => (change === undefined ? 0 : Math.max(ratio, 1 / ratio));
+  return rows.sort((x, y) => sizeOf(y) - sizeOf(x));
+}
+
+type Measured = { readonly row: CostRow; readonly chance: number; readonly isNew: boolean };
+
+function measure(scenario: string, cost: string, pairs: readonly Pair[]): Measured | null {
+  const kind = costNamed(cost);
+  const points = kind === undefined ? [] : pairs.flatMap((pair) => pointOf(pair, cost, kind) ?? []);
+  if (points.length === 0) return null;
+  const logRatio = meanOf(points.map(({ log }) => log));
+  // A seed with a typical ratio and much of the cost shows more than one with an extreme ratio of small values.
+  const showing = points.filter(({ log }) => log * logRatio >= 0.99 * logRatio * logRatio);
+  const { seed } = showing.reduce((best, each) => (each.growth > best.growth ? each : best), showing[0] ?? points[0]!);
+  const before = rounded(meanOf(points.map((each) => each.before)));
+  const after = rounded(meanOf(points.map((each) => each.after)));
+  return {
+    row: { scenario, cost, seeds: points.length, before, after, ratio: rounded(Math.exp(logRatio)), seed },
+    chance: chanceOf(points.filter(({ growth, log }) => growth > 0 && log !== 0)),
+    isNew: before === 0 && kind?.subject !== "",
+  };
+}
+
+/** `grain` is the uncertainty of a ratio of small counts, and `growth` the absolute difference in the whole run. */
+type Point = { seed: string; before: number; after: number; log: number; grain: number; growth: number };
+
+function pointOf({ before, after }: Pair, cost: string, kind: CostKind): Point | null {
+  const x = before.costs[cost] ?? 0;
+  const y = after.costs[cost] ?? 0;
+  if (kind.isOptional ? x === 0 || y === 0 : x + y === 0) return null;
+  const isDivided = kind.isPerOperation && before.operations > 0 && after.operations > 0;
+  const per = ({ operations }: Sample): number => (isDivided ? operations : 1);
+  const floored = (value: number): number => Math.max(value, kind.floor);
+  return {
+    seed: after.seed,
+    before: x / per(before),
+    after: y / per(after),
+    log: Math.log(floored(y) / per(after)) - Math.log(floored(x) / per(before)),
+    grain: kind.floor / floored(Math.min(x, y)),
+    growth: Math.abs(y - x),
+  };
+}
+
+/** A two-sided t-test of the logarithms. The seeds without a difference are left out: a change may affect only some. */
+function chanceOf(points: readonly Point[]): number {
+  const { length } = points;
+  if (length < SEEDS_MIN) return 1;
+  const logs = points.map(({ log }) => Math.max(-LOG_RATIO_MAX, Math.min(LOG_RATIO_MAX, log)));
+  const mean = meanOf(logs);
+  const variance = (meanOf(logs.map((log) => (log - mean) * (log - mean))) * length) / (length - 1);
+  const grain = meanOf(points.map((each) => each.grain));
+  return tailOfStudent(Math.abs(mean) / Math.sqrt(Math.max(variance, grain * grain) / length), length - 1);
+}
+
+/** The chance of a value beyond t or -t (Abramowitz and Stegun, 26.7.3 and 26.7.4). */
+export function tailOfStudent(t: number, freedom: number): number {
+  const angle = Math.atan(t / Math.sqrt(freedom));
+  const cosine = Math.cos(angle);
+  const isOdd = freedom % 2 === 1;
+  let sum = 0;
+  for (let power = Number(isOdd), term = isOdd ? cosine : 1; power <= freedom - 2; power += 2) {
+    sum += term;
+    term *= (cosine * cosine * (power + 1)) / (power + 2);
+  }
+  return Math.max(0, 1 - (isOdd ? (2 / Math.PI) * (angle + Math.sin(angle) * sum) : Math.sin(angle) * sum));
+}
+
+function meanOf(values: readonly number[]): number {
+  return values.reduce((sum, value) => sum + value, 0) / values.length;
+}
+
+function rounded(value: number): number {
+  return Number(value.toPrecision(4));
+}

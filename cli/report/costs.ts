@@ -1,0 +1,80 @@
+/** The costs of a run, and their comparison with a baseline, in words. */
+import type { CostRow } from "../../campaign/costs/compare.ts";
+import { type CostReport, isOverLimit } from "../../campaign/costs/conclude.ts";
+import { costNamed } from "../../run/costs/kinds.ts";
+import type { Counts } from "../../run/result.ts";
+import { counted, grouped, table } from "./style.ts";
+
+type Report = { readonly costs?: CostReport | undefined };
+
+const CHANGES_MAX = 3;
+const OMISSIONS_MAX = 2;
+
+/** At most three lines: what rose, what fell, and what was not compared. */
+export function costLines({ costs }: Report): string[] {
+  if (costs === undefined) return [];
+  const { baseline, limit, scenarios, rows } = costs;
+  const seeds = scenarios.reduce((sum, each) => sum + each.seeds, 0);
+  const risen = ["more", "new"].flatMap((wanted) => rows.filter(({ change }) => change === wanted));
+  const fallen = rows.filter(({ change }) => change === "less");
+  const changes = [risen, fallen].filter(({ length }) => length > 0).map((some) => changesText(some, limit));
+  const [first = `no change in ${counted(rows.length, "cost")}`, ...others] = changes;
+  const compared = seeds === 0 ? [] : [`${first} (${counted(seeds, "seed")})`, ...others];
+  return [...compared, ...omissionsText(scenarios)].map((text) => `costs against ${baseline}: ${text}`);
+}
+
+/** Why the limit has failed the campaign; null if it has not. */
+export function limitText({ costs }: Report): string | null {
+  const over = costs?.rows.filter((row) => isOverLimit(row, costs.limit)) ?? [];
+  return over.length === 0 ? null : `${counted(over.length, "cost")} rose above the limit of ${costs?.limit}`;
+}
+
+/** One change of each kind comes before a second, which often has the same cause. */
+function changesText(rows: readonly CostRow[], limit: number | undefined): string {
+  const groupOf = ({ scenario, cost }: CostRow): string => `${scenario} ${costNamed(cost)?.kind.replace(/.*Us$/, "")}`;
+  const isFirst = (row: CostRow): boolean => row === rows.find((other) => groupOf(other) === groupOf(row));
+  const rankOf = (row: CostRow): number => Number(isFirst(row)) + 2 * Number(isOverLimit(row, limit));
+  const shown = rows.toSorted((x, y) => rankOf(y) - rankOf(x)).slice(0, CHANGES_MAX);
+  const texts = shown.map((row, i) => {
+    const subject = row.scenario === shown[i - 1]?.scenario ? "" : `${row.scenario} has `;
+    const amount = row.change === "new" ? "new" : `${ratioText(row.ratio)} times the`;
+    return `${subject}${amount} ${costText(row.cost)} (seed ${row.seed})`;
+  });
+  return [...texts, ...(rows.length > shown.length ? [`and ${rows.length - shown.length} more`] : [])].join(", ");
+}
+
+function omissionsText(scenarios: CostReport["scenarios"]): string[] {
+  const texts = scenarios.flatMap(({ name, seeds, omission }) =>
+    omission === undefined ? [] : `${name} was ${seeds === 0 ? "not" : "partly"} compared: ${omission}`,
+  );
+  const more = texts.length > OMISSIONS_MAX ? [`${texts.length - OMISSIONS_MAX} more in report.json`] : [];
+  return texts.length === 0 ? [] : [[...texts.slice(0, OMISSIONS_MAX), ...more].join("; ")];
+}
+
+export const COST_HEADS: readonly string[] = ["scenario", "cost", "before", "after", "ratio", "seeds", "change"];
+
+export function costCells(row: CostRow, limit: number | undefined): string[] {
+  const { scenario, cost, before, after, ratio, seeds, seed, change } = row;
+  const name = `${costText(cost)}${costNamed(cost)?.isPerOperation ? " per operation" : ""}`;
+  const remark = change === undefined ? "" : `${isOverLimit(row, limit) ? "above the limit" : change}: seed ${seed}`;
+  return [scenario, name, valueText(cost, before), valueText(cost, after), ratioText(ratio), `${seeds}`, remark];
+}
+
+export function runCostLines(costs: Counts): string[] {
+  const rows = Object.entries(costs).map(([name, value]) => [costText(name), valueText(name, value)]);
+  return rows.length === 0 ? [] : ["costs:", ...table(rows).map((line) => `  ${line}`)];
+}
+
+function costText(cost: string): string {
+  return costNamed(cost)?.text ?? cost;
+}
+
+function valueText(cost: string, value: number): string {
+  const isTime = costNamed(cost)?.kind.endsWith("Us") === true;
+  const shown = isTime ? value / 1000 : value;
+  return `${shown >= 100 ? grouped(shown) : Number(shown.toPrecision(3))}${isTime ? " ms" : ""}`;
+}
+
+function ratioText(ratio: number): string {
+  return ratio < 0.1 ? ratio.toPrecision(2) : ratio.toFixed(ratio < 2 ? 2 : 1);
+}
