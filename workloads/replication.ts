@@ -43,7 +43,7 @@ export function statesConverge(
   ];
   const groups = (): string[][] => sides.map(membersOf).filter(({ length }) => length > 1);
   const applies = (): boolean => {
-    const alone = servers.filter((host) => offers(host) && sides.some((side) => `${side}` === host));
+    const alone = servers.filter((host) => offers(host) && sides.some((side) => side.length === 1 && side[0] === host));
     if (alone.length > 0 && servers.filter(offers).length > 1)
       warn(`state() is compared only between servers of the same program: ${alone.join(", ")} went unchecked`);
     return groups().length > 0;
