@@ -13,7 +13,10 @@ export async function readCli(
   const help = await helpOf(words);
   const cli = { [words.join(" ")]: argumentsOf(help) };
   const command = new RegExp(`^ {2}${["seedbed", ...words].join(" ")} ([a-z][\\w-]*)`, "gm");
-  for (const [, name] of help.matchAll(command)) Object.assign(cli, await readCli(helpOf, [...words, name!]));
+  const inFull = [...help.matchAll(command)].map(([, name]) => name!);
+  const groups = help.split("\nMore commands:\n")[1]?.split("\n\n")[0]?.split("\n") ?? [];
+  const byName = groups.flatMap((line) => line.split(/ {2,}/).at(-1)!.split(", "));
+  for (const name of [...inFull, ...byName]) Object.assign(cli, await readCli(helpOf, [...words, name]));
   return cli;
 }
 
