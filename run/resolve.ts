@@ -18,7 +18,7 @@ import { ScenarioError } from "./definition/scenario-error.ts";
 import { HOSTS_MAX } from "./definition/setting-rules.ts";
 import { olderSettings, resolveSettings, SettingError, type Settings, settingsSpec } from "./settings.ts";
 import { stormOf } from "./definition/storm-settings.ts";
-import { affordableLoads, drawsFromProfile, fittingOf, longerChaos, needsProfile } from "./fitted/draws.ts";
+import { drawsFromProfile, fittedSettings, fittingOf, longerChaos, needsProfile } from "./fitted/draws.ts";
 import { chaosEndUs, SETUP_US, scriptUs } from "./timeline.ts";
 import { Random } from "../sim/random.ts";
 import { quoted, UsageError, WorkloadError } from "../runtime/errors.ts";
@@ -68,12 +68,8 @@ function settingsOf(scenario: Scenario, input: RunInput, hasPlan = input.plan !=
       `scenario ${scenario.name} has timing: "auto". Pass the result of await learnTiming(scenario) instead.`,
     );
   const isStored = plan !== undefined && workload !== undefined && ALWAYS_STORED.every((name) => name in settings);
-  const { longUs, extendedUs: chaosUs = longUs } = longerChaos(scenario, seed);
-  const implied = isStored
-    ? olderSettings(scenario)
-    : { ...(chaosUs && { chaosUs }), ...affordableLoads(scenario, input) };
-  const held = { ...implied, ...settings };
-  return resolveSettings(scenario, seed, held, isStored ? "stored input" : hasPlan ? "plan" : "nothing");
+  if (!isStored) return fittedSettings(scenario, input, hasPlan);
+  return resolveSettings(scenario, seed, { ...olderSettings(scenario), ...settings }, "stored input");
 }
 
 export type Parts = { readonly parts: ResolvedInput; readonly error: unknown; readonly runError: RunError | null };

@@ -53,6 +53,11 @@ export type Setting =
        * afford. Shrinking keeps it.
        */
       readonly isLoad?: boolean;
+      /**
+       * Its values are percentages of the usual number of operations. With `timing: "auto"`, they also scale the chaos
+       * phase, and each entry of `of` gets about the same share of a campaign's events. Only the largest gets a load.
+       */
+      readonly isSize?: boolean;
       readonly about: string;
     };
 

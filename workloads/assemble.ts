@@ -24,7 +24,7 @@ import {
 } from "./definition.ts";
 import { unselected, withEdition, withFirstRuns } from "./edition.ts";
 import { faultsOf, isRedis, type Kills, providedHosts, testsOnlyClients } from "./faults.ts";
-import { allowingBacklog, type Loaded, loadSettings } from "./load.ts";
+import { allowingBacklog, type Loaded, loadSettings, runSizes, sizeSetting } from "./load.ts";
 import { type Logged, loggerOf } from "./logged-calls.ts";
 import { viewOf } from "./offers.ts";
 import { type Contract, Participant } from "./participant.ts";
@@ -86,6 +86,7 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
   };
   const others = (names: readonly string[], own: string): string[] => names.filter((name) => name !== own);
   const given = passedOn(definition);
+  const sizes = runSizes(definition, parts);
   const logger = loggerOf(untyped, parts);
   const client: Scenario["client"] = (host, context) => {
     const neighbors = { peers: others(context.clients, host.name), servers: isCluster ? [] : context.nodes };
@@ -151,7 +152,7 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
       .map((host) => `crashes: ${host}`)
       .concat(given.acceptedGaps ?? []),
     settings: {
-      ...withFirstRuns(definition, {
+      ...withFirstRuns(definition, sizes, {
         nodes: only(
           isCluster ? participants : typeof servers === "number" ? servers : programs.size,
           "number of nodes",
@@ -165,8 +166,9 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
         // The other workloads observe each call to its end, however late that is.
         ...(parts.scenario.checks && settingFor("checksLateAnswers")),
         ...(isLibrary && { storm: FEW_STORMS }),
-        ...loadSettings(parts, isLibrary),
-        ...(stress && stressSettings(parts)),
+        runSize: sizeSetting(sizes),
+        ...loadSettings(definition, parts, isLibrary),
+        ...(stress && stressSettings(definition, parts, sizes)),
         ...parts.scenario.settings,
         ...(latency && { latencyUs: LATENCIES[latency] }),
       }),

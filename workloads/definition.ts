@@ -90,9 +90,15 @@ const PASSED = [
 export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[number]>> & {
   /**
    * Selects the defaults that this release recommends. Set it in every new test. With "0.8", `stress` and
-   * `hasProductionLimits` default to true, and a call that throws or never returns fails a run without faults.
+   * `hasProductionLimits` default to true, a call that throws or never returns fails a run without faults, and most
+   * runs are small.
    */
   readonly edition?: "0.8";
+  /**
+   * About how many calls each participant makes in every run. The chaos phase is scaled alike, and no run draws a load
+   * or a bulk. Default: the workload's usual number, and with an `edition` also fewer.
+   */
+  readonly calls?: number;
   /**
    * The errors that are correct even without a fault. Each entry is searched for in an error's name, message, code and
    * causes, and in a text such as "take() threw Error: empty".
@@ -151,6 +157,7 @@ export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[numbe
 
 export const TIMEOUT_US = 2_000_000;
 export const WITHIN_US = 120_000_000;
+const CALLS_MAX = 10_000;
 
 export function passedOn(definition: object): Partial<Scenario> {
   return Object.fromEntries(Object.entries(definition).filter(([name]) => PASSED.some((each) => each === name)));
@@ -178,6 +185,7 @@ const NESTED: { readonly [path: string]: z.ZodRawShape } = {
 const COMMON = {
   ...Object.fromEntries(PASSED.map((name) => [name, z.unknown().optional()])),
   edition: z.enum(Object.keys(EDITIONS)).optional(),
+  calls: z.int().min(1).max(CALLS_MAX).optional(),
   expectedErrors: z.array(z.custom(isPattern, "expected a regular expression, or a text that is not empty")).optional(),
   mayWait: z.array(z.string()).optional(),
   server: program.optional(),

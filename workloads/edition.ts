@@ -3,22 +3,26 @@ import { CALLS_SUCCEED } from "../run/calls/accounting.ts";
 import { COMMON_SETTINGS, type Setting, type SettingsSpec, type SettingValue } from "../run/settings.ts";
 import { EDITIONS } from "../sim/behaviours.ts";
 import type { Definition } from "./definition.ts";
+import type { RunSizes } from "./load.ts";
 import type { LeftOut } from "./stress.ts";
 
+type FirstRuns = { readonly [setting: string]: { readonly [run: number]: SettingValue } };
+
 /**
- * Only a run without faults can blame a call for an error or a hang, and a short campaign would often draw none. So four
- * of its first 20 runs have no faults, each with another kind of concurrency.
+ * A campaign begins with small runs, whose failures come soon and are easy to read. Only a run without faults can blame
+ * a call for an error or a hang, and a short campaign would often draw none. So four of its first 20 runs have no
+ * faults, each with another kind of concurrency. The first has no bursts, which would excuse a timeout.
  */
-const FIRST_RUNS: { readonly [setting: string]: { readonly [run: number]: SettingValue } } = {
+const firstRuns = ({ small, medium, full }: RunSizes): FirstRuns => ({
+  runSize: { ...[small, small, medium, small, small, medium, small, medium, small, full], 12: full },
   hasFaults: { 2: false, 7: false, 12: false, 17: false },
   healing: { 2: "all", 7: "all", 12: "all", 17: "all" },
-  hasBursts: { 2: true, 7: false, 12: true },
-  isOpenLoop: { 7: false, 12: true },
-  hasVolleys: { 7: true },
-  hasBulk: { 2: false, 7: false, 12: false },
-  hasOneWriter: { 2: false },
-  isShort: { 2: false, 7: false, 12: false },
-};
+  hasBursts: { 2: false, 7: true, 12: true },
+  isOpenLoop: { 2: false, 12: true },
+  hasVolleys: { 2: true },
+  hasBulk: { ...Array<boolean>(10).fill(false), 12: false },
+  hasOneWriter: { 7: false },
+});
 
 /** The definition with its edition's value in each field that it leaves open. */
 export function withEdition<T extends Pick<Definition<never>, "edition">>(definition: T): T {
@@ -28,10 +32,15 @@ export function withEdition<T extends Pick<Definition<never>, "edition">>(defini
 }
 
 /** The workload's settings, with the edition's values for the first runs of a campaign. */
-export function withFirstRuns({ edition }: Pick<Definition<never>, "edition">, settings: SettingsSpec): SettingsSpec {
+export function withFirstRuns(
+  { edition }: Pick<Definition<never>, "edition">,
+  sizes: RunSizes,
+  settings: SettingsSpec,
+): SettingsSpec {
   if (edition === undefined) return settings;
   const all = Object.entries<Setting>({ hasFaults: COMMON_SETTINGS.hasFaults, ...settings });
-  const fixed = all.map(([name, it]) => [name, name in FIRST_RUNS ? { ...it, inRuns: FIRST_RUNS[name] } : it]);
+  const values = firstRuns(sizes);
+  const fixed = all.map(([name, it]) => [name, name in values ? { ...it, inRuns: values[name] } : it]);
   return Object.fromEntries(fixed);
 }
 

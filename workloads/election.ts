@@ -2,7 +2,7 @@ import type { PlainJson } from "../checkers/history.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { assemble, chaosFor } from "./assemble.ts";
 import type { Awaitable, Definition } from "./definition.ts";
-import { spread } from "./load.ts";
+import { READS, spread } from "./load.ts";
 import {
   HOLDER_FIELDS,
   HOLDER_SENTENCES,
@@ -38,6 +38,7 @@ export function election(definition: ElectionDefinition): Scenario {
     lastWrites: {},
     killsParticipants: true,
     isSerial: true,
+    usualCalls: READS,
     invoker: (participant) => {
       participant.host.spawn("election", () => follow(participant, tickUsOf(definition.overlapUs)));
       return () => isLeader(participant);
@@ -45,7 +46,7 @@ export function election(definition: ElectionDefinition): Scenario {
     scenario: {
       title: "one leader at a time",
       settings: chaosFor(definition?.overlapUs / 2 || 0),
-      operations: spread(5, () => ({ f: "read", value: null })),
+      operations: spread(READS, () => ({ f: "read", value: null })),
       targets: ["holder"],
       optionalMonitors: ["fencing-tokens"],
       watch: (control, context, options) => {

@@ -6,7 +6,7 @@ import type { Client, Floors, Scenario } from "../run/scenario.ts";
 import { type Parts, stepsOf } from "./assemble.ts";
 import { TIMEOUT_US } from "./definition.ts";
 import type { KeyValueDefinition, KeyValueFunctions } from "./models.ts";
-import { loadOf } from "./load.ts";
+import { loadOf, sized } from "./load.ts";
 import { OwnWrites, type Read, type Write } from "./own-writes.ts";
 import { type Participant, toJson } from "./participant.ts";
 import { type Poll, type Problem, polled, some } from "./polling.ts";
@@ -23,7 +23,7 @@ const WORDS = { begun: "begins to write", done: "has written", refused: "is refu
 export function eventualKeys(
   definition: KeyValueDefinition,
   floors: Floors,
-): Pick<Parts<KeyValueFunctions>, "invoker" | "scenario" | "hasOwnSchedule"> {
+): Pick<Parts<KeyValueFunctions>, "invoker" | "scenario" | "usualCalls" | "hasOwnSchedule"> {
   const readsOwn = definition.guarantee === "read-your-writes";
   const watch: Scenario["watch"] = (control, context, options) => {
     const writes = new Map<string, Write[]>();
@@ -53,6 +53,7 @@ export function eventualKeys(
     return { monitors, silently: [polled(stage, poll)], eventually: [polled(stage, poll)] };
   };
   return {
+    usualCalls: (KEYS * OPERATIONS_PER_KEY) / (definition.participants ?? 3),
     hasOwnSchedule: true,
     invoker: (participant) => invoker(participant, readsOwn),
     scenario: {
@@ -82,7 +83,8 @@ export function eventualKeys(
 /** One schedule for all participants, so that their calls on a key overlap. No later write repairs a retired key. */
 const operations: Scenario["operations"] = (random, { clients, settings }) => {
   const perKey = OPERATIONS_PER_KEY * loadOf({ settings });
-  const count = KEYS * perKey;
+  const keys = sized({ settings }, KEYS);
+  const count = keys * perKey;
   return Array.from({ length: count }, (_, i) => {
     const isWrite = random.chance(400_000);
     // A key is read ahead of its turn, so that caches hold it when a fault begins.
@@ -90,7 +92,7 @@ const operations: Scenario["operations"] = (random, { clients, settings }) => {
     const afterUs = random.chance(750_000)
       ? random.below(2 * settings.latencyUs + 1)
       : random.below(Math.ceil((8 * settings.chaosUs) / count));
-    const key = `k${Math.min(KEYS - 1, Math.floor(i / perKey) + ahead)}`;
+    const key = `k${Math.min(keys - 1, Math.floor(i / perKey) + ahead)}`;
     const step = isWrite ? { f: "write", key, value: `v${i + 1}` } : { f: "read", key, value: null };
     return { process: random.below(clients.length), afterUs, isShared: true, ...step };
   });

@@ -1,13 +1,17 @@
 /** How many operations a run of a ready workload has, and when. The seed draws both. */
+import { USUAL_SIZE } from "../run/fitted/sizes.ts";
 import { QUIET_SHARE } from "../run/fitted/workload-shape.ts";
 import type { Eventually, PlannedOperation, Scenario, ScenarioContext } from "../run/scenario.ts";
 import { US_MAX } from "../run/definition/setting-rules.ts";
-import type { SettingsSpec } from "../run/settings.ts";
+import type { Setting, SettingsSpec } from "../run/settings.ts";
 import { chaosEndUs, WORKLOAD_START_US } from "../run/timeline.ts";
 import type { Random } from "../sim/random.ts";
+import type { Definition } from "./definition.ts";
 import type { Step } from "./stress.ts";
 
 export type Loaded = {
+  /** About how many calls a participant makes in a run of the usual size, at the lowest load. */
+  readonly usualCalls: number;
   /** How many times the usual operations a run may have. Absent if operations only observe the system. */
   readonly loadMax?: number;
   /** Whether the operations have a schedule of their own instead of `spread`. */
@@ -18,13 +22,43 @@ export type Loaded = {
 
 type Draw = (random: Random, id: number) => Step;
 
+/** For each participant of a workload whose operations only observe the system. */
+export const READS = 5;
 /** In some runs, all participants pause for long, which the condition "quiet-period" fills with faults. */
 const QUIET = { runsPerMillion: 100_000, fromShare: 0.25, countMin: 10 };
 const RESERVE = { count: 30, gapUs: 200_000 };
 const VOLLEYS = { lengthMin: 3, lengthMax: 40, countMin: 8 };
+/** The smallest runs have this many calls for each participant, and medium ones `medium` times as many, up to a size. */
+const SMALL = { calls: 12, medium: 4, sizeMax: 40 };
 
-export function loadSettings({ loadMax, hasOwnSchedule }: Loaded, isMostlyLight: boolean): SettingsSpec {
-  if (loadMax === undefined) return {};
+type Sized = Pick<Definition<never>, "calls" | "edition">;
+
+/** The sizes of a test's runs. They are all the same unless it has an edition, and leaves `calls` open. */
+export function runSizes({ calls, edition }: Sized, { usualCalls }: Loaded): RunSizes {
+  const sizeFor = (count: number): number => Math.ceil((USUAL_SIZE * count) / usualCalls);
+  const full = sizeFor(calls ?? usualCalls);
+  if (calls !== undefined || edition === undefined) return { small: full, medium: full, full };
+  const bounded = (count: number): number => Math.min(SMALL.sizeMax, sizeFor(count));
+  return { small: bounded(SMALL.calls), medium: bounded(SMALL.medium * SMALL.calls), full };
+}
+
+export type RunSizes = { readonly small: number; readonly medium: number; readonly full: number };
+
+export function sizeSetting({ small, medium, full }: RunSizes): Setting {
+  const about = "the calls and the chaos phase, in percent of a usual run";
+  return { kind: "choice", of: [small, medium, full, full], isSize: true, inOlderRepros: USUAL_SIZE, about };
+}
+
+/** How many of a usual run's `count` things this run has. */
+export function sized({ settings }: Pick<ScenarioContext, "settings">, count: number): number {
+  return Math.max(1, Math.round((count * Number(settings["runSize"] ?? USUAL_SIZE)) / USUAL_SIZE));
+}
+
+/** A test that sets `calls` gets that many, unless `--set` raises the load. */
+export function loadSettings(definition: Sized, parts: Loaded, isMostlyLight: boolean): SettingsSpec {
+  const { hasOwnSchedule } = parts;
+  if (parts.loadMax === undefined) return {};
+  const loadMax = definition.calls === undefined ? parts.loadMax : 1;
   const of = [
     ...Array<number>(isMostlyLight ? 12 : 2).fill(1),
     ...[4, 2, 2, 1].map((divisor) => Math.ceil(loadMax / divisor)),
@@ -56,14 +90,15 @@ export function allowingBacklog(context: ScenarioContext, conditions: readonly E
 }
 
 /**
- * At the lowest load, about `usualCount` operations for each participant, which last for the whole chaos phase. Half of
- * them follow the one before closely, so that there are bursts and pauses. `draw` gets a number that is unique in the run.
+ * At the usual size and the lowest load, about `usualCount` operations for each participant, which last for the whole
+ * chaos phase. Half of them follow the one before closely, so that there are bursts and pauses. `draw` gets a number
+ * that is unique in the run.
  */
 export function spread(usualCount: number, draw: Draw): Scenario["operations"] {
   return (random, context) => {
     const { settings, clients } = context;
     const isQuiet = usualCount >= QUIET.countMin && random.fork("quiet").chance(QUIET.runsPerMillion);
-    const count = usualCount * loadOf(context);
+    const count = sized(context, usualCount) * loadOf(context);
     if (hasVolleys(context) && !isQuiet) return volleys(random, context, count * clients.length, draw);
     const gapUs = Math.max(2, Math.ceil(settings.chaosUs / count));
     const [quietFromUs, quietUs] = [QUIET.fromShare * settings.chaosUs, Math.ceil(QUIET_SHARE * settings.chaosUs)];
@@ -102,13 +137,14 @@ function volleys(
 }
 
 /**
- * Like `spread`, for a workload with a floor. In a storm, all its operations may fail at once, so it also has some that
- * are due only after the chaos phase. A run uses those to catch up.
+ * Like `spread`, for a workload with a floor. In a storm or a small run, all its operations may fail, so it also has
+ * some that are due only after the chaos phase. A run uses those to catch up.
  */
 export function spreadWithReserve(usualCount: number, draw: Draw): Scenario["operations"] {
   return (random, context) => {
     const planned = [...spread(usualCount, draw)(random, context)];
-    if ((context.settings["storm"] ?? "none") === "none" || context.settings["hasBulk"] === true) return planned;
+    const mayAllFail = (context.settings["storm"] ?? "none") !== "none" || sized(context, usualCount) < usualCount;
+    if (!mayAllFail || context.settings["hasBulk"] === true) return planned;
     const shared = planned[0]!.isShared === true && { isShared: true }; // `spread` is never empty
     const plannedUs = planned.reduce((sum, { process, afterUs }) => sum + (shared || process === 0 ? afterUs : 0), 0);
     const leftUs = Math.max(0, chaosEndUs(context.settings) - WORKLOAD_START_US - plannedUs);

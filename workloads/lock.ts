@@ -5,7 +5,7 @@ import { UsageError } from "../runtime/errors.ts";
 import { settingFor } from "../sim/behaviours.ts";
 import { assemble, chaosFor } from "./assemble.ts";
 import { type Awaitable, type Definition, WITHIN_US } from "./definition.ts";
-import { loadOf } from "./load.ts";
+import { loadOf, sized } from "./load.ts";
 import {
   HOLDER_FIELDS,
   HOLDER_SENTENCES,
@@ -23,6 +23,8 @@ import type { Participant } from "./participant.ts";
 import { TURN_SENTENCES, type TurnBounds, type TurnStep, watchTurns } from "./turn-watch.ts";
 
 const ATTEMPTS = 10;
+/** About this many turns of each participant fit into the shortest chaos phase of the usual size. */
+const TURNS = 10;
 const positive = z.int().min(1).optional();
 
 export type Token = number | bigint | string;
@@ -89,6 +91,7 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
       waiting: ["acquire"],
       killsParticipants: true,
       isSerial: true,
+      usualCalls: TURNS,
       loadMax: 8,
       hasOwnSchedule: true,
       callsMax: callers,
@@ -105,7 +108,8 @@ export function lock<Grant>(definition: LockDefinition<Grant>): Scenario {
         operations: (random, { clients, settings }) => {
           // More turns fit only if more of them are brief.
           const load = loadOf({ settings });
-          const turns = Math.ceil((4 * load * settings.chaosUs) / holdUs / clients.length) + 2;
+          const fitting = Math.ceil((4 * load * settings.chaosUs) / holdUs / clients.length) + 2;
+          const turns = definition.calls === undefined ? fitting : sized({ settings }, TURNS) * load;
           return Array.from({ length: turns * clients.length }, (_, i) => {
             const isLong = i >= clients.length && random.chance(Math.ceil(1_200_000 / (load + 1)));
             const value = isLong ? random.between(overlapUs + 1, holdUs) : random.below(Math.min(holdUs, 50_000));

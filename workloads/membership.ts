@@ -5,7 +5,7 @@ import { running } from "../run/outsiders.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { assemble } from "./assemble.ts";
 import type { Awaitable, Definition } from "./definition.ts";
-import { spread } from "./load.ts";
+import { READS, spread } from "./load.ts";
 import { participantKindsOf } from "./faults.ts";
 import type { Participant } from "./participant.ts";
 import { type Problem, polled } from "./polling.ts";
@@ -34,10 +34,11 @@ export function membership(definition: MembershipDefinition): Scenario {
     killsParticipants: true,
     needsNoStorage: true,
     isSerial: true,
+    usualCalls: READS,
     invoker: (participant) => () => ask(participant),
     scenario: {
       title: "live members see each other, and dead ones leave",
-      operations: spread(5, () => ({ f: "read", value: null })),
+      operations: spread(READS, () => ({ f: "read", value: null })),
       watch: (control, context) => {
         const stage = { control, context, definition };
         const { clients } = context;

@@ -82,6 +82,7 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
     lastWrites: LAST_WRITES,
     problemWith: ({ cas }) => (cas && !hasCas ? "cas() is not called unless the workload has hasCas: true." : null),
     killsParticipants: false,
+    usualCalls: OPERATIONS,
     loadMax: LOAD_MAX,
     // These histories need the general search, whose time is exponential in the open calls.
     ...((hasCas || guarantee === "sequential") && { callsMax: 3 }),
@@ -150,6 +151,7 @@ export function set(definition: Definition<SetFunctions>): Scenario {
     renew: renewed,
     bulks: [(item) => ({ f: "add", value: `b${item}` })],
     killsParticipants: false,
+    usualCalls: OPERATIONS,
     loadMax: LOAD_MAX,
     invoker: (participant) => {
       const elementsOf = (found: unknown): PlainJson => [...new Set(participant.listOf("read", found))];
@@ -190,6 +192,7 @@ export function counter(definition: Definition<CounterFunctions>): Scenario {
     signatures: { add: "amount", read: "" },
     lastWrites: { add: () => add(1) },
     killsParticipants: false,
+    usualCalls: OPERATIONS,
     loadMax: LOAD_MAX,
     invoker:
       (participant) =>
@@ -232,6 +235,7 @@ export function uniqueIds(definition: UniqueIdsDefinition): Scenario {
     signatures: { generate: "" },
     lastWrites: { generate: () => generate },
     killsParticipants: true,
+    usualCalls: OPERATIONS,
     loadMax: LOAD_MAX,
     // An id that no caller received breaks neither guarantee, so a call without a result has failed.
     invoker: (participant) => () =>

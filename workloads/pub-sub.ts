@@ -81,6 +81,7 @@ export function pubSub(definition: PubSubDefinition): Scenario {
   const { guarantee = "best-effort", isOrdered = false, withinUs = WITHIN_US } = definition ?? {};
   const mayLose = guarantee === "best-effort" || guarantee === "at-most-once";
   const isQueuing = guarantee === "offline-queue";
+  const usualCalls = isQueuing ? 60 : 20;
   return assemble(definition, {
     workload: "pubSub",
     fields: { ...NAME_FIELDS, guarantee: z.enum(GUARANTEES).optional(), isOrdered: z.boolean().optional() },
@@ -91,11 +92,12 @@ export function pubSub(definition: PubSubDefinition): Scenario {
     waiting: ["subscribe"],
     killsParticipants: mayLose,
     needsNoStorage: mayLose,
+    usualCalls,
     loadMax: isQueuing ? 4 : 12,
     invoker: (participant, context) => invoker(participant, namesIn(definition, context), isQueuing),
     scenario: withNames("topic", definition, {
       title: `each subscriber hears again after healing, and delivery is ${guarantee}${isOrdered ? " and ordered" : ""}`,
-      operations: spread(isQueuing ? 60 : 20, (_, id) => ({ f: "publish", value: `m${id}` })),
+      operations: spread(usualCalls, (_, id) => ({ f: "publish", value: `m${id}` })),
       livenessOperations: (process, context) =>
         namesIn(definition, context).flatMap((name) =>
           stepsOf(process, { f: "publish", ...keyOf(name), value: PROBE }),

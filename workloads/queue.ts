@@ -18,6 +18,7 @@ export type QueueFunctions = {
   readonly work: (handle: (job: string) => Promise<void>, name?: string) => unknown;
 };
 
+const JOBS = 10;
 const GUARANTEES = ["at-least-once", "at-most-once", "exactly-once", "started-at-least-once"] as const;
 
 export type QueueDefinition = Definition<QueueFunctions> &
@@ -86,6 +87,7 @@ export function queue(definition: QueueDefinition): Scenario {
     waiting: ["work"],
     // No queue can know whether a worker that died had finished its job.
     killsParticipants: guarantee !== "exactly-once",
+    usualCalls: JOBS,
     loadMax: 32,
     invoker: (participant, context) => invoker(participant, context, namesIn(definition, context), jobUs),
     scenario: withNames("queue", definition, {
@@ -97,7 +99,7 @@ export function queue(definition: QueueDefinition): Scenario {
       },
       leftOut: hasHangingJobs ? [] : [{ what: "a job handler that hangs (hasHangingJobs: true)" }],
       operations: (random, context) => {
-        const planned = spread(10, (_, id) => ({ f: "enqueue", value: `j${id}` }))(random, context);
+        const planned = spread(JOBS, (_, id) => ({ f: "enqueue", value: `j${id}` }))(random, context);
         const hanging = hasHangingJobs && random.chance(HANGING_PER_MILLION) ? random.pick(planned) : null;
         return planned.map((each) => (each === hanging ? { ...each, value: HANGING } : each));
       },

@@ -9,7 +9,7 @@ import { isRefusal } from "../run/clients/workload.ts";
 import type { Control } from "../sim/control.ts";
 import { assemble, chaosFor } from "./assemble.ts";
 import { type Awaitable, type Definition, hasServers, TIMEOUT_US, WITHIN_US } from "./definition.ts";
-import { loadOf } from "./load.ts";
+import { loadOf, sized } from "./load.ts";
 import { faultTimes } from "./holder-watch.ts";
 import type { Answer, Participant } from "./participant.ts";
 import { type Poll, polled, type Stage } from "./polling.ts";
@@ -64,6 +64,7 @@ export function rateLimit(definition: RateLimitDefinition): Scenario {
     lastWrites: { admit: () => ADMIT },
     // Without a server, the participants keep the count.
     killsParticipants: hasServers(definition ?? {}),
+    usualCalls: CALLS / (definition?.participants ?? 3),
     loadMax: 3,
     hasOwnSchedule: true,
     invoker: (participant) => () => admit(participant),
@@ -90,7 +91,9 @@ export function rateLimit(definition: RateLimitDefinition): Scenario {
 /** Most bursts follow a quiet period, after which the limiter's state is known. The others meet a window's end. */
 function bursts(limit: number, windowUs: number): Scenario["operations"] {
   return (random, { clients, settings }) => {
-    const spacingUs = Math.ceil(settings.chaosUs / Math.max(3, CALLS / (2 * limit + clients.length)));
+    const spacingUs = Math.ceil(
+      settings.chaosUs / Math.max(3, sized({ settings }, CALLS) / (2 * limit + clients.length)),
+    );
     const operations: PlannedOperation[] = [];
     for (let [atUs, pauseUs] = [0, 0]; atUs + pauseUs < settings.chaosUs; ) {
       const gapUs = random.chance(600_000) ? 1 : random.logarithmic(1, Math.ceil(windowUs / limit));

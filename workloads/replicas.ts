@@ -66,6 +66,7 @@ export type ReplicasDefinition = Definition<ReplicaFunctions> & {
 
 type Edit = { readonly item: string; readonly action: "add" | "remove"; readonly stage: "begun" | "done" | "refused" };
 
+const EDITS = 12;
 const KEYS = 3;
 
 const UPDATES_PER_MILLION = 300_000;
@@ -117,6 +118,7 @@ export function replicas(definition: ReplicasDefinition): Scenario {
       update && (!state || definition.hasState === false) ? "update() needs state(), which shows its result." : null,
     killsParticipants: survivesCrashes,
     bulks: ["add", "remove"].map((f) => (item) => ({ f, value: `b${item}` })),
+    usualCalls: EDITS,
     // Load is for reaching the compactions of a store. Many libraries merge the whole document in each edit, which takes
     // quadratic time that no count of events shows.
     loadMax: survivesCrashes ? 16 : 2,
@@ -129,7 +131,7 @@ export function replicas(definition: ReplicasDefinition): Scenario {
         { what: `updates of removable items (${toUpdate})`, unless: "updatesItems" },
       ],
       operations: (random, context) =>
-        spread(12, (_, id) => {
+        spread(EDITS, (_, id) => {
           const isUpdate = context.settings["updatesItems"] === true && random.chance(UPDATES_PER_MILLION);
           return { f: isUpdate ? "update" : "edit", value: `e${id}` };
         })(random, context),

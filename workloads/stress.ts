@@ -3,6 +3,8 @@ import type { PlannedOperation, Scenario, ScenarioContext } from "../run/scenari
 import type { SettingsSpec } from "../run/settings.ts";
 import { behavioursOf } from "../sim/behaviours.ts";
 import type { Random } from "../sim/random.ts";
+import type { Definition } from "./definition.ts";
+import type { RunSizes } from "./load.ts";
 
 export type Step = Omit<PlannedOperation, "process" | "afterUs">;
 
@@ -25,14 +27,21 @@ const BULK_RUNS_PER_MILLION = 50_000;
  */
 const BULK_ITEMS = { kind: "choice", of: [1_100, 3_300], about: "number of calls in a bulk" } as const;
 
-export function stressSettings({ isSerial, bulks }: Stressed): SettingsSpec {
+export function stressSettings(
+  { calls }: Pick<Definition<never>, "calls">,
+  { isSerial, bulks }: Stressed,
+  { small, full }: RunSizes,
+): SettingsSpec {
   const setting = (truePerMillion: number, about: string) =>
     ({ kind: "boolean", truePerMillion, inOlderRepros: false, about }) as const;
   return {
     ...(!isSerial && { hasBursts: setting(BURSTS.runsPerMillion, "a participant gets several calls at once") }),
     ...(!isSerial && { isOpenLoop: { ...setting(300_000, "calls arrive while earlier ones wait"), inProfile: false } }),
     ...(bulks && {
-      hasBulk: setting(BULK_RUNS_PER_MILLION, "a participant gets thousands of calls at once"),
+      hasBulk: {
+        ...setting(calls === undefined ? BULK_RUNS_PER_MILLION : 0, "a participant gets thousands of calls at once"),
+        ...(small < full && { requires: { runSize: [full] } }),
+      },
       bulkItems: BULK_ITEMS,
     }),
   };

@@ -63,6 +63,7 @@ export function transactions(definition: TransactionsDefinition): Scenario {
     },
     usualErrors: [ABORT],
     killsParticipants: false,
+    usualCalls: OPERATIONS / 2,
     loadMax: LOAD_MAX,
     renew: (micros) => (micros as Micro[]).map(([f, key, element]) => [f, key, element && Number(element) + 1_000_000]),
     invoker:

@@ -11,8 +11,9 @@ export function leastSettings(scenario: Scenario): LeastSettings {
   return Object.fromEntries(
     Object.entries(settingsSpec(scenario)).flatMap(([name, setting]) => {
       if (setting.kind === "integer") return [[name, setting.min] as const];
-      const numbers =
-        setting.kind === "choice" && !setting.isLoad ? setting.of.filter((value) => typeof value === "number") : [];
+      // A load or a size only decides which operations are drawn, and a repro has its operations.
+      if (setting.kind !== "choice" || setting.isLoad || setting.isSize) return [];
+      const numbers = setting.of.filter((value) => typeof value === "number");
       return numbers.length === 0 ? [] : [[name, Math.min(...numbers)] as const];
     }),
   );

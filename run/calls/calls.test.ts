@@ -253,7 +253,7 @@ test("without an edition, a write may wait if it also waits without faults", asy
 test("the edition implies stress, and some of the first runs have concurrency but no fault", () => {
   const settingsOf = (more, seed) => resolveSettings(echo(never, more), seed, {});
   for (const base of ["a", "b", "c"])
-    expect(settingsOf({ stress: undefined }, `${base}/2`)).toMatchObject({ hasFaults: false, hasBursts: true });
+    expect(settingsOf({ stress: undefined }, `${base}/2`)).toMatchObject({ hasFaults: false, hasBursts: false });
   expect(settingsOf({}, "a/2")).not.toHaveProperty("hasBursts");
   expect(settingsOf({ ...OLD, stress: true }, "a/2").hasFaults).toBe(true);
   expect(resolveSettings(echo(never), "a/2", { hasFaults: true }).hasFaults).toBe(true);

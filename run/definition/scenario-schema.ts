@@ -47,6 +47,7 @@ const setting = z.discriminatedUnion("kind", [
     inOlderRepros: choices.element.optional(),
     inRuns: z.record(runNumber, choices.element).optional(),
     isLoad: z.boolean().optional(),
+    isSize: z.boolean().optional(),
     ...about,
   }),
 ]);

@@ -4,8 +4,9 @@ import type { GenerateOptions } from "../../nemesis/index.ts";
 import { Random } from "../../sim/random.ts";
 import type { RunInput } from "../result.ts";
 import type { PlannedOperation, Scenario, ScenarioContext } from "../scenario.ts";
-import { COMMON_SETTINGS, resolveSettings, type Setting } from "../settings.ts";
+import { COMMON_SETTINGS, resolveSettings, type Setting, type Settings } from "../settings.ts";
 import { chaosEndUs, WORKLOAD_START_US, workloadEndUs } from "../timeline.ts";
+import { scaledChaosUs, sizeIn, sizesOf, withWeightedSizes } from "./sizes.ts";
 import { bulksUs, quietPeriodOf } from "./workload-shape.ts";
 
 /** True for a scenario with `timing: "auto"` that has not been through `learnTiming`. */
@@ -18,11 +19,17 @@ export function drawsFromProfile({ settings, plan, aim }: RunInput): boolean {
   return plan === undefined || settings?.["chaosUs"] === undefined || aim !== undefined;
 }
 
+/** The setting `chaosUs`, unless the scenario has declared a range that a run must keep to. */
+function flexibleChaos({ settings }: Scenario): Extract<Setting, { readonly kind: "integer" }> | null {
+  const usual: Setting = settings?.["chaosUs"] ?? COMMON_SETTINGS.chaosUs;
+  return usual.kind === "integer" && (usual.isExtensible || usual === COMMON_SETTINGS.chaosUs) ? usual : null;
+}
+
 /** The seed's chaos phase, if a condition extends it or else if it has a long run. */
 export function longerChaos(scenario: Scenario, seed: string): { extendedUs?: number; longUs?: number } {
-  const { settings, faults, plan } = scenario;
-  const usual: Setting = settings?.["chaosUs"] ?? COMMON_SETTINGS.chaosUs;
-  if (usual.kind !== "integer" || !(usual.isExtensible || usual === COMMON_SETTINGS.chaosUs)) return {};
+  const { faults, plan } = scenario;
+  const usual = flexibleChaos(scenario);
+  if (usual === null) return {};
   const extendedUs = usual.isExtensible && drawExtension(new Random(seed, "extension"), usual.max, faults);
   const longUs = faults.storms && plan === undefined && drawLongRun(new Random(seed, "long-run"), usual.max, faults);
   return extendedUs ? { extendedUs } : longUs ? { longUs } : {};
@@ -41,10 +48,37 @@ export function loadsOf(
 }
 
 /** The seed's load within the profile's bound. An input that needs no profile has the same run with and without one. */
-export function affordableLoads(scenario: Scenario, input: RunInput): ReturnType<typeof loadsOf> {
+function affordableLoads(scenario: Scenario, input: RunInput): ReturnType<typeof loadsOf> {
   if (scenario.faults.learnsTiming !== true) return {};
   const loadMax = drawsFromProfile(input) ? (scenario.faults.profile?.loadMax ?? 1) : 1;
   return loadsOf(scenario, (name) => Math.min(loadMax, Number(resolveSettings(scenario, input.seed, {})[name])));
+}
+
+export function largestSizes(scenario: Scenario): { readonly [name: string]: number } {
+  return Object.fromEntries(sizesOf(scenario).map(({ name, largest }) => [name, largest]));
+}
+
+/** Draws the settings of a new run. The faults of a given plan have their times, so its run has the largest size. */
+export function fittedSettings(scenario: Scenario, input: RunInput, hasPlan: boolean): Settings {
+  const { profile } = scenario.faults;
+  const isFitted = profile !== undefined && drawsFromProfile(input);
+  const weighted = isFitted ? withWeightedSizes(scenario, profile, meanLoad(scenario, profile.loadMax)) : scenario;
+  const sizes = hasPlan && largestSizes(scenario);
+  const resolve = (implied: object): Settings =>
+    resolveSettings(weighted, input.seed, { ...sizes, ...implied, ...input.settings }, hasPlan ? "plan" : "nothing");
+  const loads = affordableLoads(scenario, input);
+  const usual = resolve(loads);
+  const { size, isSmall } = sizeIn(scenario, usual);
+  const { longUs, extendedUs: longerUs = longUs } = isSmall ? {} : longerChaos(scenario, input.seed);
+  const isScaled = isFitted && flexibleChaos(scenario) !== null;
+  const chaosUs = longerUs ?? (isScaled ? scaledChaosUs(profile, usual.chaosUs, size) : usual.chaosUs);
+  const changes = { ...(isSmall && loadsOf(scenario, () => 1)), ...(chaosUs !== usual.chaosUs && { chaosUs }) };
+  return Object.keys(changes).length === 0 ? usual : resolve({ ...loads, ...changes });
+}
+
+function meanLoad({ settings = {} }: Scenario, loadMax = 1): number {
+  const loads = Object.values(settings).flatMap((it) => (it.kind === "choice" && it.isLoad ? it.of : []));
+  return loads.reduce<number>((sum, load) => sum + Math.min(loadMax, Number(load)) / loads.length, 0) || 1;
 }
 
 /** The seed's own workload counts, so that a given one does not change the plan. */

@@ -9,8 +9,9 @@ import { noteSettings } from "../../runtime/progress.ts";
 import { policyOf } from "../definition/fault-policy.ts";
 import type { Execute, Extension } from "../extension.ts";
 import { resolveSettings } from "../settings.ts";
-import { drawsFromProfile, loadsOf, needsProfile } from "./draws.ts";
+import { drawsFromProfile, largestSizes, loadsOf, needsProfile } from "./draws.ts";
 import { Profiler } from "./profiler.ts";
+import { sizesOf } from "./sizes.ts";
 import { boundsOf, contextOf, resolveInput } from "../resolve.ts";
 import { workloadEndUs } from "../timeline.ts";
 import type { RunInput, RunResult } from "../result.ts";
@@ -24,6 +25,11 @@ const LENGTH_US = { min: 4_000_000, afterWorkload: 2_000_000, max: 10_000_000, s
 const EVENTS_MAX = 30_000;
 /** The events that a load may add to the busy run, and to any other run. */
 const ADDED_EVENTS = { busy: 10_000, load: 25_000 };
+/**
+ * Small runs are there to give a result soon, so a scenario that has them learns from fewer events: in the first run,
+ * and in both together. That is enough if the programs have worked for this long.
+ */
+const BRIEF = { events: 6_000, eventsOfBoth: 15_000, workUs: 2_000_000 };
 
 const learned: WeakMap<Scenario, Scenario> = new WeakMap();
 
@@ -32,9 +38,9 @@ export function fittedTiming(scenario: Scenario): Extension | null {
   return {
     execute(input, options, execute) {
       if (!drawsFromProfile(input)) return null;
-      // For a run that is killed while it learns. Its load and the length of its chaos phase are not known yet.
+      // For a run that is killed while it learns. Its size, its load and the length of its chaos phase are not known yet.
       const drawn = Object.entries(resolveSettings(scenario, input.seed, input.settings ?? {}));
-      const unknown = ["chaosUs", ...Object.keys(loadsOf(scenario, () => 1))];
+      const unknown = ["chaosUs", ...Object.keys({ ...loadsOf(scenario, () => 1), ...largestSizes(scenario) })];
       noteSettings(input.seed, Object.fromEntries(drawn.filter(([name]) => !unknown.includes(name))));
       return withProfile(scenario, execute).then((fitted) => execute(fitted, input, options));
     },
@@ -73,12 +79,17 @@ async function learn({ script: _, ...scenario }: Scenario, execute: Execute): Pr
     LENGTH_US.min,
     Math.min(LENGTH_US.max, workloadEndUs(workload, 0) + LENGTH_US.afterWorkload),
   );
+  const hasSmallRuns = sizesOf(scenario).some(({ setting }) => new Set(setting.of).size > 1);
+  const limits = { untilUs, eventsMax: BRIEF.events };
+  const brief = hasSmallRuns ? await profileRun(scenario, { ...input, workload }, limits, execute) : null;
+  if (brief?.hasWorked && brief.result.virtualUs >= brief.profile.startUs + BRIEF.workUs)
+    return { ...brief.profile, ...(await learnBusy(scenario, input, brief, BRIEF.eventsOfBoth, execute)) };
   const first = await profileRun(scenario, { ...input, workload }, { untilUs }, execute);
   if (first === null) return UNKNOWN;
   const calm = first.hasStarted
     ? first
     : await profileRun(scenario, { ...input, workload }, { untilUs: LENGTH_US.slow }, execute);
-  return calm === null ? UNKNOWN : { ...calm.profile, ...(await learnBusy(scenario, input, calm, execute)) };
+  return calm === null ? UNKNOWN : { ...calm.profile, ...(await learnBusy(scenario, input, calm, Infinity, execute)) };
 }
 
 function calmSettings(scenario: Scenario): NonNullable<RunInput["settings"]> {
@@ -86,18 +97,24 @@ function calmSettings(scenario: Scenario): NonNullable<RunInput["settings"]> {
     it.kind === "boolean" && it.inProfile !== undefined ? [[name, it.inProfile]] : [],
   );
   const storm = scenario.faults.storms === true && { storm: "none" };
-  return { ...Object.fromEntries(fixed), ...loadsOf(scenario, () => 1), ...storm };
+  return { ...Object.fromEntries(fixed), ...loadsOf(scenario, () => 1), ...largestSizes(scenario), ...storm };
 }
 
-type Profiled = { readonly profile: Profile; readonly hasStarted: boolean; readonly result: RunResult };
+type Profiled = {
+  readonly profile: Profile;
+  readonly hasWorked: boolean;
+  readonly hasStarted: boolean;
+  readonly result: RunResult;
+};
 
 /** The highest load reaches compactions and snapshots, and the absence of the busiest node causes votes and transfers. */
 async function learnBusy(
   scenario: Scenario,
   usual: RunInput,
   { profile, result: calm }: Profiled,
+  eventsOfBoth: number,
   execute: Execute,
-): Promise<Pick<Profile, "busyHosts" | "loadMax">> {
+): Promise<Pick<Profile, "busyHosts" | "loadMax" | "operationsPerMille">> {
   if (calm.events >= EVENTS_MAX || calm.virtualUs <= profile.startUs) return {};
   const loads = loadsOf(scenario, (_, max) => max);
   const settings = resolveSettings(scenario, SEED, { ...usual.settings, ...loads }, "plan");
@@ -108,7 +125,8 @@ async function learnBusy(
   const forUs = Math.ceil((calm.virtualUs - profile.startUs) / 4);
   const faults = kind === undefined ? [] : [interrupt(kind, BUSIEST, { atUs: profile.startUs + (forUs >> 2), forUs })];
   const input = { seed: SEED, settings, plan: { format: 1, faults } };
-  const limits = { untilUs: calm.virtualUs, eventsMax: calm.events + ADDED_EVENTS.busy, keepsRare: true };
+  const eventsMax = Math.min(calm.events + ADDED_EVENTS.busy, eventsOfBoth - calm.events);
+  const limits = { untilUs: calm.virtualUs, eventsMax, keepsRare: true };
   const busy = await profileRun(scenario, { ...input, workload: workloadOf(scenario, input) }, limits, execute);
   if (busy === null || busy.profile.startUs === 0) return {};
   // Heartbeats and polls cost the same under any load, so only the difference between the two runs counts.
@@ -119,7 +137,8 @@ async function learnBusy(
     busy.result.events / Math.max(1, busy.result.operations.ok),
   );
   const loadMax = 1 + Math.floor(ADDED_EVENTS.load / Math.max(1, eventsEach * (calm.input.workload?.length ?? 0)));
-  return { busyHosts: busy.profile.hosts, loadMax };
+  const operationsPerMille = Math.min(1_000, Math.ceil((1_000 * eventsEach * calm.operations.ok) / calm.events));
+  return { busyHosts: busy.profile.hosts, loadMax, operationsPerMille };
 }
 
 /** For a scenario that cannot set up a run. Its runs then report why. */
@@ -172,5 +191,5 @@ async function profileRun(
     workloadEndUs: (operationUs) => workloadEndUs(input.workload, operationUs),
   });
   const hasWorked = input.workload.length > 0 ? result.operations.ok > 0 : profile.startUs > 0;
-  return { profile, result, hasStarted: hasWorked || result.virtualUs < untilUs };
+  return { profile, result, hasWorked, hasStarted: hasWorked || result.virtualUs < untilUs };
 }

@@ -4,9 +4,10 @@ import { copyOf } from "../../checkers/linearizability/plain/data.ts";
 import { argumentsIn, type Untyped, type UntypedFunctions } from "../../checkers/linearizability/plain/model.ts";
 import { isThenable } from "../../nemesis/issue.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../../run/checks.ts";
+import { USUAL_SIZE } from "../../run/fitted/sizes.ts";
 import { linearizable } from "../../run/named-checks.ts";
 import type { Check, Scenario, ScenarioContext } from "../../run/scenario.ts";
-import type { Setting } from "../../run/settings.ts";
+import type { Setting, Settings } from "../../run/settings.ts";
 import { behavioursOf } from "../../sim/behaviours.ts";
 import { assemble, stepsOf } from "../assemble.ts";
 import { spreadWithReserve } from "../load.ts";
@@ -25,8 +26,9 @@ const share = (truePerMillion: number, about: string): Setting => ({
   inProfile: false,
   about,
 });
-/** To refute a history takes time that is exponential in its unanswered writes. These runs have few. */
-const IS_SHORT = share(150_000, "the run has few calls, so that the checker can try every order");
+/** To refute a history takes time that is exponential in its unanswered writes. Without small runs, these have few. */
+const shortness = ({ edition, calls }: WorkloadDefinition): Setting =>
+  share(edition === undefined && calls === undefined ? 150_000 : 0, "the run has few calls, whatever its size");
 const PROBES = share(400_000, "a write is sent only after a read has succeeded, so that few get no answer");
 
 /**
@@ -55,6 +57,7 @@ export function workload(definition: WorkloadDefinition): Scenario {
     signatures: Object.fromEntries(names.map((name) => [name, "…"])),
     lastWrites: Object.fromEntries(writes.map((f) => [f, (seed: number) => ({ f, value: { $call: 1, seed } })])),
     killsParticipants: false,
+    usualCalls: OPERATIONS.usual,
     loadMax: LOAD_MAX,
     renew,
     // Each unanswered write multiplies the work of the checker.
@@ -62,7 +65,7 @@ export function workload(definition: WorkloadDefinition): Scenario {
     invoker: (participant, context) => callsOf(context).clientOf(participant, context.settings["probes"] === true),
     scenario: {
       title: `${names.join(", ")}: ${hasChecks ? claim : "no call throws or hangs without a fault"}`,
-      settings: { ...(model && { isShort: IS_SHORT }), ...(model && hasReads && { probes: PROBES }) },
+      settings: { ...(model && { isShort: shortness(definition) }), ...(model && hasReads && { probes: PROBES }) },
       operations: operationsOf(generators, writes),
       livenessOperations: (process) => {
         const f = writes.find((each) => drawValue(generators, { f: each, unique: 1, seed: 0 }) !== undefined);
@@ -94,7 +97,7 @@ function operationsOf(generators: Generators, writes: readonly string[]): Scenar
     const weightOf = (f: string): number => random.pick(WEIGHTS) * (writes.includes(f) ? 2 : 1);
     const mix = Object.keys(generators).flatMap((f) => Array<string>(weightOf(f)).fill(f));
     const isShort = context.settings["isShort"] === true;
-    const settings = { ...context.settings, ...(isShort && { loadFactor: 1 }) } as typeof context.settings;
+    const settings = { ...context.settings, ...(isShort && { loadFactor: 1, runSize: USUAL_SIZE }) } as Settings;
     return spreadWithReserve(isShort ? OPERATIONS.short : OPERATIONS.usual, (_, unique) => {
       const [f, seed] = [random.pick(mix), random.uint32()];
       const value = drawValue(generators, { f, unique, seed });

@@ -103,7 +103,7 @@ test("one result can show the ids of many unanswered calls", () => {
 test("a hint decides what the search alone cannot", () => {
   const model = { ...queue, text: (all) => all.join() };
   const calls = [...lostItems, ["text", null, items.filter((i) => i % 3).join()]];
-  expect(check(model, calls, { budget }).reason).toMatch(/out of steps, with 30 unanswered calls.*isShort/s);
+  expect(check(model, calls, { budget }).reason).toMatch(/out of steps, with 30 unanswered calls.*shorter runs/s);
   const hints = [({ id, isPending }) => (isPending && id % 3 === 0 ? Infinity : id)];
   expect(check(model, calls, { budget, hints }).kind).toBe("valid");
 });

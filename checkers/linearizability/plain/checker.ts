@@ -130,7 +130,7 @@ function checkPart(part: readonly Operation[], steps: Steps, meter: Meter, whole
       ? `The search for a valid order ran out of ${budget}, with ${unanswered} unanswered calls among ${part.length}.`
       : `No valid order was found, but that is no proof: the model needs the lost result of ${describeCall(guessed)}.`,
     ...(found ? [`In the longest order, ${found instanceof ModelError ? found.message : found.lines[0]}.`] : []),
-    "To get a verdict, use shorter runs (--set isShort=true in a workload), keyOf, a smaller state or more reads" +
+    "To get a verdict, use shorter runs (calls in a workload), keyOf, a smaller state or more reads" +
       (insight && budget === "steps" && guessed === undefined ? ", or raise limits.checkerStepsMax." : "."),
   ].join("\n");
   const progress = { operationsPassed: impasse?.path.length ?? 0, steps: meter.steps, bytes: meter.bytes, widest: 0 };

@@ -41,6 +41,8 @@ export type Profile = {
   readonly busyHosts?: { readonly [name: string]: HostProfile };
   /** The highest value of a setting with `isLoad` that runs can afford. */
   readonly loadMax?: number;
+  /** The share of a usual run's events that its operations cause. The rest are heartbeats and polls. Default: all. */
+  readonly operationsPerMille?: number;
 };
 
 /** No node has this name, because it is a built-in target. */
