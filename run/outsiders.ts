@@ -1,7 +1,9 @@
 /**
  * The nodes that need not recover. With `healing: core`, a random majority of nodes without lasting harm must recover
- * alone, and the others stay down. A damaged node may also refuse to start.
+ * alone, and the others stay down, first those that the plan has taken away for that. A damaged node may also
+ * refuse to start.
  */
+import { MINORITY_LAYER } from "../nemesis/draw/fitted/late.ts";
 import { isSpared } from "../nemesis/reach.ts";
 import { behavioursOf, behavioursOn } from "../sim/behaviours.ts";
 import type { Control } from "../sim/control.ts";
@@ -29,8 +31,15 @@ export function chooseOutsiders({ scenario, context, control: { world }, nemesis
     crashes.some((kind) => !isSpared(faults.spared, kind, node));
   const consumer = world.consumer("healing");
   const harmed = new Set(nemesis.harmedNodes());
+  const absent = nemesis
+    .resolved()
+    .faults.flatMap((it) => (it.layer === MINORITY_LAYER ? (it.struck?.hosts ?? []) : []));
+  const rankOf = (node: string, i: number): number =>
+    absent.includes(node)
+      ? absent.indexOf(node) - absent.length
+      : scale(world.outcome(consumer, i, PURPOSE.nemesisPick), 1_000_000);
   const ranked = nodes
-    .map((node, i) => ({ node, rank: scale(world.outcome(consumer, i, PURPOSE.nemesisPick), 1_000_000) }))
+    .map((node, i) => ({ node, rank: rankOf(node, i) }))
     .filter(({ node }) => mayCrash(node) && !isSpared(faults.spared, "kill", node))
     .sort(
       (x, y) =>

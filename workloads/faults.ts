@@ -1,5 +1,5 @@
 /** The faults of a workload: its defaults, and what the user's definition adds to them or puts in their place. */
-import { CONDITIONS } from "../nemesis/draw/fitted/conditions.ts";
+import { CONDITIONS, type Condition } from "../nemesis/draw/fitted/conditions.ts";
 import { type FaultKind, UNDETECTABLE_KINDS } from "../nemesis/kinds/registry.ts";
 import { type Spared, sparingAlso } from "../nemesis/reach.ts";
 import type { FaultPolicy } from "../run/definition/fault-policy.ts";
@@ -27,7 +27,10 @@ export type Kills = {
   readonly needsNoStorage?: boolean;
 };
 
-type Faulted = Pick<Definition<never>, "server" | "servers" | "faults" | "stress" | "hasSilentConnections">;
+type Faulted = Pick<
+  Definition<never>,
+  "server" | "servers" | "faults" | "stress" | "hasSilentConnections" | "edition" | "survivesMinorityDown"
+>;
 
 /** The kinds that reach participants. */
 export function participantKindsOf({ faults = {}, hasSilentConnections }: Faulted, kills: boolean): FaultKind[] {
@@ -56,7 +59,12 @@ export function faultsOf(definition: Faulted, kills: Kills): FaultPolicy {
 function reachOf(definition: Faulted, kills: Kills): FaultPolicy {
   const { servers, also, spared } = definition.faults ?? {};
   const participants = participantKindsOf(definition, kills.killsParticipants);
-  const conditions = CONDITIONS.filter((name) => name !== "silent-connections" || definition.hasSilentConnections);
+  const optional: { readonly [name in Condition]?: unknown } = {
+    "silent-connections": definition.hasSilentConnections,
+    "late-messages": definition.edition,
+    "minority-failover": definition.edition && definition.survivesMinorityDown,
+  };
+  const conditions = CONDITIONS.filter((name) => !(name in optional) || optional[name]);
   if (!hasServers(definition)) return { kinds: participants, conditions, ...(spared && { spared }) };
   const { isKilled, others } = restartsOf(definition, kills);
   const kinds = [...new Set<FaultKind>([...(servers ?? USUAL_KINDS), ...(also?.servers ?? [])])];

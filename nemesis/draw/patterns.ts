@@ -18,6 +18,7 @@ import {
 import { onClients } from "./client-faults.ts";
 import { drawLongCut } from "./cut-patterns.ts";
 import { CONDITION_DRAWS, type Condition, drawExtended, isConditionOn } from "./fitted/conditions.ts";
+import { lateMessages, minorityFailover } from "./fitted/late.ts";
 import { drawFitted, drawLastingHarm, longAbsence } from "./fitted/fitted.ts";
 import { isMesh } from "./fitted/hosts.ts";
 import { drawRollout } from "./rollout.ts";
@@ -105,6 +106,8 @@ export const PATTERNS: readonly Pattern[] = [
   condition("paused-role"),
   condition("silent-connections"),
   condition("slow-resets"),
+  condition("late-messages", drawLayer("late-requests", lateMessages)),
+  { ...condition("minority-failover", minorityFailover), displaces: breaksCalm },
   // A run whose length or workload was drawn for one purpose gets only the faults for that purpose.
   { name: "extended", needs: (it) => it.isExtended, draw: drawExtended, displaces: () => true, stream: "conditions" },
   { name: "actions", needs: (it) => it.hasActions, draw: drawActions },
@@ -153,10 +156,10 @@ function layer(name: string, setting: "hasNoise" | "hasLostReplies", draw: Layer
   return { name, needs, draw: drawLayer(name, draw), stream: "storm" };
 }
 
-function condition(name: Condition): Pattern {
+function condition(name: Condition, draw: Pattern["draw"] = CONDITION_DRAWS[name]!): Pattern {
   const needs: Pattern["needs"] = ({ conditions }, earlier, random) =>
     conditions?.includes(name) && isConditionOn(random.fork("conditions"), name, earlier.has("storm"));
-  return { name, needs, draw: CONDITION_DRAWS[name], stream: `conditions/${name}` };
+  return { name, needs, draw, stream: `conditions/${name}` };
 }
 
 function soleCondition(name: Condition): Pattern {

@@ -17,6 +17,10 @@ export type LinkFaults = {
     readonly shape: "constant" | "uniform" | "exponential";
     readonly meanUs: number;
     readonly minUs?: number;
+    /** Only messages of this type are delayed. The data of a connection has the type "stream". */
+    readonly type?: string;
+    /** No more messages are delayed. */
+    readonly messagesMax?: number;
   } & Partial<Rate>;
   duplicate: OnLinks &
     Rate & {
@@ -52,13 +56,15 @@ export const linkKinds: RecordsOf<LinkFaults> = {
 
   delay: {
     ...ofLinks,
-    does: "Delays all messages, or the share given by `perMillion`.",
+    does: "Delays all messages, or only those of a `type`, a share of them, or the first `messagesMax`.",
     effective: "a message arrived late",
     fields: () => ({
       ...onLinks,
       shape: z.enum(["constant", "uniform", "exponential"]),
       meanUs: z.int().min(1).max(60_000_000),
       minUs: z.int().min(0).max(60_000_000).exactOptional(),
+      type: z.string().min(1).exactOptional(),
+      messagesMax: count.exactOptional(),
       perMillion: rate.exactOptional(),
       correlationPerMillion: rates.correlationPerMillion,
     }),
@@ -77,8 +83,9 @@ export const linkKinds: RecordsOf<LinkFaults> = {
     },
     pairs: [["pause", 300]],
     directed: () => ({ shape: "uniform", meanUs: 20_000, forUs: 1_000_000 }),
-    strike: byRule(({ shape, meanUs, minUs, perMillion, correlationPerMillion }) => {
-      const latency = { shape, meanUs, minUs: minUs ?? (shape === "constant" ? meanUs : 0) };
+    strike: byRule(({ shape, meanUs, minUs, type, messagesMax, perMillion, correlationPerMillion }) => {
+      const only = { ...(type && { type }), ...(messagesMax && { messagesMax }) };
+      const latency = { shape, meanUs, minUs: minUs ?? (shape === "constant" ? meanUs : 0), ...only };
       if (perMillion === undefined) return { delay: latency };
       const burst = correlationPerMillion === undefined ? {} : { correlationPerMillion };
       return { delay: { ...latency, odds: { perMillion, ...burst } } };

@@ -106,5 +106,6 @@ export function fittingOf(
     bulksUs: bulksUs(workload, WORKLOAD_START_US),
     quiet: quietPeriodOf(workload, WORKLOAD_START_US, settings.chaosUs),
   };
-  return { fitting: { profile, busyUntilUs, clientTargets, ...harm, conditions, isExtended, ...ofWorkload } };
+  const ofRun = { isExtended, keepsMinorityDown: settings.healing === "core" };
+  return { fitting: { profile, busyUntilUs, clientTargets, ...harm, conditions, ...ofRun, ...ofWorkload } };
 }

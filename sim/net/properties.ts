@@ -82,8 +82,8 @@ export type RuleProperties = {
   readonly corrupt?: Odds & { readonly bitsMax?: number };
   /** Delays a packet by a uniform 1 to `delayUsMax`. */
   readonly reorder?: Odds & { readonly delayUsMax: number };
-  /** Adds a delay to each packet, or to a share of them. */
-  readonly delay?: Latency & { readonly odds?: Odds };
+  /** Adds a delay to each packet, or only to messages of a type, to a share of them, or to the first few. */
+  readonly delay?: Latency & { readonly odds?: Odds; readonly type?: string; readonly messagesMax?: number };
   readonly slow?: SlowLink;
 };
 
@@ -124,6 +124,7 @@ export function checkRuleProperties(props: RuleProperties, where: string): void 
   }
   if (props.delay !== undefined) checkLatency(props.delay, `${where}.delay`);
   if (props.delay?.odds !== undefined) checkOdds(props.delay.odds, `${where}.delay.odds`);
+  assertInteger(props.delay?.messagesMax ?? 1, 1, Number.MAX_SAFE_INTEGER, `${where}.delay.messagesMax`);
   const slow = props.slow;
   if (slow?.bytesPerSecond !== undefined) assertInteger(slow.bytesPerSecond, 1, 2e12, `${where}.slow.bytesPerSecond`);
   if (slow?.latencyTimes !== undefined) assertInteger(slow.latencyTimes, 1, 100_000, `${where}.slow.latencyTimes`);

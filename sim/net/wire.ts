@@ -15,6 +15,7 @@ import { drawLatencyUs, type LatencyPurposes } from "./latency.ts";
 import { addToFlight, copyPacket, credit, type Link, type Packet, removeFromFlight } from "./link.ts";
 import type { NetHost } from "./net-host.ts";
 import { type CompiledOdds, type Effective, hits, type Rule } from "./rule.ts";
+import type { Segment } from "./segment.ts";
 import type { Topology } from "./topology.ts";
 
 /** A hold keeps at most this many packets on one link; beyond it they are dropped. */
@@ -331,11 +332,12 @@ export class Wire {
     const { consumer, number } = packet.flow;
     let sumUs = 0;
     for (const rule of effective.rules) {
-      if (rule.delay === null) continue;
+      if (rule.delay === null || rule.delaysLeft === 0 || !hasType(packet, rule.props.delay?.type)) continue;
       if (rule.delayOdds !== null) {
         const outcome = kernel.outcome(consumer, packet.ordinal, PURPOSE.netDelayOdds);
         if (!hits(rule.delayOdds, outcome, number)) continue;
       }
+      rule.delaysLeft--;
       const delayUs = drawLatencyUs(kernel, rule.delay, consumer, packet.ordinal, DELAY);
       if (delayUs > 0) credit(packet, rule.fault);
       sumUs += delayUs;
@@ -370,6 +372,13 @@ export class Wire {
     this.dropBy(packet, "capacity", fault);
     return false;
   }
+}
+
+/** Types are those of message triggers. */
+function hasType({ sender, payload, snapshot }: Packet, type: string | undefined): boolean {
+  if (type === undefined) return true;
+  if (sender === null) return type === "stream" && (payload as Segment).kind === "data";
+  return type === (snapshot?.type ?? sender.codec.typeOf(payload));
 }
 
 function transmitUs(sizeBytes: number, bytesPerSecond: number): number {

@@ -50,5 +50,9 @@ export const CHANCES = {
     "slow-resets": 150_000,
     /** It is drawn for every workload that has such a period, and for no other. */
     "quiet-period": 0,
+    /** It masks no other fault. */
+    "late-messages": 500_000,
+    /** Only of the runs in which a minority stays down. */
+    "minority-failover": 500_000,
   },
 } as const;

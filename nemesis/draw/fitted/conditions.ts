@@ -20,6 +20,8 @@ export const CONDITIONS = [
   "silent-connections",
   "slow-resets",
   "quiet-period",
+  "late-messages",
+  "minority-failover",
 ] as const;
 
 export type Condition = (typeof CONDITIONS)[number];
@@ -30,6 +32,8 @@ export type Conditioning = {
   readonly isExtended?: boolean;
   /** When the workload invokes hundreds of operations at once, in ascending order. */
   readonly bulksUs?: readonly number[];
+  /** Whether a minority of the nodes stays down after healing. */
+  readonly keepsMinorityDown?: boolean;
   /** A long time in which the workload invokes nothing. */
   readonly quiet?: { readonly fromUs: number; readonly untilUs: number } | undefined;
 };
@@ -60,7 +64,8 @@ const TRIPS = { min: 3, max: 8 };
 const QUIET_FAULTS = { min: 2, max: 3 };
 const BRIEF_US = { min: 10_000, max: 2_000_000 };
 
-export const CONDITION_DRAWS: { readonly [name in Condition]: Draw } = {
+/** late.ts draws the others. */
+export const CONDITION_DRAWS: { readonly [name in Condition]?: Draw } = {
   "slow-storage": slowStorage,
   "refused-connections": refusedConnections,
   "periodic-work": (random, stage) => aimAtPeriods(random, stage, 0),
@@ -82,7 +87,7 @@ export function isConditionOn(random: Random, name: Condition, isInStorm: boolea
 export function drawExtended(random: Random, stage: Stage): Fault[] {
   const aimed = aimAtPeriods(random.fork("extended"), stage, stage.endUs - 2 * TAIL_US.max);
   const draw = (name: Condition): readonly Fault[] =>
-    stage.conditions?.includes(name) ? CONDITION_DRAWS[name](random.fork(name), stage) : [];
+    stage.conditions?.includes(name) ? CONDITION_DRAWS[name]!(random.fork(name), stage) : [];
   const refusals = aimed.length > 0 ? [] : draw("refused-connections");
   return refusals.length === 0 ? aimed : [...refusals, ...draw("silent-connections")];
 }

@@ -107,6 +107,6 @@ test("plans are valid, start after start-up, and use only the allowed kinds on h
 });
 
 test("an extended run that may have no outage keeps its usual faults", () => {
-  const calm = { kinds: ["delay"], clientKinds: ["delay"], count: SOME_PLANS };
+  const calm = { kinds: ["loss"], clientKinds: ["loss"], count: SOME_PLANS };
   expect(plans({ ...calm, conditions: CONDITIONS, isExtended: true })).toEqual(plans(calm));
 });

@@ -1,0 +1,62 @@
+/** Two conditions in which one thing happens long after another: a message arrives, or a second node fails. */
+import { BUSIEST } from "../../execute/busiest.ts";
+import type { Fault } from "../../plan.ts";
+import { interrupt, interruptionsOf } from "../chains.ts";
+import type { Pattern } from "../patterns.ts";
+import { beats, HALF, hostsFor, type Layer, pickPoint, pointsOf, THIRD } from "../storms/rounds.ts";
+import { OUTAGE_US_MAX } from "./conditions.ts";
+import { profileOf } from "./hosts.ts";
+
+/** The faults of this layer last until healing, which then keeps their hosts down, as far as they are a minority. */
+export const MINORITY_LAYER = "minority-failover";
+
+const WINDOWS = { min: 4, max: 16 };
+/** Messages are picked in this share of the phase, so that even the last can be late. */
+const PICKING_SHARE = 0.7;
+
+/**
+ * In each of several windows, the first message of one type is late by anything from a timeout to the rest of the phase.
+ * All others pass, so the system moves on meanwhile. In some runs its retries are late too, and with them a whole call.
+ */
+export const lateMessages: Layer = (random, stage) => {
+  const { startUs, endUs } = stage;
+  const receivers = hostsFor(stage, "delay");
+  const points = pointsOf(stage, receivers).filter(({ on }) => on === "message");
+  // A rare type is met only if all windows wait for it.
+  const focus = random.chance(HALF) ? pickPoint(random, points) : null;
+  const isWholeCall = random.chance(THIRD);
+  const count = points.length === 0 ? 0 : random.logarithmic(WINDOWS.min, WINDOWS.max);
+  const windowUs = Math.ceil(((endUs - startUs) * PICKING_SHARE) / count);
+  return Array.from({ length: count }, (_, i): Fault[] => {
+    const { name: type } = focus ?? pickPoint(random, points)!;
+    const hosts = receivers.filter((host) => profileOf(stage, host).points.some(({ name }) => name === type));
+    const atUs = startUs + i * windowUs;
+    const forUs = isWholeCall ? Math.min(windowUs, beats(random, stage, 0.5, 4)) : windowUs;
+    // It arrives before healing, so that it takes nothing from the time to recover.
+    const leftUs = Math.min(OUTAGE_US_MAX, endUs - atUs - forUs);
+    if (leftUs <= stage.beatUs) return [];
+    const meanUs = random[random.chance(HALF) ? "logarithmic" : "between"](stage.beatUs, leftUs);
+    const which = { hosts: random.pick([hosts, [random.pick(hosts)]]), direction: "in", type } as const;
+    return [
+      { kind: "delay", shape: "constant", meanUs, ...which, ...(!isWholeCall && { messagesMax: 1 }), atUs, forUs },
+    ];
+  }).flat();
+};
+
+/**
+ * Part of the minority that will stay down goes early, and the others settle without it. Then the busiest node goes too.
+ * If the minority has room for it, it never returns. Otherwise it returns at healing, and has lost its role.
+ */
+export const minorityFailover: Pattern["draw"] = (random, stage) => {
+  const { nodes, startUs, endUs } = stage;
+  const kinds = interruptionsOf(stage);
+  const minority = (nodes.length - 1) >> 1;
+  if (stage.keepsMinorityDown !== true || minority === 0 || kinds.length === 0) return [];
+  const until = (host: string, percent: number): Fault => {
+    const atUs = startUs + Math.floor(((endUs - startUs) * percent) / 100);
+    return { ...interrupt(random.pick(kinds), host, { atUs, forUs: endUs - atUs }), layer: MINORITY_LAYER };
+  };
+  const early = random.shuffle(nodes).slice(0, random.between(1, minority));
+  const faults = [...early.map((node) => until(node, random.between(10, 30))), until(BUSIEST, random.between(50, 70))];
+  return { faults, calmFromUs: faults[0]!.atUs! };
+};

@@ -1,0 +1,82 @@
+/** The edition's conditions, from the seed to what the programs see. */
+import { expect, test } from "vitest";
+import { execute, learnTiming, run } from "../run/execute.ts";
+import { resolveInput } from "../run/resolve.ts";
+import { jsonCodec } from "../systems/kit/json-codec.ts";
+import { uniqueIds } from "./index.ts";
+
+const SEEDS = Array.from({ length: 120 }, (_, i) => `${i}`);
+const SETTINGS = { storm: "none", hasFaults: true, runSize: 40 };
+
+/** The inputs whose plan has faults that pass the filter, with only those. */
+async function inputsWith(scenario, isKept, settings = {}) {
+  const learned = await learnTiming(scenario);
+  return SEEDS.flatMap((seed) => {
+    const { plan, ...input } = resolveInput(learned, { seed, settings: { ...SETTINGS, ...settings } });
+    const faults = plan.faults.filter(isKept);
+    return faults.length === 0 ? [] : { ...input, plan: { ...plan, faults } };
+  });
+}
+
+function counting(host) {
+  let count = 0;
+  return { generate: () => `${host.name} ${host.random.uint32()} ${++count}` };
+}
+
+/** Servers send each other frequent beats and rare votes. `onMessage` gets the type and the age of each. */
+function gossiping(fields, onMessage) {
+  const server = async (host, { peers }) => {
+    const listen = ({ type, us }) => onMessage(type, host.clock.wallUs() - us);
+    const socket = host.net.open({ port: 1, codec: jsonCodec(), onMessage: listen });
+    for (let round = 0; ; round++, await host.timers.sleep(50_000))
+      socket.send({ host: peers[0], port: 1 }, { type: round % 10 ? "beat" : "vote", us: host.clock.wallUs() });
+  };
+  return uniqueIds({ server, servers: 2, participant: counting, participants: 1, ...fields });
+}
+
+test("one message of a rare type between servers arrives many timeouts late, and the others are on time", async () => {
+  const late = [];
+  const scenario = gossiping({ edition: "0.8" }, (type, ageUs) => ageUs > 1_000_000 && late.push(type));
+  const inputs = await inputsWith(scenario, ({ type, messagesMax }) => type === "vote" && messagesMax === 1);
+  const input = inputs.find(({ plan }) => plan.faults[0].meanUs > 1_500_000);
+  await run(scenario, { ...input, plan: { ...input.plan, faults: input.plan.faults.slice(0, 1) } });
+  expect(late).toEqual(["vote"]);
+  const older = gossiping({}, () => {});
+  expect(await inputsWith(older, ({ type }) => type)).toEqual([]);
+});
+
+/** The leader is the first server that the others hear. It gets most messages. */
+function elected(servers) {
+  const server = async (host, { servers: all }) => {
+    const heardUs = new Map(all.map((name) => [name, host.clock.monotonicUs()]));
+    const isAlive = (name) => name === host.name || host.clock.monotonicUs() - heardUs.get(name) < 300_000;
+    const onMessage = ({ type }, from) => {
+      heardUs.set(from.host, host.clock.monotonicUs());
+      if (type === "beat" && from.host === all.find(isAlive)) for (const _ of "abc") socket.send(from, { type: "ack" });
+    };
+    const socket = host.net.open({ port: 1, codec: jsonCodec(), onMessage });
+    for (; ; await host.timers.sleep(100_000)) {
+      for (const peer of all) if (peer !== host.name) socket.send({ host: peer, port: 1 }, { type: "beat" });
+    }
+  };
+  const claim = { edition: "0.8", survivesMinorityDown: true, faults: { also: { servers: ["kill"] } } };
+  return uniqueIds({ server, servers, participant: counting, participants: 1, ...claim });
+}
+
+test("the leader fails while a node is absent, and healing keeps both down if they are a minority", async () => {
+  const isOfFailover = ({ layer }) => layer === "minority-failover";
+  for (const servers of [3, 5]) {
+    const scenario = elected(servers);
+    const inputs = await inputsWith(scenario, isOfFailover, { healing: "core" });
+    const input = inputs.find(({ plan: { faults } }) => faults.length === 2 && faults[0].hosts[0] === "n1");
+    let down = [];
+    const watch = (control, ...rest) => {
+      const counts = () => void (down = control.hosts.filter((it) => it.isHeldDown).map(({ name }) => name)) ?? {};
+      return { ...scenario.watch(control, ...rest), counts };
+    };
+    const { result } = await execute({ ...scenario, watch }, input);
+    expect(result.input.plan.faults.map(({ struck }) => struck.hosts)).toEqual([["n1"], ["n2"]]);
+    expect(down).toEqual(servers === 3 ? ["n1"] : ["n1", "n2"]);
+    expect(await inputsWith(scenario, isOfFailover, { healing: "all" })).toEqual([]);
+  }
+});
