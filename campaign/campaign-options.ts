@@ -48,6 +48,8 @@ export type CampaignOptions = {
   readonly isVerifyingAll?: boolean;
   /** False disables the monitors. Default: true. */
   readonly hasMonitors?: boolean;
+  /** False disables only the design rules of built-in systems. Default: true. */
+  readonly hasDesignRules?: boolean;
   /** Find the functions of imported packages that are not called, for `tested.functions`. It slows the first runs. */
   readonly countsCalls?: boolean;
   /** The runs use a fixed plan. If none of its faults is injected in a scenario, the verdict is unknown. */
@@ -92,6 +94,7 @@ export type RunningOptions = Pick<
   | "newPerRunMin"
   | "isVerifyingAll"
   | "hasMonitors"
+  | "hasDesignRules"
   | "countsCalls"
   | "validation"
 >;

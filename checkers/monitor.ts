@@ -48,6 +48,8 @@ export type Violation = Mismatch & {
   readonly timeUs?: number;
   /** The values in the message, by name. */
   readonly evidence?: { readonly [name: string]: string | number };
+  /** Marks a design rule of a built-in system, which a correct change may break. The stack names the rule. */
+  readonly designRule?: Error | undefined;
 };
 
 /** Checks observations while the run goes on. `Records` maps each kind of observation to its type. */

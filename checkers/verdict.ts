@@ -57,6 +57,8 @@ export type Evidence = {
   readonly proof: readonly Operation[];
   /** When the violation happened, for a monitor that checks only at the end of the run. No later fault can be its cause. */
   readonly timeUs?: number;
+  /** The file and line of a design rule. The run went on after the code had departed from it. */
+  readonly designRule?: string;
   /** The objects that the violation is about. */
   readonly about?: readonly string[];
   /** The fields of those objects that differ from what was expected. Their texts follow the first of `lines`. */
@@ -116,4 +118,9 @@ export function worstVerdict(verdicts: readonly Verdict[]): Verdict | undefined 
     verdicts.find((verdict) => verdict.kind === "unknown") ??
     verdicts[0]
   );
+}
+
+/** Whether the verdict only says that the code differs from a rule of its design. */
+export function isDeparture(verdict: Verdict | undefined): boolean {
+  return verdict?.kind === "invalid" && verdict.evidence.designRule !== undefined;
 }

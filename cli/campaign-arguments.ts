@@ -66,6 +66,7 @@ export type CampaignArguments = ShrinkFlags & {
   readonly verifyDeterminism: boolean;
   readonly all: boolean;
   readonly monitors: boolean;
+  readonly designRules?: boolean;
   readonly validate?: string | false | undefined;
 };
 
@@ -170,6 +171,7 @@ export function flagsOf(args: CampaignArguments, choice: RunChoice): StoredFlags
     onlyFailed,
     all,
     monitors,
+    designRules: args.designRules === false ? false : undefined,
     validation,
     shard,
     episodes: args.episodes,
@@ -250,6 +252,7 @@ export function optionsOf(args: CampaignArguments): RunningOptions {
     ...(args.until === undefined ? {} : { newPerRunMin: newPerRunOf(args.until) }),
     isVerifyingAll: args.verifyDeterminism,
     hasMonitors: args.monitors,
+    hasDesignRules: args.designRules !== false,
     countsCalls: args.verbose,
     validation: validationMode(args.validate),
   };

@@ -19,6 +19,7 @@ export type CampaignFlags = RunFlags & {
   readonly nemesis?: string | undefined;
   readonly all?: boolean | undefined;
   readonly monitors?: boolean | undefined;
+  readonly designRules?: boolean | undefined;
 };
 
 export function runFlags({ set = [], plan, strategy, validate }: RunFlags): string[] {
@@ -44,6 +45,7 @@ export function campaignTerminal(terminal: Terminal, flags: CampaignFlags): Term
 function wordsOf(flags: CampaignFlags, name: string, seed: string): string[] {
   const { scenarios = [], nemesis, seeds, all, monitors } = flags;
   const campaignOnly = [...flag("--nemesis", nemesis), ...(monitors === false ? ["--no-monitors"] : [])];
+  if (flags.designRules === false) campaignOnly.push("--no-design-rules");
   const campaign = ["campaign", ...scenarios.map(shellPath), ...(all === true ? ["--all"] : []), ...campaignOnly];
   const base = derivedRun(seed)?.base;
   if (base !== undefined)

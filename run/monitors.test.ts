@@ -1,10 +1,13 @@
 /** How monitors are fed in a run, when they stop it, and what becomes of what they found. */
 import { expect, test } from "vitest";
-import type { Monitor } from "../checkers/monitor.ts";
+import { signaturesOf } from "../campaign/failures/signature.ts";
+import { addViolation, designRule } from "../checkers/design-rule.ts";
+import type { Monitor, Violation } from "../checkers/monitor.ts";
 import { withNodeEngine } from "../runtime/engine.ts";
 import { Control } from "../sim/control.ts";
 import type { Program } from "../sim/host.ts";
-import { run } from "./execute.ts";
+import { invalidVerdict } from "./checks.ts";
+import { execute, run } from "./execute.ts";
 import { watchMonitors } from "./monitors.ts";
 import { type Scenario, scenario } from "./scenario.ts";
 
@@ -117,4 +120,45 @@ test("a monitor that had nothing to judge makes the run unknown, and without mon
   });
   const alone = await run(counting(idle), { seed: "1" }, { hasMonitors: false });
   expect(alone.properties.map(({ name }) => name)).not.toContain("idle");
+});
+
+/** It departs from its design at the second tick, and may break an obligation later. */
+function departing(breaksAt = 0): Monitor<Records> {
+  const violations: Violation[] = [];
+  const tick = (tick: number): void => {
+    if (tick >= 2) addViolation(violations, { message: "it counted on.", designRule: designRule() }, 3);
+    if (tick === breaksAt) addViolation(violations, { message: "it counted too far." }, 3);
+  };
+  return { name: "ticks", violations, listens: { tick } };
+}
+
+const reasons = ({ properties }) => properties.filter(({ verdict }) => verdict === "invalid").map((it) => it.reason);
+
+test("a departure from the design fails the run and names its rule, but the run goes on", async () => {
+  const { result, verdicts } = await execute(counting(departing()), { seed: "1" });
+  expect(reasons(result)).toEqual([expect.stringMatching(/^the code differs from this rule .*: it counted on\.$/)]);
+  expect(verdicts.at(-1)!.verdict.evidence.timeUs).toBeLessThan(result.virtualUs - 500_000);
+  const without = await run(counting(departing()), { seed: "1", designRules: "off" });
+  expect(without).toMatchObject({ verdict: "held", digest: result.digest, input: { designRules: "off" } });
+});
+
+test.each(["current", "off"])("with the design rules %s, a broken obligation stops the run", async (designRules) => {
+  const result = await run(counting(departing(9)), { seed: "1", designRules });
+  expect(reasons(result)).toEqual(["it counted too far."]);
+  expect(result.virtualUs).toBeLessThan(500_000);
+});
+
+test("a failed check is reported before a departure from the design", async () => {
+  const checks = [{ name: "clients", check: () => invalidVerdict("clients", 1, ["a client saw it."]) }];
+  const outcome = await execute({ ...counting(departing()), checks }, { seed: "1" });
+  expect(signaturesOf(outcome).map(({ property }) => property)).toEqual(["clients", "ticks"]);
+});
+
+test("an older repro ends at its design rule, unless it asks for the current rules", async () => {
+  const { input } = await run(counting(departing(9)), { seed: "1" });
+  const { hasFixes08: _, ...settings } = input.settings;
+  expect(reasons(await run(counting(departing(9)), { ...input, settings }))).toEqual(["it counted on."]);
+  const current = await run(counting(departing(9)), { ...input, settings, designRules: "current" });
+  expect(reasons(current)).toEqual(["it counted too far."]);
+  await expect(run(counting(departing()), { ...input, designRules: "on" })).rejects.toThrow(/^designRules: expected/);
 });

@@ -1,4 +1,5 @@
 /** Hands the records of a run to monitors, stops the run at a violation, and makes verdicts of what they found. */
+import { placeOfRule } from "../checkers/design-rule.ts";
 import { type Comparison, compare } from "../checkers/differences.ts";
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../checkers/monitor.ts";
 import { thin, type Verdict } from "../checkers/verdict.ts";
@@ -108,27 +109,49 @@ export function watchMonitors<Records>(
   };
   const counts = monitors.map(() => 0);
   // Compared at once: the values may be live state, which changes until the run has stopped.
-  const comparisons = new Map<Violation, Comparison>();
+  const findings = new Map<Violation, Finding>();
   const stopAtNew = (host: string): void => {
     for (let i = 0; i < monitors.length; i++) {
       const { violations } = monitors[i]!;
       if (violations.length === counts[i]) continue;
-      const [first] = violations.slice(counts[i]);
+      const [first] = reportedOf(violations.slice(counts[i]), options);
       counts[i] = violations.length;
-      if (!options.hasMonitors) continue;
-      if (first !== undefined && first === violations[0]) comparisons.set(first, compare(first));
-      const { name } = monitors[i]!;
-      control.world.trace("property.violated", host, { property: first!.property ?? name, details: first!.message });
-      options.onViolation();
+      if (!options.hasMonitors || first === undefined) continue;
+      const isLeading = first === reportedOf(violations, options)[0];
+      if (isLeading) findings.set(first, { comparison: compare(first), timeUs: control.nowUs });
+      else if (departureOf(first, options) !== undefined) continue;
+      const departure = departureOf(first, options);
+      const property = first.property ?? monitors[i]!.name;
+      const rule = departure && { designRule: placeOfRule(departure) };
+      control.world.trace("property.violated", host, { property, details: first.message, ...rule });
+      if (departure === undefined) options.onViolation();
     }
   };
   const tables = monitors.map(({ listens }) => listens);
   const heard = deliver(control, nodes, tables, { before: noticeHarm, after: stopAtNew });
   const judged = monitors.map((monitor) => ({
     name: monitor.name,
-    verdict: () => verdictOf(monitor, control.nowUs, heardBy(monitor.listens, heard), comparisons),
+    verdict: () => verdictOf(monitor, control.nowUs, heardBy(monitor.listens, heard), findings, options),
   }));
   return { monitors: options.hasMonitors ? judged : [], noticeHarm: (host) => noticeHarm(control.host(host)) };
+}
+
+/** The rules of monitors have slack, except in an older repro. */
+export function hasSlack({ designRules }: WatchOptions): boolean {
+  return designRules !== "exact";
+}
+
+type Finding = { readonly comparison: Comparison; readonly timeUs: number };
+
+/** In an older repro, a design rule counts as an obligation. */
+function departureOf({ designRule }: Violation, options: WatchOptions): Error | undefined {
+  return hasSlack(options) ? designRule : undefined;
+}
+
+/** The broken obligations, or else the departures from the design. */
+function reportedOf(violations: readonly Violation[], options: WatchOptions): readonly Violation[] {
+  const broken = violations.filter((each) => departureOf(each, options) === undefined);
+  return broken.length > 0 || options.designRules === "off" ? broken : violations;
 }
 
 /** Boots and crashes count only for a monitor that listens to nothing else. */
@@ -143,24 +166,29 @@ function verdictOf(
   monitor: Omit<Monitor<unknown>, "listens">,
   timeUs: number,
   heard: number,
-  comparisons: ReadonlyMap<Violation, Comparison>,
+  findings: ReadonlyMap<Violation, Finding>,
+  options: WatchOptions,
 ): Verdict {
   monitor.finish?.(timeUs);
-  const { name, violations } = monitor;
+  const { name } = monitor;
+  const violations = reportedOf(monitor.violations, options);
   const judged = monitor.judged?.() ?? heard;
   const [first] = violations;
   const kinds = [...new Set(violations.flatMap((each) => each.kinds ?? []))];
   if (first !== undefined) {
-    const verdict = violatedVerdict(
-      first.property ?? name,
-      judged,
-      first.message,
-      violations.slice(0, SHOWN_MAX).flatMap(linesOf),
-      { ...(comparisons.get(first) ?? compare(first)), ...(first.kinds?.length && { kinds }) },
-    );
-    // Found only at the end: no later fault or step can be its cause.
-    const isEarlier = verdict.kind === "invalid" && !comparisons.has(first) && (first.timeUs ?? timeUs) < timeUs;
-    return isEarlier ? { ...verdict, evidence: { ...verdict.evidence, timeUs: first.timeUs! } } : verdict;
+    const finding = findings.get(first);
+    const departure = departureOf(first, options);
+    const designRule = departure && placeOfRule(departure);
+    // What follows a departure comes from a model that no longer describes the system.
+    const lines = violations.slice(0, designRule ? 1 : SHOWN_MAX).flatMap(linesOf);
+    if (designRule) lines[0] = `the code differs from this rule of its design (${designRule}): ${lines[0]}`;
+    const comparison = { ...(finding?.comparison ?? compare(first)), ...(first.kinds?.length && { kinds }) };
+    const verdict = violatedVerdict(first.property ?? name, judged, first.message, lines, comparison);
+    if (verdict.kind !== "invalid") return verdict;
+    // If the run went on, no later fault or step can be the cause.
+    const atUs = (finding === undefined ? first.timeUs : designRule ? finding.timeUs : undefined) ?? timeUs;
+    const added = { ...(atUs < timeUs && { timeUs: atUs }), ...(designRule && { designRule }) };
+    return { ...verdict, evidence: { ...verdict.evidence, ...added } };
   }
   const idle = monitor.idle?.() ?? null;
   return idle === null ? validVerdict(name, judged) : thin(unknownVerdict(name, judged, idle));

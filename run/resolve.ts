@@ -29,7 +29,7 @@ import { versionsOf } from "./upgrade/upgrade.ts";
 import { drawPatterns } from "../nemesis/draw/generate.ts";
 import { PATTERNS, type Pattern } from "../nemesis/draw/patterns.ts";
 
-export type WholeInput = Required<ResolvedInput>;
+export type WholeInput = Required<ResolvedInput> & Pick<RunInput, "designRules">;
 
 /**
  * Generates the parts that the input omits. Each part has its own random stream, so fixing one does not change the
@@ -78,9 +78,12 @@ export type Parts = { readonly parts: ResolvedInput; readonly error: unknown; re
 export function resolveParts(scenario: Scenario, input: RunInput): Parts {
   if (input.aim !== undefined && !pairHitsSchema.safeParse(input.aim).success)
     throw new UsageError(`aim: expected counts such as { "disk sync": { kill: 1 } }, found ${quoted(input.aim)}.`);
+  if (![undefined, "current", "off"].includes(input.designRules))
+    throw new UsageError(`designRules: expected "current" or "off", found ${quoted(input.designRules)}.`);
   const settings = settingsOf(scenario, input);
   const context = contextOf(settings, scenario);
   let parts: ResolvedInput = { seed: input.seed, settings, choices: input.choices ?? [], reseeds: input.reseeds ?? [] };
+  if (input.designRules !== undefined) Object.assign(parts, { designRules: input.designRules });
   try {
     parts = { ...parts, plan: planOf(scenario, input, context) };
     parts = { ...parts, workload: workloadOf(scenario, input, context) };

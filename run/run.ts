@@ -166,7 +166,8 @@ export class Run {
     const onViolation = options.goesOnAfterMonitors === true ? () => {} : this.stopEarly;
     const ownTopics = world.observedTopics();
     if (scenario.watch !== undefined && scenario.service === undefined) followUnplanned(control, this.unplanned);
-    this.watch = scenario.watch?.(control, context, { hasMonitors: this.hasMonitors, onViolation }) ?? {};
+    const designRules = input.designRules ?? (behaviours.separatesDesignRules ? "current" : "exact");
+    this.watch = scenario.watch?.(control, context, { hasMonitors: this.hasMonitors, onViolation, designRules }) ?? {};
     for (const { monitor } of this.extensions)
       if (monitor) this.watch = { ...this.watch, monitors: [monitor, ...(this.watch.monitors ?? [])] };
     this.topics = world.observedTopics().filter((topic) => !ownTopics.includes(topic));

@@ -188,6 +188,8 @@ export type WatchOptions = {
   readonly hasMonitors: boolean;
   /** Call this on a violation to stop the run after the current event. */
   readonly onViolation: () => void;
+  /** Which design rules apply. "exact": those of an older repro, which stop the run. Default: "current". */
+  readonly designRules?: "current" | "exact" | "off";
 };
 
 /** A TLA+ specification to validate runs against, and their mapping to its behaviors (docs/simulation/tla.md). */

@@ -115,6 +115,7 @@ const CORRECTIONS = {
       // Built-in scenarios.
       checksPromises: "The core's scenarios rebuild states from notifications, and deliver messages in adverse orders.",
       keepsChoices: "A rerun with other timing keeps the edits and awkward callbacks that the core's scenarios draw.",
+      separatesDesignRules: "The design rules of built-in systems have slack, and a run goes on after one is broken.",
       // Workloads.
       accountsForCalls: "With an edition, a call that throws or never returns fails a run without faults.",
       repeatsWrites: "Each kind of write must get a response once more after the final reads.",

@@ -15,6 +15,7 @@ import {
   scenarioOf,
   shortId,
   writeLines,
+  corpusIdOf,
 } from "./file.ts";
 import { corpusFilesFor, reachableCorpusFolders } from "./folders.ts";
 import { FORMAT_VERSIONS } from "../store/formats.ts";
@@ -91,7 +92,7 @@ function addTo(targets: readonly string[], repros: readonly Repro[]): KeptFailur
     const lines = changed.get(target) ?? linesIn(target);
     const before = entriesIn(target, lines).find(({ repro }) => isSame(repro, given));
     const repro = before === undefined ? given : updated(before, given);
-    const corpusId = hashJson(repro.input);
+    const corpusId = corpusIdOf(repro);
     if (before !== undefined && hashJson(before.repro) === hashJson(repro))
       return { target, outcome: "unchanged", corpusId, repro };
     lines[before === undefined ? lines.length : before.line - 1] = JSON.stringify(repro);
@@ -109,7 +110,7 @@ function isSame(one: Repro, other: Repro): boolean {
 /** A replay adds the settings that did not exist when its run was recorded. */
 function isSameRun(one: Repro["input"], other: Repro["input"]): boolean {
   const hash = (input: typeof one, { settings }: typeof one): string =>
-    hashJson({ ...input, settings: { ...settings, ...input.settings } });
+    hashJson({ ...input, designRules: undefined, settings: { ...settings, ...input.settings } });
   return one.seed === other.seed && hash(one, other) === hash(other, one);
 }
 

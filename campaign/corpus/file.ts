@@ -46,7 +46,7 @@ export function entriesIn(file: string, lines: readonly string[] = linesIn(file)
     if (isBlank(text)) return [];
     const where = `${file}: line ${i + 1}`;
     const repro = parseRepro(text, where);
-    return { repro, corpusId: hashJson(repro.input), line: i + 1, where };
+    return { repro, corpusId: corpusIdOf(repro), line: i + 1, where };
   });
 }
 
@@ -128,4 +128,9 @@ export function corpusFolder(folder: string = CORPUS_FOLDER): string[] {
     if (code === "ENOENT") return [];
     throw new UsageError(`${folder} cannot be read (${code}).`);
   }
+}
+
+/** Campaigns choose the design rules of an entry's run, so its failure is still the same entry. */
+export function corpusIdOf({ input }: Repro): string {
+  return hashJson({ ...input, designRules: undefined });
 }

@@ -11,7 +11,7 @@ import type { Sample, Samples } from "./samples.ts";
 
 /** The flags that shape the input of a run, and all that change a run. */
 export const INPUT_FLAGS: readonly string[] = ["set", "plan", "nemesis", "strategy"];
-export const RUN_FLAGS: readonly string[] = [...INPUT_FLAGS, "monitors", "validation"];
+export const RUN_FLAGS: readonly string[] = [...INPUT_FLAGS, "monitors", "designRules", "validation"];
 
 export type BaselineFile = {
   readonly version: string;

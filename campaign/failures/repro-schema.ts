@@ -32,6 +32,7 @@ const input = z.strictObject({
   workload: z.array(planned).optional(),
   choices: z.array(z.strictObject({ at: z.string(), bits: z.int().min(0).max(0xffffffff) })),
   reseeds: z.array(z.strictObject({ atEvent: z.int().nonnegative(), seed: z.string().min(1) })),
+  designRules: z.enum(["current", "off"]).optional(),
 });
 
 export const reproSchema: z.ZodType = z.strictObject({

@@ -9,7 +9,7 @@
  */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { SAME_TERM, SAME_TOKEN } from "../../checkers/holders.ts";
-import { type Evidence, sentencesOf, type Verdict } from "../../checkers/verdict.ts";
+import { type Evidence, isDeparture, sentencesOf, type Verdict } from "../../checkers/verdict.ts";
 import type { PropertyResult } from "../../run/result.ts";
 import { errorKind, placeKind, sentenceKind } from "../../run/verdict/text-kinds.ts";
 
@@ -28,11 +28,12 @@ export type JudgedRun = {
 
 /**
  * One for each property that failed; empty for a run that did not fail. Monitors come first: one of them has stopped
- * the run, and whether a client had seen something by then is chance.
+ * the run, and whether a client had seen something by then is chance. A design rule stops nothing, and comes last.
  */
 export function signaturesOf({ result, verdicts, history }: JudgedRun): readonly Signature[] {
   const keys = new Set(history.flatMap(({ key }) => key ?? []));
-  const ordered = [...result.properties.entries()].sort(([, x], [, y]) => Number(y.monitor) - Number(x.monitor));
+  const leads = (i: number): number => Number(result.properties[i]!.monitor && !isDeparture(verdicts[i]?.verdict));
+  const ordered = [...result.properties.entries()].sort(([x], [y]) => leads(y) - leads(x));
   return ordered.flatMap(([i, judged]) => {
     if (judged.verdict !== "invalid") return [];
     const found = verdicts[i]!.verdict; // the two lists are made together

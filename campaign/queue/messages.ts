@@ -88,6 +88,7 @@ const job = z.strictObject({
     workload: z.array(z.looseObject({ process: count, afterUs: count, f: z.string() })).optional(),
     choices: z.array(z.looseObject({ at: z.string(), bits: index })).optional(),
     reseeds: z.array(z.looseObject({ atEvent: index, seed: z.string() })).optional(),
+    designRules: z.enum(["current", "off"]).optional(),
   }),
   hasMonitors: z.boolean(),
   hasStates: flag,

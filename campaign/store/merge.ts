@@ -152,6 +152,7 @@ export function mergeInto(store: Store, { parts, whole, isPlanGiven }: Merging):
     lacksShards,
     corpus: whole.corpus,
     hasMonitors: parts[0]!.campaign.flags["monitors"] !== false,
+    hasDesignRules: parts[0]!.campaign.flags["designRules"] !== false,
     validation: parts[0]!.campaign.flags["validation"],
     isPlanGiven,
     aggregate,

@@ -104,6 +104,7 @@ export type Conclusion = {
   readonly setAside?: readonly (Task & { readonly killed: Killed })[];
   readonly lacksShards?: boolean;
   readonly hasMonitors?: boolean;
+  readonly hasDesignRules?: boolean;
   readonly validation?: unknown;
   /** The tool itself failed in a run. */
   readonly hasBug: boolean;
@@ -135,9 +136,10 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   const { corpus: skipped, orphans = [], moved = [], aimed = [], defaultSeeds } = conclusion.leftOut ?? {};
   const inOtherShards = (conclusion.corpus?.length ?? 0) - plan.corpusLength;
   // Without its monitors or its specification, an entry may only look fixed, or its property gone.
-  const checksAll = conclusion.hasMonitors !== false && conclusion.validation !== "none";
+  const hasAllMonitors = conclusion.hasMonitors !== false && conclusion.hasDesignRules !== false;
+  const checksAll = hasAllMonitors && conclusion.validation !== "none";
   const corpus = {
-    ...corpusReport(aggregate.corpusLines, skipped, conclusion.hasMonitors === false ? [] : conclusion.corpus),
+    ...corpusReport(aggregate.corpusLines, skipped, hasAllMonitors ? conclusion.corpus : []),
     ...(inOtherShards > 0 && { inOtherShards }),
     ...(moved.length > 0 && { moved }),
   };

@@ -1,6 +1,8 @@
 /** What a worker is asked to do for one run of a campaign. */
+import type { RunInput } from "../../run/result.ts";
 import { hasOwnSpecification } from "../../run/specification/specification-files.ts";
 import { hasSpecification, isValidated } from "../../run/specification/validation.ts";
+import { behavioursOf } from "../../sim/behaviours.ts";
 import type { CampaignOptions, RunningOptions } from "../campaign-options.ts";
 import type { CampaignReport } from "../summary/campaign-report.ts";
 import type { Cataloged } from "../catalog.ts";
@@ -16,7 +18,7 @@ export function jobOf(run: PlannedRun, options: RunningOptions, isGuided: boolea
   const isWanted = isKept && validation === "sampled" && hasSpecification(scenario);
   return {
     scenario: ref,
-    input: run.input,
+    input: inputOf(run, options),
     hasMonitors,
     hasStates: isGuided || newPerRunMin !== undefined,
     ...(options.countsCalls === true && { countsCalls: true }),
@@ -25,6 +27,14 @@ export function jobOf(run: PlannedRun, options: RunningOptions, isGuided: boolea
     isValidating: isValidated(isWanted ? "all" : validation, scenario, nameOf(run).seed, runCount),
     ...(run.soleProperty === undefined ? {} : { soleProperty: run.soleProperty }),
   };
+}
+
+/** An entry of the corpus must hold after a correct change. Only a known failure needs the rules of its release. */
+function inputOf({ input, kept, entry }: PlannedRun, { hasDesignRules }: RunningOptions): RunInput {
+  if (hasDesignRules === false) return { ...input, designRules: "off" };
+  const isRegression = kept !== undefined && kept.kept?.known === undefined && entry.ref.file === null;
+  const isOlder = !behavioursOf(input.settings ?? {}).separatesDesignRules;
+  return isRegression && isOlder ? { ...input, designRules: "current" } : input;
 }
 
 export function campaignJobOf(run: PlannedRun, options: CampaignOptions, plan: RunPlan): Omit<Job, "id"> {

@@ -45,6 +45,7 @@ export function realTimeCrewOf(
     "--coverage": coverage,
     "--verify-determinism": running.isVerifyingAll,
     "--no-monitors": running.hasMonitors === false,
+    "--no-design-rules": running.hasDesignRules === false,
   });
   if (!isRealTime(scenario)) return undefined;
   return new RealTimeCrew(running.workers, { ...realTime, runMsMax: running.runMsMax });

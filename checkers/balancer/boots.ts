@@ -1,4 +1,5 @@
 /** What a monitor keeps for the current boot of each node, with the node's clock and the end of its last pause. */
+import { addViolation } from "../design-rule.ts";
 import type { Difference } from "../differences.ts";
 import type { Origin } from "./record.ts";
 import { type BalancerProperty, type BalancerViolation, VIOLATIONS_MAX, violationAt } from "./violation.ts";
@@ -40,8 +41,7 @@ export class Boots<State> {
   }
 
   violate(property: BalancerProperty, origin: Origin, message: string, differences?: readonly Difference[]): void {
-    if (this.violations.length < VIOLATIONS_MAX)
-      this.violations.push(violationAt(property, origin, message, differences));
+    addViolation(this.violations, violationAt(property, origin, message, differences), VIOLATIONS_MAX);
   }
 
   #boot({ host, incarnation }: Origin): { readonly state: State; resumedUs: number } {

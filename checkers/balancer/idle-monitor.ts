@@ -6,6 +6,7 @@
  * in the table and its backend in memory. Each search is judged against the packets that passed, on the clock of the
  * host, so a pause is not an excuse and no fault.
  */
+import { addViolation, designRule } from "../design-rule.ts";
 import type { Listeners, Monitor } from "../monitor.ts";
 import type { BalancerRecords, IdleRecord, Origin } from "./record.ts";
 import { type BalancerViolation, VIOLATIONS_MAX } from "./violation.ts";
@@ -37,7 +38,7 @@ export class IdleMonitor implements Monitor<BalancerRecords> {
   }
 
   #judge(record: IdleRecord): void {
-    const { atUs, connections } = record;
+    const { host, incarnation, atUs, connections } = record;
     const found = new Set(connections);
     this.forgotten += found.size;
     for (const [connection, lastUs] of this.#lastUsOf(record)) {
@@ -45,13 +46,10 @@ export class IdleMonitor implements Monitor<BalancerRecords> {
       if (silentUs >= this.#idleUs === found.has(connection)) continue;
       const what = found.has(connection) ? "was dropped as idle" : "was kept";
       const message = `connection ${connection} ${what}, ${silentUs} us after its last packet (idle time ${this.#idleUs} us)`;
-      this.#violate(record, message);
+      // Another design may leave an idle connection for a later search.
+      const rule = !found.has(connection) && { designRule: designRule() };
+      addViolation(this.violations, { property: "balancer.idle", host, incarnation, message, ...rule }, VIOLATIONS_MAX);
     }
-  }
-
-  #violate({ host, incarnation }: Origin, message: string): void {
-    if (this.violations.length < VIOLATIONS_MAX)
-      this.violations.push({ property: "balancer.idle", host, incarnation, message });
   }
 
   #lastUsOf({ host, incarnation }: Origin): Map<number, number> {

@@ -2,6 +2,7 @@
  * Checks which backend a TCP proxy chooses, by the rules of docs/systems/balancer.md. The load, the latency and the
  * circuit breaker of each backend are derived from the events at the proxy's sockets.
  */
+import { addViolation, designRule } from "../design-rule.ts";
 import type { HostRecords, Listeners, Monitor, Violation } from "../monitor.ts";
 import { CLASS_NAMES } from "./candidates.ts";
 import { countMax } from "./load.ts";
@@ -10,17 +11,17 @@ import { VIOLATIONS_MAX } from "./violation.ts";
 
 type Limits = {
   readonly [name in "failuresMax" | "backoffUs" | "decayUs" | "connectTimeoutUs" | "wholeScanMax"]: number;
-};
+} & { readonly tuning?: Tuning };
+/** The proxy's tunable values. Default: those in older repros. */
+type Tuning = { readonly costUsMin: number; readonly slownessMax: number; readonly excessMax: number };
 /** `lastUs` is the time of the last failure or probe, and `credit` the number of turns that the weights owe. */
 type Stats = { open: number; failures: number; lastUs: number; costUs: number; sampleUs: number; credit: number };
 type Client = { tried: string[]; stats: Stats | null; sinceUs: number; hasReply: boolean; closes: number };
 type Boot = { list: readonly ListedBackend[]; stats: Map<string, Stats>; clients: Map<number, Client> };
 type Candidate = ListedBackend & { stats: Stats; rank: number; costUs: number; score: number };
-type Broken = readonly [property: string, message: string];
+type Broken = readonly [property: string, message: string, designRule?: Error];
 
-const COST_US_MIN = 5_000;
-const SLOWNESS_MAX = 2;
-const EXCESS_MAX = 2;
+const OLDER_TUNING: Tuning = { costUsMin: 5_000, slownessMax: 2, excessMax: 2 };
 /** The proxy computes in fixed point, so costs that differ by less than this factor count as equal. */
 const TOLERANCE = 1.05;
 
@@ -58,7 +59,8 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
         return ["proxy.pending", `counts ${connections} connections to ${backend}, which has ${open}`];
       if (isBreakerOpen !== failures >= this.#limits.failuresMax) {
         const state = isBreakerOpen ? "open" : "closed";
-        return ["proxy.breaker", `the breaker of ${backend} is ${state} after ${failures} failures in a row`];
+        const message = `the breaker of ${backend} is ${state} after ${failures} failures in a row`;
+        return ["proxy.breaker", message, designRule()];
       }
     }
     return null;
@@ -119,17 +121,19 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
     const better = all.find(({ rank }) => rank < chosen.rank);
     if (better !== undefined) {
       const [own, other] = [chosen, better].map(({ backend, rank }) => `${backend}, which is ${CLASS_NAMES[rank]}`);
-      return ["proxy.choice-pool", `chose ${own}, over ${other}`];
+      return ["proxy.choice-pool", `chose ${own}, over ${other}`, designRule()];
     }
     const pool = all.filter(({ rank }) => rank === chosen.rank);
-    if (isWeighted) return checkTurn(chosen, pool);
+    if (isWeighted) return checkTurn(chosen, pool, this.#limits.tuning ?? OLDER_TUNING);
     return pool.length === 1 ? null : this.#checkTwoChoices(chosen, pool);
   }
 
   #checkTwoChoices(chosen: Candidate, pool: readonly Candidate[]): Broken | null {
     const others = pool.filter((each) => each !== chosen);
-    if (others.every(({ score }) => score * TOLERANCE < chosen.score))
-      return ["proxy.choice-score", `chose the worst backend, ${shown(chosen)}, over ${others.map(shown).join(", ")}`];
+    if (others.every(({ score }) => score * TOLERANCE < chosen.score)) {
+      const message = `chose the worst backend, ${shown(chosen)}, over ${others.map(shown).join(", ")}`;
+      return ["proxy.choice-score", message, designRule()];
+    }
     for (const i of pool.keys()) (this.#shares[i] ??= { count: 0, expected: 0 }).expected += 2 / pool.length;
     const position = pool.indexOf(chosen);
     const share = this.#shares[position]!;
@@ -138,12 +142,14 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
     return [
       "proxy.load-spread",
       `candidate ${position + 1} got more than the ${limit} connections of two random choices`,
+      designRule(),
     ];
   }
 
   #candidate(listed: ListedBackend, stats: Stats, atUs: number): Candidate {
     const isBlocked = stats.failures >= this.#limits.failuresMax && atUs - stats.lastUs < this.#limits.backoffUs;
-    const costUs = Math.max(COST_US_MIN, stats.costUs * this.#fade(atUs - stats.sampleUs));
+    const { costUsMin } = this.#limits.tuning ?? OLDER_TUNING;
+    const costUs = Math.max(costUsMin, stats.costUs * this.#fade(atUs - stats.sampleUs));
     const rank = isBlocked ? 2 : Number(!listed.isReachable);
     return { ...listed, stats, rank, costUs, score: (costUs * (stats.open + 1)) / listed.weight };
   }
@@ -156,8 +162,9 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
   }
 
   #report(host: string, broken: Broken | null): void {
-    if (broken !== null && this.violations.length < VIOLATIONS_MAX)
-      this.violations.push({ property: broken[0], host, message: broken[1] });
+    if (broken === null) return;
+    const [property, message, rule] = broken;
+    addViolation(this.violations, { property, host, message, designRule: rule }, VIOLATIONS_MAX);
   }
 
   #bootOf(host: string): Boot {
@@ -167,20 +174,21 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
 }
 
 /** The turn belongs to the backend that is owed most. It goes to the best one only if that backend is slow or busy. */
-function checkTurn(chosen: Candidate, pool: readonly Candidate[]): Broken | null {
+function checkTurn(chosen: Candidate, pool: readonly Candidate[], tuning: Tuning): Broken | null {
   const weights = pool.reduce((sum, { weight }) => sum + weight, 0);
   const open = pool.reduce((sum, { stats }) => sum + stats.open, 0);
   for (const { stats, weight } of pool) stats.credit += weight / weights;
   const due = pool.reduce((a, b) => (b.stats.credit > a.stats.credit ? b : a));
   due.stats.credit -= 1;
-  const isBusy = due.stats.open >= (open * due.weight) / weights + EXCESS_MAX;
+  const isBusy = due.stats.open >= (open * due.weight) / weights + tuning.excessMax;
   const best = pool.filter((one) => pool.every(({ score }) => one.score <= score * TOLERANCE));
-  const mayKeep = !isBusy && best.some(({ costUs }) => due.costUs <= SLOWNESS_MAX * costUs * TOLERANCE);
-  const mayLose = isBusy || due.costUs * TOLERANCE > SLOWNESS_MAX * chosen.costUs;
+  const mayKeep = !isBusy && best.some(({ costUs }) => due.costUs <= tuning.slownessMax * costUs * TOLERANCE);
+  const mayLose = isBusy || due.costUs * TOLERANCE > tuning.slownessMax * chosen.costUs;
   if ((chosen === due && mayKeep) || (best.includes(chosen) && mayLose)) return null;
+  const chose = `chose ${shown(chosen)}, although`;
   return mayKeep
-    ? ["proxy.share", `chose ${shown(chosen)}, although the weights give this turn to ${shown(due)}`]
-    : ["proxy.choice-score", `chose ${shown(chosen)}, although a slow or busy backend yields to ${shown(best[0]!)}`];
+    ? ["proxy.share", `${chose} the weights give this turn to ${shown(due)}`, designRule()]
+    : ["proxy.choice-score", `${chose} a slow or busy backend yields to ${shown(best[0]!)}`, designRule()];
 }
 
 function shown({ backend, weight, costUs, stats }: Candidate): string {

@@ -2,6 +2,7 @@
  * Judges a TCP proxy by the events at its sockets: every input has its effect at once, also during faults, and every
  * connection, end and reset has a cause that the monitor has seen.
  */
+import { addViolation, designRule } from "../design-rule.ts";
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../monitor.ts";
 import type { ProxyRecord, ProxyRecords, Side } from "./proxy-record.ts";
 import { VIOLATIONS_MAX } from "./violation.ts";
@@ -106,7 +107,7 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
       case "data":
         from.owedBytes += record.bytes;
         if (pair.state === "joined" && !from.isSinkFull) return null;
-        return ["proxy.buffer", `read from the ${record.side} while the other side could take nothing`];
+        return ["proxy.buffer", `read from the ${record.side} while the other side could take nothing`, designRule()];
       case "write":
         into.owedBytes -= record.bytes;
         into.isSinkFull = record.isFull;
@@ -141,11 +142,16 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
       pair.activeUs = record.atUs;
     }
     if (record.type !== "connect") return null;
-    const isAllowed = pair.state === "choosing" && this.#untried(boot, pair).includes(record.backend);
+    const flaw = this.#flawOfAttempt(boot, pair, record.backend);
     pair.state = "connecting";
     pair.tried.push(record.backend);
     if (pair.isDoomed) return ["proxy.limit", "was served beyond the limit of connections"];
-    return isAllowed ? null : ["proxy.choice", `went to ${record.backend}, which was drained, tried or one too many`];
+    return flaw === null ? null : ["proxy.choice", `went to ${record.backend}, which was ${flaw}`];
+  }
+
+  #flawOfAttempt({ backends }: Boot, { state, tried }: Pair, backend: string): string | null {
+    if (state !== "choosing" || tried.length >= this.#limits.attemptsMax) return "one too many";
+    return tried.includes(backend) ? "tried before" : backends.includes(backend) ? null : "drained";
   }
 
   #judgeReset(boot: Boot, pair: Pair, { atUs, ...record }: ProxyRecord, timeUs: number): Broken | null {
@@ -159,7 +165,9 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
     if (pair.state !== "joined" || silentUs < idleUs) return ["proxy.reset", "was reset without a cause"];
     const { pause } = boot;
     if (pause === null || pause.endUs < timeUs - 2 * silentUs)
-      return silentUs <= idleUs + IDLE_SLACK_US ? null : ["proxy.idle", `was kept for ${silentUs} us of silence`];
+      return silentUs <= idleUs + IDLE_SLACK_US
+        ? null
+        : ["proxy.idle", `was kept for ${silentUs} us of silence`, designRule()];
     // Without the pause, the silence would have been too short. The slack allows for the clock's drift.
     const isBlamed = pause.endUs === timeUs && silentUs - (pause.endUs - pause.startUs) < idleUs - DRIFT_US;
     return isBlamed
@@ -178,9 +186,9 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
     if (broken !== null) this.#violate(host, client, broken);
   }
 
-  #violate(host: string, client: number, [property, what]: Broken): void {
-    if (this.violations.length < VIOLATIONS_MAX)
-      this.violations.push({ property, host, message: `connection ${client}: ${what}` });
+  #violate(host: string, client: number, [property, what, rule]: Broken): void {
+    const message = `connection ${client}: ${what}`;
+    addViolation(this.violations, { property, host, message, designRule: rule }, VIOLATIONS_MAX);
   }
 
   #bootOf(host: string): Boot {
@@ -191,7 +199,7 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
   }
 }
 
-type Broken = readonly [property: string, what: string];
+type Broken = readonly [property: string, what: string, designRule?: Error];
 
 function newPair(isDoomed: boolean): Pair {
   const flow = (): Flow => ({ owedBytes: 0, isPaused: false, isSinkFull: false, end: "open" });
@@ -201,14 +209,16 @@ function newPair(isDoomed: boolean): Pair {
 
 /** What the proxy should have done by the end of an event. */
 function unsettled({ flows, state, isDoomed }: Pair): Broken | null {
-  if (isDoomed) return ["proxy.reset", "failed or was refused, but a side of it was not reset"];
-  if (state === "choosing") return ["proxy.choice", "was neither connected to a backend nor reset"];
+  if (isDoomed) return ["proxy.reset", "failed or was refused, but a side of it was not reset", designRule()];
+  if (state === "choosing") return ["proxy.choice", "was neither connected to a backend nor reset", designRule()];
   if (state === "connecting") return null;
   for (const side of ["client", "backend"] as const) {
     const { owedBytes, end, isPaused, isSinkFull } = flows[side];
-    if (owedBytes > 0) return ["proxy.forwarding", `${owedBytes} bytes of the ${side} were not passed on`];
-    if (end === "owed") return ["proxy.end", `the end of the ${side}'s stream was not passed on`];
-    if (isPaused && !isSinkFull) return ["proxy.forwarding", `the ${side} is not read, although there is room`];
+    if (owedBytes > 0)
+      return ["proxy.forwarding", `${owedBytes} bytes of the ${side} were not passed on`, designRule()];
+    if (end === "owed") return ["proxy.end", `the end of the ${side}'s stream was not passed on`, designRule()];
+    if (isPaused && !isSinkFull)
+      return ["proxy.forwarding", `the ${side} is not read, although there is room`, designRule()];
   }
   return null;
 }

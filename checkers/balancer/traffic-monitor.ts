@@ -11,6 +11,7 @@
  *
  * Times are those of the host's monotonic clock: a paused or drifting host keeps its promises by its own clock.
  */
+import { addViolation } from "../design-rule.ts";
 import type { Difference } from "../differences.ts";
 import type { Listeners, Monitor } from "../monitor.ts";
 import { classDifferences, type Entry, type Knowledge, parseEntry, poolFault, scoreFault } from "./candidates.ts";
@@ -257,7 +258,10 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
       const last = failures === 0 ? "" : `, and its last failure or probe was ${record.atUs - lastUs} us ago`;
       return `; ${about} has failed ${failures} times in a row${last} (${failuresMax} failures block it for ${backoffUs} us)`;
     });
-    this.#violate("balancer.choice-pool", record, fault + breakers.join(""), differences);
+    const violation = violationAt("balancer.choice-pool", record, fault + breakers.join(""), differences);
+    // No design may choose a backend that is draining or gone.
+    const isServing = knowledge.service.some(({ backend }) => backend === record.chosen.backend);
+    addViolation(this.violations, isServing ? violation : { ...violation, designRule: undefined }, VIOLATIONS_MAX);
   }
 
   #checkProbe(ledger: Ledger, record: ChoiceRecord): void {

@@ -1,21 +1,37 @@
 /** What the monitors of a balancer find: the rules, each with a name of its own. */
+import { designRule } from "../design-rule.ts";
 import type { Difference } from "../differences.ts";
 import type { Violation } from "../monitor.ts";
 import type { Origin } from "./record.ts";
 
+/** The design rules. Those of forwarding share one model of the connections. All other properties are obligations. */
+const OF_DESIGN = [
+  "balancer.choice-distinct",
+  "balancer.choice-score",
+  "balancer.choice-pool",
+  "balancer.choice-newcomer",
+  "balancer.choice-history",
+  "balancer.load-spread",
+  "balancer.forwarding",
+  "balancer.unjustified-end",
+  "balancer.own-pause",
+  "balancer.overdue",
+  "balancer.cost",
+  "balancer.forgot",
+  "balancer.publish-exact",
+  "balancer.poll-interval",
+  "balancer.needless-step",
+  "balancer.reach-ignored",
+] as const;
+
 export type BalancerProperty =
+  | (typeof OF_DESIGN)[number]
   | "balancer.pending"
   | "balancer.connection-moved"
   | "balancer.answer-of-another"
   | "balancer.idle"
-  | "balancer.choice-distinct"
-  | "balancer.choice-score"
-  | "balancer.choice-pool"
-  | "balancer.choice-newcomer"
-  | "balancer.choice-history"
   | "balancer.breaker-probes"
   | "balancer.starvation"
-  | "balancer.load-spread"
   | "balancer.diff-exact"
   | "balancer.live-vip-removed"
   | "balancer.service-before-route"
@@ -27,18 +43,8 @@ export type BalancerProperty =
   | "balancer.traffic-to-dead"
   | "balancer.installed-union"
   | "balancer.settled-requests"
-  | "balancer.forwarding"
-  | "balancer.unjustified-end"
-  | "balancer.own-pause"
-  | "balancer.overdue"
-  | "balancer.cost"
-  | "balancer.forgot"
-  | "balancer.publish-exact"
-  | "balancer.poll-interval"
   | "balancer.unrequested"
-  | "balancer.needless-step"
-  | "balancer.tables-behind"
-  | "balancer.reach-ignored";
+  | "balancer.tables-behind";
 
 export type BalancerViolation = Violation & Origin & { readonly property: BalancerProperty };
 
@@ -57,7 +63,8 @@ export function violationAt(
   message: string,
   differences: readonly Difference[] = [],
 ): BalancerViolation {
-  return { property, host, incarnation, message, about: [...(OBJECTS[property] ?? []), host], differences };
+  const rule = OF_DESIGN.some((each) => each === property) && { designRule: designRule() };
+  return { property, host, incarnation, message, about: [...(OBJECTS[property] ?? []), host], differences, ...rule };
 }
 
 /** Kept of one monitor, or of one property; later ones of a broken run say nothing new. */

@@ -5,6 +5,7 @@
  * state, whenever and wherever that is; within one boot what is contained and what is durable only grow; what is
  * durable is contained.
  */
+import { bootNames } from "../boot-names.ts";
 import type { Violation } from "../monitor.ts";
 import { type Contents, describeContents, firstMissing, keyOfContents, nameOf, namesOf } from "./contents.ts";
 
@@ -46,10 +47,11 @@ export class ReplicaMonitor {
       const of = key === "" ? "" : ` of ${key}`;
       const [actual, expected] = [step.inspect?.(), twin.inspect?.()];
       const flaw = [actual, expected].find((each) => typeof each === "string");
-      const why = flaw === undefined ? "" : `; the state of ${flaw === actual ? replica : twin.replica} is ${flaw}`;
-      const sides = [`at ${replica}`, `at ${twin.replica}${twin.replica === replica ? " before" : ""}`] as const;
+      const [mine, other] = bootNames({ ...step, host: replica }, { ...twin, host: twin.replica });
+      const why = flaw === undefined ? "" : `; the state of ${flaw === actual ? mine : other} is ${flaw}`;
+      const sides = [`at ${mine}`, `at ${other}`] as const;
       this.violations.push({
-        message: `${twin.replica} and ${replica} contain the same updates but have different states: ${describeContents(holds)}${why}`,
+        message: `${other} and ${mine} contain the same updates but have different states: ${describeContents(holds)}${why}`,
         differences: flaw === undefined ? [{ about: `state${of}`, actual, expected, sides }] : [],
         about: [`value${of}`, `state${of}`, ...namesOf(holds)],
       });

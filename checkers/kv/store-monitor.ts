@@ -4,12 +4,14 @@
  * Replicas that run the same code agree on the same mistake, and a client whose session expired cannot know what became
  * of its write. So the specification is written a second time here, in the plainest way: sessions, their expiry by log
  * time, the memory of the last answer (Raft thesis, section 6.3). Each entry is executed once, when the first replica
- * applies it; every replica has to answer the same.
+ * applies it; every replica has to answer the same. Which session makes room for a new one, and how soon an expired one
+ * goes, are design rules.
  *
  * What it cannot see: entries that no replica told of, and reads. Those are for the Raft monitor and the
  * linearizability checker.
  */
 
+import { designRule } from "../design-rule.ts";
 import type { Listeners, Monitor, Violation } from "../monitor.ts";
 import type { KvAppliedRecord, KvCommandRecord, KvRecords, KvResultRecord, KvWriteRecord } from "./record.ts";
 
@@ -39,6 +41,7 @@ export class KvStoreMonitor implements Monitor<KvRecords> {
   readonly #answers: Map<number, string> = new Map();
   #lastIndex = 0;
   #logTimeUs = 0;
+  #hasEvicted = false;
 
   constructor(limits: KvStoreLimits) {
     this.#limits = limits;
@@ -46,6 +49,8 @@ export class KvStoreMonitor implements Monitor<KvRecords> {
 
   /** In the order of the replicas' steps: nobody restores a snapshot of entries that nobody had applied before. */
   applied({ host, index, command, result }: KvAppliedRecord): void {
+    // With other sessions, the store also performs other writes.
+    if (this.violations.at(-1)?.designRule !== undefined) return;
     if (index > this.#lastIndex) {
       this.#lastIndex = index;
       this.#answers.set(index, textOf(this.#execute(index, command)));
@@ -62,13 +67,16 @@ export class KvStoreMonitor implements Monitor<KvRecords> {
     const limits = `At most ${sessionsMax} sessions are kept, each for ${sessionTtlUs / 1000} ms after its last request.`;
     const isOfSession = [found, expected].includes("unknown-session");
     const about = [...key, "sessions", "snapshot"];
-    this.violations.push({ message: isOfSession ? `${message} ${limits}` : message, about });
+    const isOfDesign = isOfSession && (expected === "unknown-session" || this.#hasEvicted);
+    const rule = isOfDesign && { designRule: designRule() };
+    this.violations.push({ message: isOfSession ? `${message} ${limits}` : message, about, ...rule });
   }
 
   #execute(index: number, command: KvCommandRecord): KvResultRecord {
     this.#advance(command.proposedUs);
     if (command.kind === "register") {
-      if (this.#sessions.size >= this.#limits.sessionsMax) this.#sessions.delete(this.#idleLongest());
+      if (this.#sessions.size >= this.#limits.sessionsMax)
+        this.#hasEvicted = this.#sessions.delete(this.#idleLongest());
       this.#sessions.set(index, { sequence: 0, isSwapped: false, activeUs: this.#logTimeUs, activeIndex: index });
       return { status: "registered", session: index };
     }

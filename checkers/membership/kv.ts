@@ -10,6 +10,7 @@
  * - What a node takes another one to have, and will not send it again, that one has.
  * - After healing all running nodes come to hold the same, with every operation that one of them has.
  */
+import { bootNames } from "../boot-names.ts";
 import type { Difference } from "../differences.ts";
 import type { Listeners, Monitor } from "../monitor.ts";
 import type { KvClock, KvKnown, KvReady, KvRecord, KvTaken, MembershipRecords } from "./record.ts";
@@ -87,16 +88,17 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     const other = this.#firstLike(record);
     if (other.hash !== hash) {
       const name = `${JSON.stringify(key)} ${told(clock)}`;
+      const [mine, theirs] = bootNames(record, other);
       this.#violate(
         timeUs,
         host,
-        `${host} and ${other.host} hold different values with the same vector clock for key ${name}`,
+        `${mine} and ${theirs} hold different values with the same vector clock for key ${name}`,
         [
           {
             about: key,
             actual: record.value?.(),
             expected: other.value?.(),
-            sides: [`at ${host}`, `at ${other.host}`],
+            sides: [`at ${mine}`, `at ${theirs}`],
           },
         ],
       );

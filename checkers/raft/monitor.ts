@@ -9,6 +9,7 @@
  *
  * What a monitor cannot see: what clients got. That is the linearizability checker's part.
  */
+import { bootNames } from "../boot-names.ts";
 import type { Difference } from "../differences.ts";
 import type { Listeners, Monitor, Violation } from "../monitor.ts";
 import {
@@ -110,6 +111,7 @@ type KnownEntry = {
   readonly hash: number;
   readonly prevTerm: number;
   readonly host: string;
+  readonly incarnation: number;
   readonly configuration: RaftConfigurationRecord | null;
 };
 
@@ -124,7 +126,7 @@ type Mirror = {
   configurations: PlacedConfiguration[];
 };
 
-type AppliedEntry = { readonly hash: number; readonly host: string };
+type AppliedEntry = { readonly hash: number; readonly host: string; readonly incarnation: number };
 
 export class RaftMonitor implements Monitor<RaftRecords> {
   readonly name = "raft";
@@ -284,13 +286,14 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     const old = candidates.find((known) => known.term === entry.term);
     if (old !== undefined && old.hash === entry.hash && old.prevTerm === prevTerm) return old;
     const { term, hash, configuration = null } = entry;
-    const fresh = { index, term, hash, prevTerm, host: record.host, configuration };
+    const fresh = { index, term, hash, prevTerm, host: record.host, incarnation: record.incarnation, configuration };
     if (old === undefined) {
       candidates.push(fresh);
       return fresh;
     }
     const what = old.hash === entry.hash ? "follow different entries" : "hold different commands";
-    const message = `${old.host} and ${record.host} ${what} at index ${index}, term ${entry.term}.`;
+    const [mine, other] = bootNames(record, old);
+    const message = `${other} and ${mine} ${what} at index ${index}, term ${entry.term}.`;
     const evidence = {
       index,
       term: entry.term,
@@ -302,7 +305,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
         about: `entry ${index - 1}`,
         actual: { term: prevTerm },
         expected: { term: old.prevTerm },
-        sides: [`at ${record.host}`, `at ${old.host}`],
+        sides: [`at ${mine}`, `at ${other}`],
       },
     ]);
     return fresh;
@@ -604,12 +607,13 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     if (applied === previousApplied || applied === 0) return;
     const old = this.#applied.get(applied);
     if (old === undefined) {
-      this.#applied.set(applied, { hash: appliedHash, host });
+      this.#applied.set(applied, { hash: appliedHash, host, incarnation: record.incarnation });
     } else if (old.hash !== appliedHash) {
+      const hosts = bootNames(record, old).join(" and ");
       // Entries that differ are reported when they are appended or committed.
       const message = this.violations.every(({ evidence }) => "otherHost" in evidence && "applied" in evidence)
-        ? `${host} and ${old.host} committed the same entries up to index ${applied}, but applying them gave different results.`
-        : `${host} and ${old.host} applied different entries, or got different results, up to index ${applied}.`;
+        ? `${hosts} committed the same entries up to index ${applied}, but applying them gave different results.`
+        : `${hosts} applied different entries, or got different results, up to index ${applied}.`;
       const evidence = { applied, otherHost: old.host };
       this.#violate("raft.state-machine-safety", record, message, evidence);
     }

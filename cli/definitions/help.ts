@@ -14,7 +14,7 @@ const CAMPAIGN_GROUPS = {
   "Which runs": "seed grep all corpus-runs last-failed shard resume",
   Faults: "nemesis strategy",
   "When to stop": "max-failures until run-timeout",
-  Checks: "monitors validate verify-determinism coverage coverage-files",
+  Checks: "monitors design-rules validate verify-determinism coverage coverage-files",
   Shrinking: "shrink shrink-budget shrink-attempts",
   Workers: "workers queue",
   "Services only": "episodes exhaustive isolation",

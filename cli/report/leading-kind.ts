@@ -1,5 +1,6 @@
 /** A run may violate several properties. Its stored kind decides which of them every command describes. */
 import { isKindOf } from "../../campaign/failures/kinds.ts";
+import { isDeparture } from "../../checkers/verdict.ts";
 import type { PropertyResult, RunOutcome } from "../../run/result.ts";
 
 type Judged = Pick<RunOutcome, "verdicts"> & { readonly result: { readonly properties: readonly PropertyResult[] } };
@@ -8,8 +9,10 @@ type Judged = Pick<RunOutcome, "verdicts"> & { readonly result: { readonly prope
 export function leadingWith<Run extends Judged>(run: Run, kind?: string): Run {
   const { properties } = run.result;
   const broken = properties.filter(({ verdict }) => verdict === "invalid");
+  const departures = run.verdicts.flatMap(({ name, verdict }) => (isDeparture(verdict) ? name : []));
   const leader =
-    broken.find(({ name }) => kind !== undefined && isKindOf(kind, name)) ?? broken.find(({ monitor }) => monitor);
+    broken.find(({ name }) => kind !== undefined && isKindOf(kind, name)) ??
+    broken.find(({ name, monitor }) => monitor && !departures.includes(name));
   if (leader === undefined || leader === broken[0]) return run;
   const first = <T extends { readonly name: string }>(all: readonly T[]): T[] =>
     all.toSorted((x, y) => Number(y.name === leader.name) - Number(x.name === leader.name));

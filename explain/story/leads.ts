@@ -58,14 +58,16 @@ export function wrongRecord(outcome: RunOutcome, wrong: Explanation["wrong"]): n
 }
 
 /** An index into the trace, or -1. An error that the scenario tolerates counts only where the system did not recover. */
-function violationIn({ trace, result }: RunOutcome): number {
+function violationIn({ trace, result, verdicts }: RunOutcome): number {
+  // A run goes on after a departure from the design, which may or may not be the failure that is explained.
+  const [rule] = verdicts.flatMap(({ verdict }) => (verdict.kind === "invalid" ? [verdict.evidence.designRule] : []));
   const failed = result.properties.flatMap(({ name, verdict }) => (verdict === "invalid" ? name : []));
   const isCrash = ({ action, data }: TraceRecord): boolean =>
     action === "host.kill" && String(data!["reason"]).startsWith("uncaught");
   const found = trace.findIndex((record) =>
     isCrash(record)
       ? failed.includes("no-uncaught-error") && !record.data!["isRefusal"]
-      : record.action === "property.violated",
+      : record.action === "property.violated" && record.data?.["designRule"] === rule,
   );
   const isStuck = failed.includes("liveness") || failed.includes(CRASH_LOOP_PROPERTY);
   return found < 0 && isStuck ? trace.findIndex(isCrash) : found;

@@ -3,7 +3,7 @@
  * its floors.
  */
 import type { HistoryEvent } from "../../checkers/history.ts";
-import { thin, type Verdict } from "../../checkers/verdict.ts";
+import { isDeparture, thin, type Verdict } from "../../checkers/verdict.ts";
 import { noWriteReason, writesOf } from "../../checkers/writes.ts";
 import { doubtOfSharing } from "../../runtime/event-hooks.ts";
 import type { Undecided } from "../../runtime/undecided.ts";
@@ -90,6 +90,7 @@ export function judge(evidence: Evidence): Judgement {
   const sometimes = { ...Object.fromEntries(evidence.properties.sometimes), ...reached };
   // First, as the cause of what else has failed.
   named.unshift(...runErrors.map(verdictOfError), ...stuckIn(evidence, "invalid"));
+  named.sort((x, y) => departureUs(x) - departureUs(y));
   const { soleProperty } = evidence;
   const failed = named.flatMap(({ name, verdict }) => (verdict.kind === "invalid" ? name : []));
   const hasFailed = failed.length > 0;
@@ -113,6 +114,11 @@ export function judge(evidence: Evidence): Judgement {
   const stuckNotes = (evidence.stuck ?? []).flatMap((each) => [...each.notes, ...(each.refusals ?? [])]);
   const notes = [...denialNotes(evidence.properties), ...stuckNotes, ...(evidence.notes ?? [])];
   return { ...withNotes(judgedBy(named), notes), counts, sometimes };
+}
+
+/** Departures from the design come after all other verdicts, and the earliest one first. */
+function departureUs({ verdict }: NamedVerdict): number {
+  return verdict.kind === "invalid" && isDeparture(verdict) ? (verdict.evidence.timeUs ?? Number.MAX_VALUE) : -1;
 }
 
 function refusalBehind({ properties, course }: Evidence, failed: readonly string[]): Undecided | undefined {

@@ -75,7 +75,7 @@ export const balancerTcp: Scenario = scenario({
   watch: (control, { nodes, settings }, options) => {
     const monitor = new ProxyMonitor(settings);
     return {
-      monitors: watchMonitors(control, nodes, options, [monitor, choiceMonitor(optionsOf(settings))]).monitors,
+      monitors: watchMonitors(control, nodes, options, [monitor, choiceMonitor(optionsOf(settings), options)]).monitors,
       silently: [{ name: "proxy-releases", withinUs: 5_000_000, pending: () => monitor.held() }],
     };
   },

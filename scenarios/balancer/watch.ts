@@ -12,7 +12,7 @@ import type { BalancerRecords } from "../../checkers/balancer/record.ts";
 import type { Monitor } from "../../checkers/monitor.ts";
 import type { Control } from "../../sim/control.ts";
 import { balancerOptions } from "./nodes.ts";
-import { listenTo, watchMonitors } from "../../run/monitors.ts";
+import { hasSlack, listenTo, watchMonitors } from "../../run/monitors.ts";
 import type { BalancerContext } from "./settings.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 
@@ -35,6 +35,7 @@ const SETTLE_US = 3_000_000;
 const STALE_US_MAX = 250_000;
 /** By a node's own clock: the delay of the map's notices, and the steps of two plans. */
 const APPLY_US_MAX = 50_000;
+const APPLY_STEPS_MAX = 500;
 /** The longest that a task lingers, a run of failed polls, and anti-entropy over a mended overlay. */
 const CONVERGE_US_MAX = 10_000_000;
 
@@ -52,7 +53,7 @@ export function watchBalancer(control: Control, context: BalancerContext, option
       if (truth.violations.length === 0) truth.finish(settledNodes(control, nodes, started));
     },
   };
-  const all = [idle, traffic, tables, judgedToTheEnd, ...inputMonitors(control, context)];
+  const all = [idle, traffic, tables, judgedToTheEnd, ...inputMonitors(control, context, options)];
   const { monitors } = watchMonitors(control, nodes, options, all);
   const { last, counts, started } = follow(control);
   sampleStates(control, context, { truth, steadySince });
@@ -182,15 +183,18 @@ function makeMonitors(
 }
 
 /** The monitors that compare a balancer with its inputs. */
-function inputMonitors(control: Control, { settings }: BalancerContext): readonly Monitor<BalancerRecords>[] {
+function inputMonitors(
+  control: Control,
+  { settings }: BalancerContext,
+  watch: WatchOptions,
+): Monitor<BalancerRecords>[] {
   const clockOf = (host: string): number => control.host(host).clock.monotonicUs(control.nowUs);
-  const options = { ...balancerOptions(settings), clockOf, applyUsMax: APPLY_US_MAX };
-  return [
-    new ForwardingMonitor(options),
-    new HistoryMonitor(options),
-    new PublisherMonitor(options),
-    new ListenerMonitor(options),
-  ];
+  const balancer = balancerOptions(settings);
+  const applyUsMax = Math.max(APPLY_US_MAX, APPLY_STEPS_MAX * balancer.stepUs);
+  const options = { ...balancer, clockOf, applyUsMax, hasSlack: hasSlack(watch) };
+  // These two have no obligations, and a verdict about nothing must not count as a pass.
+  const ofDesign = watch.designRules === "off" ? [] : [new ForwardingMonitor(options), new HistoryMonitor(options)];
+  return [...ofDesign, new PublisherMonitor(options), new ListenerMonitor(options)];
 }
 
 /** Since when a node is down, or runs this boot. */

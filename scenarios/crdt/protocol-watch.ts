@@ -1,5 +1,5 @@
 /** Feeds the protocol monitor, and demands that replicas converge after healing before anybody writes again. */
-import type { ProtocolOptions } from "../../checkers/crdt/protocol/boot.ts";
+import type { ProtocolOptions, Tuning } from "../../checkers/crdt/protocol/boot.ts";
 import { CodecMonitor, type FramedCodec } from "../../checkers/crdt/protocol/codec.ts";
 import { type BootMonitor, ProtocolMonitor } from "../../checkers/crdt/protocol/monitor.ts";
 import { findUnrest } from "../../checkers/crdt/protocol/rest.ts";
@@ -7,11 +7,16 @@ import type { Probe } from "../../checkers/crdt/protocol/step.ts";
 import type { CrdtSpec } from "../../checkers/crdt/record.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Listeners, Monitor } from "../../checkers/monitor.ts";
-import { listenTo, watchMonitors } from "../../run/monitors.ts";
+import { hasSlack, listenTo, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
 import { REPLICA_KIND, type ReplicaRecord, UPDATE_KIND } from "../../systems/crdt/index.ts";
+import { RETRY_ROUNDS as DELTA_RETRY_ROUNDS } from "../../systems/crdt/replication/delta-log.ts";
+import { COMPARING_SHARE } from "../../systems/crdt/replication/keyed-replica.ts";
+import { RETRY_ROUNDS as OP_RETRY_ROUNDS, RELAY_ROUNDS } from "../../systems/crdt/replication/op-log.ts";
+import { RETRY_ROUNDS as PUSH_RETRY_ROUNDS } from "../../systems/crdt/replication/push-queue.ts";
+import { IDLE_ROUNDS_MAX } from "../../systems/crdt/replication/transfer.ts";
 import { sha256 } from "../../systems/crdt/types/sha256.ts";
 import { ByteWriter } from "../../systems/kit/bytes.ts";
 import { FRAME_HEADER, frame } from "../../systems/kit/frame.ts";
@@ -34,6 +39,7 @@ export function withProtocolMonitor(
   const buckets = new Map<string, number>();
   const protocol = new ProtocolMonitor({
     ...replication,
+    ...(hasSlack(options) && { hasSlack: true, tuning: tuningOf(replication) }),
     bucketOf: (key) => buckets.get(key) ?? buckets.set(key, bucketOf(key)).get(key)!,
   });
   if (control.world.isCopying)
@@ -76,6 +82,11 @@ export function withProtocolMonitor(
   };
   const { monitors } = watchMonitors(control, [], options, [monitor, codecMonitor(isClose)]);
   return { ...watch, monitors: [...(watch.monitors ?? []), ...monitors] };
+}
+
+function tuningOf({ mode }: Replication): Tuning {
+  const retryRounds = { deltas: DELTA_RETRY_ROUNDS, operations: OP_RETRY_ROUNDS, keyed: PUSH_RETRY_ROUNDS }[mode];
+  return { retryRounds, relayRounds: RELAY_ROUNDS, idleRoundsMax: IDLE_ROUNDS_MAX, comparingShare: COMPARING_SHARE };
 }
 
 /** As the protocol defines it, and not as the replica computes it: the first 12 bits of the encoded key's SHA-256. */

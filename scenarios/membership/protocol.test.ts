@@ -1,5 +1,6 @@
 /** The protocol monitor accepts the records of a real run, and finds the rule that each falsification breaks. */
 import { beforeAll, describe, expect, it } from "vitest";
+import { placeOfRule } from "../../checkers/design-rule.ts";
 import type { Moment } from "../../checkers/monitor.ts";
 import { execute } from "../../run/execute.ts";
 import { listenTo } from "../../run/monitors.ts";
@@ -62,16 +63,17 @@ async function record(detector: string): Promise<Recording> {
 }
 
 /** The first violation, as "rule: message". */
-function judge({ options, nodes }: Recording, entries: readonly Entry[]): string | null {
+function judge({ options, nodes }: Recording, entries: readonly Entry[], hasSlack = true): string | null {
   let clockUs = 0;
-  const monitor = protocolMonitor(options, () => clockUs);
+  const monitor = protocolMonitor(options, () => clockUs, hasSlack);
   const listens = monitor.listens as { [kind: string]: (record: unknown, moment: Moment) => void };
   for (const node of nodes) monitor.up(node, 1);
   for (const entry of entries) {
     clockUs = entry.clockUs;
     listens[entry.kind]!(entry.record, entry.moment);
     const [first] = monitor.violations;
-    if (first !== undefined) return `${first.property}: ${first.message}`;
+    if (first === undefined) continue;
+    return `${first.property}: ${first.message} (${first.designRule ? placeOfRule(first.designRule) : "obligation"})`;
   }
   return null;
 }
@@ -89,7 +91,12 @@ type Case = [string, RegExp, Edit, RegExp];
 
 const CASES: { readonly [detector: string]: Case[] } = {
   ping: [
-    ["an unanswered join", sent("join-success"), omit, /^membership-overlay: .*did not send .*join-success/],
+    [
+      "an unanswered join",
+      sent("join-success"),
+      omit,
+      /^membership-overlay: .*did not send .*join-success.*\/overlay\.ts:\d+\)$/,
+    ],
     ["a second shuffle", sent("shuffle"), repeat, /^membership-overlay: .*started a shuffle after 0 us/],
     [
       "a neighbour dropped without a verdict",
@@ -114,8 +121,13 @@ const CASES: { readonly [detector: string]: Case[] } = {
       /^membership-gossip: .*trimmed the record of n3 after 0 us/,
     ],
     ["a record that is not flooded", /"sent".*"ttls":\[9\]/, omit, /^membership-gossip: .*did not pass the record/],
-    ["a missing digest", sent("digest"), omit, /^membership-sync: .*did not send .*digest/],
-    ["a wrong route", /"routed"/, replace(/"distance":\w+/, '"distance":9'), /^membership-routing: .*\(distance\)/],
+    ["a missing digest", sent("digest"), omit, /^membership-sync: .*did not send .*(digest|summary)/],
+    [
+      "a wrong route",
+      /"routed"/,
+      replace(/"distance":\w+/, '"distance":9'),
+      /^membership-routing: .*\(distance\).*\(obligation\)$/,
+    ],
     [
       "a probe of a reachable node",
       /^membership.recommended/,
@@ -131,7 +143,12 @@ const CASES: { readonly [detector: string]: Case[] } = {
       /^membership-map: .*wrong value/,
     ],
     ["a change without a cause", /^membership.kv-taken/, repeat, /^membership-map: /],
-    ["a missing notice", /"notified".*"changed"/, omit, /^membership-subscriptions: .*did not notify/],
+    [
+      "a missing notice",
+      /"notified".*"changed"/,
+      omit,
+      /^membership-subscriptions: .*did not notify.*\/subscriptions\.ts:\d+\)$/,
+    ],
     [
       "a page without a key",
       /"sent".*"page".*"keys":\[{/,
@@ -169,7 +186,20 @@ describe.each(Object.keys(CASES))("with the detector %s", (detector) => {
     recording = await record(detector);
   }, 120_000);
 
-  it("accepts the run", () => expect(judge(recording, recording.entries)).toBeNull());
+  it.each([true, false])("accepts the run (with slack: %s)", (hasSlack) =>
+    expect(judge(recording, recording.entries, hasSlack)).toBeNull(),
+  );
+
+  it("accepts the keys of a page in another order, except in an older repro", () => {
+    const entries = recording.entries.map((entry) => {
+      if (!/"sent".*"type":"page"/.test(entry.text)) return entry;
+      const record = JSON.parse(JSON.stringify(entry.record));
+      record.event.data.message.keys.reverse();
+      return { ...entry, record };
+    });
+    expect(judge(recording, entries)).toBeNull();
+    expect(judge(recording, entries, false)).toMatch(/wrong page/);
+  });
 
   it.each(CASES[detector]!)("rejects %s", (_what, pattern, edit, violation) => {
     const { entries } = recording;

@@ -5,7 +5,11 @@ import { protocolRules } from "../../checkers/membership/protocol/rules.ts";
 import type { PatienceStep } from "../../systems/membership/detector/patience.ts";
 import type { MembershipOptions } from "../../systems/membership/options.ts";
 
-export function protocolMonitor(options: MembershipOptions, clockUs: (host: string) => number): ProtocolMonitor {
+export function protocolMonitor(
+  options: MembershipOptions,
+  clockUs: (host: string) => number,
+  hasSlack = false,
+): ProtocolMonitor {
   const detector =
     options.detector.kind === "swim"
       ? options.detector
@@ -13,7 +17,7 @@ export function protocolMonitor(options: MembershipOptions, clockUs: (host: stri
           ...options.detector,
           ping: { ...options.detector.ping, timeoutUs: timeouts(options.detector.ping.patience) },
         };
-  return new ProtocolMonitor({ clockUs, attach: protocolRules({ ...options, detector }) });
+  return new ProtocolMonitor({ clockUs, hasSlack, attach: protocolRules({ ...options, detector }) });
 }
 
 /** The documented formula of the ping timeout, with the logarithm found by repeated multiplication. */

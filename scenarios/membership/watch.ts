@@ -1,5 +1,5 @@
 /** Watches a cluster of membership from inside, layer by layer, and says what must come true after healing. */
-import { DetectionMonitor } from "../../checkers/membership/detection.ts";
+import { type DetectionBound, DetectionMonitor } from "../../checkers/membership/detection.ts";
 import { DetectorFactMonitor } from "../../checkers/membership/detector-facts.ts";
 import { KvMonitor } from "../../checkers/membership/kv.ts";
 import { MulticastMonitor, type Subscriber } from "../../checkers/membership/multicast.ts";
@@ -15,7 +15,7 @@ import type { Control } from "../../sim/control.ts";
 import type { MembershipOptions } from "../../systems/membership/options.ts";
 import { watchAcquaintance } from "./acquaintance.ts";
 import { protocolMonitor } from "./protocol.ts";
-import { listenTo, type MonitorWatch, watchMonitors } from "../../run/monitors.ts";
+import { hasSlack, listenTo, type MonitorWatch, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
 
 /**
@@ -78,7 +78,7 @@ class MembershipWatch {
     this.#options = options;
     this.#view = new ViewMonitor(overlay);
     this.#half = new HalfLinkMonitor({ lastsUsMax: 3 * ONE_WAY_US_MAX });
-    this.#detection = new DetectionMonitor(detectionBound(options.membership));
+    this.#detection = new DetectionMonitor(detectionBound(options));
     const { detector } = options.membership;
     this.#facts = new DetectorFactMonitor({ suspectUs: detector.kind === "swim" ? detector.swim.suspectUs : 0 });
     const replication = multicast.isDeduplicated ? 1 : multicast.replication;
@@ -88,7 +88,8 @@ class MembershipWatch {
       deliveryUsMax: MULTICAST_US_MAX,
       subscribers: () => this.#subscribers(),
     });
-    this.#protocol = protocolMonitor(options.membership, (host) => control.host(host).clock.monotonicUs(control.nowUs));
+    const clockUs = (host: string): number => control.host(host).clock.monotonicUs(control.nowUs);
+    this.#protocol = protocolMonitor(options.membership, clockUs, hasSlack(options));
     const monitors: Monitor<ProtocolRecords>[] = [
       this.#view,
       this.#half,
@@ -246,7 +247,8 @@ class MembershipWatch {
   }
 }
 
-function detectionBound({ overlay, detector }: MembershipOptions): ConstructorParameters<typeof DetectionMonitor>[0] {
+function detectionBound(options: MembershipWatchOptions): DetectionBound {
+  const { overlay, detector } = options.membership;
   const round = detector.kind === "ping" ? detector.ping : detector.swim;
   const expiryUsMax =
     detector.kind === "ping"
@@ -254,7 +256,8 @@ function detectionBound({ overlay, detector }: MembershipOptions): ConstructorPa
       : detector.swim.directUs + detector.swim.indirectUs + detector.swim.suspectUs;
   return {
     activeViewMax: overlay.activeViewMax,
-    probeUsMax: 2 * round.roundUs,
+    // Neighbours that are probed in another order, as in the paper on SWIM, may wait for two turns of the view.
+    probeUsMax: (hasSlack(options) ? 4 : 2) * round.roundUs,
     expiryUsMax,
     // An answer that comes later than the expiry finds its neighbour gone.
     oneWayUsMax: expiryUsMax,

@@ -1,4 +1,5 @@
 /** Raft's monitors for the groups of nested hosts: each group gets its own instance, under one verdict for all. */
+import type { Slack } from "../../checkers/design-rule.ts";
 import type { Listeners, Moment, Monitor, Violation } from "../../checkers/monitor.ts";
 import { RaftCountsMonitor } from "../../checkers/raft/counts-monitor.ts";
 import { RaftDistrustMonitor } from "../../checkers/raft/distrust-monitor.ts";
@@ -75,7 +76,7 @@ class EachGroup implements Monitor<GroupRecords> {
   }
 }
 
-export type GroupChecks = { readonly isWatchedClosely: boolean; readonly hasInputChecks: boolean };
+export type GroupChecks = Slack & { readonly isWatchedClosely: boolean; readonly hasInputChecks: boolean };
 
 /** The monitors of watch.ts, chosen by the same settings. */
 export function groupMonitors(control: Control, checks: GroupChecks): Monitor<GroupRecords>[] {
@@ -108,7 +109,7 @@ export function groupMonitors(control: Control, checks: GroupChecks): Monitor<Gr
     ...(checks.isWatchedClosely ? [each(() => new RaftCountsMonitor())] : []),
     ...(checks.hasInputChecks
       ? [
-          each(() => new RaftTurnsMonitor()),
+          each(() => new RaftTurnsMonitor(checks)),
           each(() => new RaftWireMonitor()),
           each((label) => new RaftFilesMonitor((host) => diskOf(label, host))),
         ]

@@ -7,7 +7,7 @@ import { RaftMonitor } from "../../checkers/raft/monitor.ts";
 import type { RaftDurableLog, RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
 import { RaftTurnsMonitor } from "../../checkers/raft/turns/monitor.ts";
 import { RaftWireMonitor } from "../../checkers/raft/wire-monitor.ts";
-import { listenTo, watchMonitors } from "../../run/monitors.ts";
+import { hasSlack, listenTo, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { HostDisk } from "../../sim/disk/host-disk.ts";
@@ -46,7 +46,7 @@ export function watchRaft(
     control,
     context.nodes,
     options,
-    options.hasMonitors ? monitorsOf(control, context, founders) : [],
+    options.hasMonitors ? monitorsOf(control, context, founders, hasSlack(options)) : [],
   );
   const seen = new Map<string, LastState>();
   const counts = follow(control, seen);
@@ -95,6 +95,7 @@ function monitorsOf(
   control: Control,
   { nodes, settings }: RaftContext,
   founders: number | null,
+  hasSlack: boolean,
 ): Monitor<RaftRecords>[] {
   // Damage that a node can detect never excuses it for coming back with less than it had.
   const group = { voters: founders ?? nodes.length, isForgiven: (host: string) => control.quarantined.has(host) };
@@ -106,7 +107,9 @@ function monitorsOf(
       ? [new RaftMonitor({ ...group, readDisk }), new RaftCountsMonitor()]
       : [new RaftMonitor(group)]),
     new RaftDistrustMonitor(),
-    ...(settings.hasInputChecks ? [new RaftTurnsMonitor(), new RaftWireMonitor(), new RaftFilesMonitor(diskOf)] : []),
+    ...(settings.hasInputChecks
+      ? [new RaftTurnsMonitor({ hasSlack }), new RaftWireMonitor(), new RaftFilesMonitor(diskOf)]
+      : []),
   ];
 }
 

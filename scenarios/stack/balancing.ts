@@ -97,7 +97,7 @@ export function withBalancerMonitors(
     ...watch,
     monitors: [
       ...(watch.monitors ?? []),
-      ...watchMonitors(control, nodes, options, [proxy, choiceMonitor(PROXY)]).monitors,
+      ...watchMonitors(control, nodes, options, [proxy, choiceMonitor(PROXY, options)]).monitors,
     ],
     silently: [...(watch.silently ?? []), { name: "balancer-directory", withinUs: options.healUs, pending }],
     eventually: [

@@ -151,3 +151,7 @@ export class Pool {
       if (connections === 0 && !kept.has(key)) this.#histories.delete(key);
   }
 }
+
+/** The monitor of choices reads them, so that it follows a change. */
+export { EXCESS_MAX, SLOWNESS_MAX };
+export const COST_US_MIN: number = COST_Q8_MIN / 256;

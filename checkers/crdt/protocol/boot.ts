@@ -1,11 +1,15 @@
 /** What the rules of all modes know about one boot of a replica, and how they report. */
+import { designRule, type Slack } from "../../design-rule.ts";
 import { type Counts, isSame, textOf } from "./counts.ts";
 import { type Effects, type Header, type Input, type Probe, type Sent, type Status, seenOf } from "./step.ts";
 
-/** Timers of the protocol, in rounds. A paused replica counts none, so its own pause expires nothing. */
-export const RETRY_ROUNDS = 3;
-export const RELAY_ROUNDS = 4;
-export const IDLE_ROUNDS_MAX = 8;
+/** The system's tunable values. A paused replica counts no rounds, so its own pause expires nothing. */
+export type Tuning = { readonly [name in "retryRounds" | "relayRounds" | "idleRoundsMax" | "comparingShare"]: number };
+
+const OLDER_TUNING: Tuning = { retryRounds: 3, relayRounds: 4, idleRoundsMax: 8, comparingShare: 4 };
+/** A replica sends a summary at least this often. */
+const SUMMARY_ROUNDS_MAX = 4;
+const GREETING_ROUNDS_MIN = 8;
 
 export type Property =
   /** Every valid input takes effect, and nothing else does. */
@@ -19,7 +23,9 @@ export type Property =
   /** Observations and reports of copies agree with what happened. */
   | "crdt-status";
 
-export type ProtocolOptions = {
+export type ProtocolOptions = Slack & {
+  /** Default: the values in older repros. */
+  readonly tuning?: Tuning;
   readonly nodes: readonly string[];
   readonly mode: "deltas" | "operations" | "keyed";
   readonly roundUs: number;
@@ -39,7 +45,7 @@ export type Shared = {
   /** The encoded size and the logical time of updates, by `<actor>/<sequence>`, as far as known. */
   readonly sizes: Map<string, number>;
   readonly times: Map<string, number>;
-  violate(property: Property, host: string, message: string): void;
+  add(property: Property, host: string, message: string, designRule?: Error): void;
 };
 
 /** The rules of one mode of replication. */
@@ -72,7 +78,10 @@ export class Boot {
   /** The newest boot from which a message has arrived. */
   readonly heard: Map<string, number> = new Map();
   readonly #spent: Map<string, number> = new Map();
+  readonly #greetedRounds: Map<string, number> = new Map();
+  readonly tuning: Tuning;
   rounds = 0;
+  #summaryRound = 0;
 
   constructor(host: string, incarnation: number, probe: Probe, options: ProtocolOptions, shared: Shared) {
     this.host = host;
@@ -80,13 +89,19 @@ export class Boot {
     this.actor = `${host}#${incarnation}`;
     this.peers = options.nodes.filter((node) => node !== host);
     this.options = options;
+    this.tuning = options.tuning ?? OLDER_TUNING;
     this.shared = shared;
     this.probe = probe;
   }
 
-  /** `what` continues a sentence about the replica. */
+  /** Reports a departure from the design. `what` continues a sentence about the replica. */
   violate(property: Property, what: string): void {
-    this.shared.violate(property, this.host, `${this.host} ${what}.`);
+    this.shared.add(property, this.host, `${this.host} ${what}.`, designRule());
+  }
+
+  /** Reports a broken obligation. Its rule may rely only on inputs and outputs, as it goes on after a departure. */
+  breach(property: Property, what: string): void {
+    this.shared.add(property, this.host, `${this.host} ${what}.`);
   }
 
   actorOf(peer: string): string {
@@ -101,6 +116,20 @@ export class Boot {
   /** Every second round leaves room for pieces of states and for comparing. */
   get isForPieces(): boolean {
     return this.rounds % 2 === 0;
+  }
+
+  /** An acknowledgement that nothing asked for is small, and does no harm as long as it is rare. */
+  mayGreet(peer: string): boolean {
+    const rounds = this.rounds - (this.#greetedRounds.get(peer) ?? Number.NEGATIVE_INFINITY);
+    this.#greetedRounds.set(peer, this.rounds);
+    // A round's summary may look like one more.
+    return this.options.hasSlack === true && (rounds === 0 || rounds >= GREETING_ROUNDS_MIN);
+  }
+
+  /** Call it once in each round. */
+  isSummaryOverdue(isSent: boolean): boolean {
+    if (isSent) this.#summaryRound = this.rounds;
+    return this.rounds - this.#summaryRound >= (this.options.hasSlack ? SUMMARY_ROUNDS_MAX : 1);
   }
 
   bytesLeft(peer: string): number {
@@ -140,6 +169,15 @@ export class Turn<M extends Header> {
   claim<T extends M["type"]>(type: T, to?: string): Sent<Extract<M, { readonly type: T }>> | undefined {
     const at = this.unclaimed.findIndex((sent) => sent.message.type === type && (to ?? sent.to) === sent.to);
     return at < 0 ? undefined : (this.unclaimed.splice(at, 1)[0] as Sent<Extract<M, { readonly type: T }>>);
+  }
+
+  /** Takes all messages of this type to the peer as one, whose list in `field` joins theirs. */
+  claimJoined<T extends M["type"]>(type: T, to: string, field: string): Sent<Extract<M, { type: T }>> | undefined {
+    const first = this.claim(type, to);
+    const rest = first && this.claimJoined(type, to, field);
+    if (first === undefined || rest === undefined) return first;
+    const list = [first, rest].flatMap(({ message }) => Reflect.get(message, field));
+    return { to, message: { ...first.message, [field]: list }, sizes: [...first.sizes, ...rest.sizes] };
   }
 
   /** What the object must contain after the inputs so far. */

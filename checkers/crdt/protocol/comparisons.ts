@@ -24,13 +24,15 @@ export class Comparisons {
   round(turn: Turn<KeyedMessage>): void {
     const boot = this.#boot;
     const root = turn.claim("nodes");
+    const isOverdue = boot.isSummaryOverdue(root !== undefined);
     if (root === undefined) {
-      if (boot.peers.every((peer) => boot.bytesLeft(peer) >= NODE_BYTES))
+      if (isOverdue && boot.peers.every((peer) => boot.bytesLeft(peer) >= NODE_BYTES))
         boot.violate("crdt-progress", `sent the root of its tree to nobody in round ${boot.rounds}`);
       return;
     }
     const { level, nodes } = root.message;
-    boot.spend(root.to, NODE_BYTES, false);
+    // It may have been sent before the objects, which can exceed the budget.
+    boot.spend(root.to, NODE_BYTES, boot.options.hasSlack === true);
     if (level !== 0 || nodes.length !== 1 || nodes[0]!.digest !== boot.probe.keyed?.digest())
       boot.violate("crdt-traffic", "began a comparison with something other than its digest");
   }
@@ -68,11 +70,11 @@ export class Comparisons {
       const isWhole = this.#fitsWhole(peer, all);
       const due = this.#fitting(peer, all.slice(isWhole ? 0 : start));
       const isTrue = isFirst === (start === 0) && isLast === (start + entries.length === all.length);
-      if (!open.delete(index) || !isTrue || entries.map(({ key }) => key).join() !== due.join())
-        boot.violate(
-          "crdt-traffic",
-          `sent ${peer} a list of bucket ${index} that is needless, wrong or of the wrong length`,
-        );
+      const what = `sent ${peer} a list of bucket ${index}`;
+      if (!open.delete(index)) boot.violate("crdt-traffic", `${what}, which was not due`);
+      else if (entries.map(({ key }) => key).join() !== due.join())
+        boot.violate("crdt-traffic", `${what} with other keys than [${due.join(", ")}]`);
+      else if (!isTrue) boot.violate("crdt-traffic", `${what} that misstates where the bucket begins or ends`);
     }
     for (const index of open) {
       if (this.#fitsWhole(peer, this.#keysOf(turn.before, index)))
@@ -112,13 +114,14 @@ export class Comparisons {
     return keys.reduce((sum, key) => sum + sizeOf(key), 0) <= this.#boot.bytesLeft(peer);
   }
 
-  /** Spends the budget on the first keys. One that exceeds the quarter that is kept for comparing may go alone. */
+  /** Spends the budget on the first keys. One that exceeds the share that is kept for comparing may go alone. */
   #fitting(peer: string, keys: readonly string[]): string[] {
     const boot = this.#boot;
     const fitting: string[] = [];
     for (const key of keys) {
       const [size, left] = [sizeOf(key), boot.bytesLeft(peer)];
-      if (size > left && !(fitting.length === 0 && left > 0 && size > boot.options.roundBytesMax / 4)) break;
+      const isLarge = size > boot.options.roundBytesMax / boot.tuning.comparingShare;
+      if (size > left && !(fitting.length === 0 && left > 0 && isLarge)) break;
       boot.spend(peer, size, true);
       fitting.push(key);
     }

@@ -64,7 +64,7 @@ export class Copies {
     const lacks = isStored(waiting)
       ? `${this.#countOf(key, sequence)} of ${waiting.copies} peers had acknowledged it in their newest boots`
       : "it was not durable";
-    this.#boot.violate("crdt-releases", `acknowledged ${name} when ${lacks}`);
+    this.#boot.breach("crdt-releases", `acknowledged ${name} when ${lacks}`);
   }
 
   beginRound(): void {

@@ -1,5 +1,5 @@
 /** Rules for a replica that sends its own updates as deltas, and whole states where digests differ. */
-import { type Boot, type ModeRules, RETRY_ROUNDS, type Turn } from "./boot.ts";
+import type { Boot, ModeRules, Turn } from "./boot.ts";
 import type { Copies } from "./copies.ts";
 import { type Counts, countOf, covers, isSame, NONE, raised } from "./counts.ts";
 import {
@@ -69,10 +69,11 @@ export class DeltaRules implements ModeRules<DeltaMessage> {
     for (const [peer, link] of this.#links) {
       const acked = this.#copies.ackedBy(peer);
       link.quietRounds = link.sent === acked ? 0 : link.quietRounds + 1;
-      if (link.quietRounds >= RETRY_ROUNDS) Object.assign(link, { sent: acked, quietRounds: 0 });
+      if (link.quietRounds >= boot.tuning.retryRounds) Object.assign(link, { sent: acked, quietRounds: 0 });
       if (!(boot.isForPieces && this.#transfers.isSending(peer))) this.#demandUpdates(turn, peer, link);
     }
-    if (turn.claim("digest") === undefined) boot.violate("crdt-progress", `sent no digest in round ${boot.rounds}`);
+    if (boot.isSummaryOverdue(turn.claim("digest") !== undefined))
+      boot.violate("crdt-progress", `sent no digest in round ${boot.rounds}`);
   }
 
   #demandUpdates(turn: Turn<DeltaMessage>, peer: string, link: Link): void {
@@ -99,7 +100,10 @@ export class DeltaRules implements ModeRules<DeltaMessage> {
       );
     boot.spend(peer, bytes, from === through);
     link.sent = through;
-    if (from !== through) return;
+    // A round's updates may be split into several deltas.
+    const hasMore = turn.unclaimed.some(({ to, message }) => to === peer && message.type === "delta");
+    if (boot.options.hasSlack && hasMore) this.#demandUpdates(turn, peer, link);
+    if (from !== through || link.sent !== through) return;
     // Only deltas that travel alone show their size.
     boot.shared.sizes.set(due, bytes);
     const next = through < durable ? boot.shared.sizes.get(`${boot.actor}/${through + 1}`) : undefined;

@@ -1,12 +1,12 @@
 /** Rules for a replica of many objects: which objects it pushes, and what it does with those that arrive. */
-import { type Boot, type ModeRules, RETRY_ROUNDS, type Turn } from "./boot.ts";
+import type { Boot, ModeRules, Turn } from "./boot.ts";
 import { Comparisons } from "./comparisons.ts";
 import type { Copies } from "./copies.ts";
 import { countOf, covers, isSame, joined } from "./counts.ts";
 import { type Input, type KeyedMessage, type Sent, type Status, seenOf } from "./step.ts";
 
 /** An object with an own update is repeated until it is acknowledged. One that a comparison has found goes once. */
-type Debt = { readonly isRepeated: boolean; readonly dueRound: number };
+type Debt = { readonly isRepeated: boolean; readonly dueRound: number; passedBy?: Set<string> };
 
 export class KeyedRules implements ModeRules<KeyedMessage> {
   readonly answer = "have";
@@ -53,29 +53,39 @@ export class KeyedRules implements ModeRules<KeyedMessage> {
     this.#comparisons.round(turn);
   }
 
-  /** Due objects go in turn, in three quarters of the budget. A larger one goes alone, in every second round. */
+  /** Due objects share what comparing leaves of the budget. A larger one goes alone, in every second round. */
   #demandObjects(turn: Turn<KeyedMessage>, peer: string, debts: Map<string, Debt>): void {
     const boot = this.#boot;
-    const bytesMax = Math.floor(boot.options.roundBytesMax * 0.75);
-    const due = [...debts.keys()].filter((key) => debts.get(key)!.dueRound <= boot.rounds);
+    const { roundBytesMax, hasSlack } = boot.options;
+    const bytesMax = Math.floor(roundBytesMax - roundBytesMax / boot.tuning.comparingShare);
+    let due = [...debts.keys()].filter((key) => debts.get(key)!.dueRound <= boot.rounds);
     if (due.length === 0) return;
-    const sent = turn.claim("objects", peer);
+    const sent = hasSlack ? turn.claimJoined("objects", peer, "records") : turn.claim("objects", peer);
     let bytes = 0;
     const fits = (size: number): boolean => bytes + size <= bytesMax || (bytes === 0 && !boot.isForPieces);
+    // The order is free, as long as no object overtakes the same one twice.
+    const overtakes = (key: string, debt: Debt): boolean => {
+      debt.passedBy ??= new Set();
+      return !hasSlack || debt.passedBy.size === debt.passedBy.add(key).size;
+    };
     if (sent?.message.records.length === 0) boot.violate("crdt-traffic", `sent ${peer} an empty list of objects`);
     sent?.message.records.forEach(({ key, seen }, i) => {
       const size = sent.sizes[i] ?? 0;
-      if (!due.includes(key) || !fits(size) || !isSame(seen, seenOf(turn.before, key)))
-        boot.violate("crdt-traffic", `sent ${peer} the object ${key}, which was not due, too large or out of date`);
-      else if (due.shift() !== key)
+      const what = `sent ${peer} the object ${key}, which was`;
+      if (!due.includes(key)) boot.violate("crdt-traffic", `${what} not due`);
+      else if (!fits(size)) boot.violate("crdt-traffic", `${what} too large for the round's budget`);
+      else if (!isSame(seen, seenOf(turn.before, key))) boot.violate("crdt-traffic", `${what} out of date`);
+      else if (due.slice(0, due.indexOf(key)).some((other) => overtakes(key, debts.get(other)!)))
         boot.violate("crdt-progress", `sent ${peer} ${key} before one that has waited longer`);
+      due = due.filter((other) => other !== key);
       bytes += size;
-      if (debts.get(key)?.isRepeated === true) repeat(debts, key, boot.rounds + RETRY_ROUNDS);
+      if (debts.get(key)?.isRepeated === true) repeat(debts, key, boot.rounds + boot.tuning.retryRounds);
       else debts.delete(key);
     });
     boot.spend(peer, bytes, true);
     const [next] = due;
-    if (next !== undefined && fits(boot.probe.keyed?.sizeOf(next) ?? 0))
+    const hasRoom = (key: string): boolean => fits(boot.probe.keyed?.sizeOf(key) ?? 0);
+    if (next !== undefined && (hasSlack ? due.every(hasRoom) : hasRoom(next)))
       boot.violate("crdt-progress", `did not send ${peer} the object ${next}, which it may lack`);
   }
 
@@ -91,7 +101,7 @@ export class KeyedRules implements ModeRules<KeyedMessage> {
     } else {
       const keys = message.type === "want" ? message.keys : this.#comparisons.takeBucket(turn, peer, message);
       for (const key of keys.filter((it) => turn.before.objects.has(it)))
-        debts.set(key, { isRepeated: debts.get(key)?.isRepeated ?? false, dueRound: 0 });
+        debts.set(key, { isRepeated: false, ...debts.get(key), dueRound: 0 });
     }
   }
 

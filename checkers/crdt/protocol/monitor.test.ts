@@ -37,6 +37,27 @@ describe("deltas", () => {
     expect(offered().round(again).found).toBe('crdt-traffic: a after a round sent b "delta" without a cause.');
   });
 
+  it("reads the time of a retransmission from the system, and lets a few rounds go without a summary", () => {
+    const tuning = { retryRounds: 5, relayRounds: 4, idleRoundsMax: 8, comparingShare: 4 };
+    const all = { sent: [delta("b"), delta("c"), digest] };
+    const tuned = (): Script =>
+      new Script({ mode: "deltas", hasSlack: true, tuning })
+        .update(1, { seen: "a1", unacknowledgedCount: 1 })
+        .round(all);
+    expect(
+      tuned()
+        .round({}, 3)
+        .round({ sent: [digest] })
+        .round(all).found,
+    ).toBeNull();
+    expect(
+      tuned()
+        .round({ sent: [digest] }, 2)
+        .round(all).found,
+    ).toMatch(/"delta" without a cause/);
+    expect(tuned().round({}, 4).found).toMatch(/sent no digest/);
+  });
+
   it("lets only a single update exceed the budget", () => {
     expect(updated().round({ sent: [delta("b", 1001), delta("c"), digest] }).found).toBeNull();
     const two = updated().update(2, { seen: "a2", unacknowledgedCount: 2 });

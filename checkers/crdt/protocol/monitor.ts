@@ -1,7 +1,9 @@
 /**
  * Checks each step of a replica against its inputs. Every rule is local and counts the replica's own rounds, so all of
  * them hold during any fault. Together they bound how long an update takes between two replicas that hear each other.
+ * Most are design rules; the obligations call `breach`.
  */
+import { addViolation } from "../../design-rule.ts";
 import type { Violation } from "../../monitor.ts";
 import { Boot, type ModeRules, type Owed, type ProtocolOptions, type Shared, Turn } from "./boot.ts";
 import { Copies } from "./copies.ts";
@@ -31,9 +33,8 @@ export class ProtocolMonitor {
     sizes: new Map(),
     times: new Map(),
     // After a violation the monitor and the replica disagree, so further ones would say nothing.
-    violate: (property, host, message) => {
-      if (this.violations.length === 0) this.violations.push({ property, host, message, about: ["updates", "rounds"] });
-    },
+    add: (property, host, message, designRule) =>
+      addViolation(this.violations, { property, host, message, about: ["updates", "rounds"], designRule }, 1),
   };
 
   constructor(options: ProtocolOptions) {
@@ -107,8 +108,9 @@ export class BootMonitor {
   }
 
   #round(turn: Turn<Header>, delayUs: number): void {
-    const { roundUs } = this.#boot.options;
-    if (2 * delayUs < roundUs || delayUs > roundUs)
+    const { roundUs, hasSlack } = this.#boot.options;
+    const slack = hasSlack ? 2 : 1;
+    if (2 * slack * delayUs < roundUs || delayUs > slack * roundUs)
       this.#boot.violate("crdt-traffic", `waited ${delayUs} µs for a round of ${roundUs} µs`);
     this.#boot.beginRound();
     this.copies.beginRound();
@@ -160,8 +162,11 @@ export class BootMonitor {
           "crdt-traffic",
           `addressed "${message.type}" to ${to}#${message.of}, but has heard ${boot.actorOf(to)}`,
         );
-      else if (!this.#rules.isTruthful(one, after, kind !== "handled"))
-        boot.violate("crdt-releases", `told ${to} in "${message.type}" something other than what is durable`);
+      else if (!this.#rules.isTruthful(one, after, kind !== "handled")) {
+        const what = `told ${to} in "${message.type}" something other than what is durable`;
+        if (this.#rules.isTruthful(one, after, false)) boot.violate("crdt-releases", what);
+        else boot.breach("crdt-releases", what);
+      }
     }
   }
 
@@ -178,7 +183,8 @@ export class BootMonitor {
       );
     }
     for (const { to, message } of turn.unclaimed)
-      boot.violate("crdt-traffic", `after ${causeOf(step)} sent ${to} "${message.type}" without a cause`);
+      if (message.type !== this.#rules.answer || !boot.mayGreet(to))
+        boot.violate("crdt-traffic", `after ${causeOf(step)} sent ${to} "${message.type}" without a cause`);
   }
 }
 

@@ -1,5 +1,5 @@
 /** Rules for a replica that broadcasts operations in causal order, and relays those of others. */
-import { type Boot, type ModeRules, RELAY_ROUNDS, RETRY_ROUNDS, type Turn } from "./boot.ts";
+import type { Boot, ModeRules, Turn } from "./boot.ts";
 import type { Copies } from "./copies.ts";
 import { type Counts, countOf, covers, isSame, joined, NONE, raised, textOf } from "./counts.ts";
 import { Deliveries } from "./deliveries.ts";
@@ -107,12 +107,12 @@ export class OperationRules implements ModeRules<OperationMessage> {
     if (isObsolete) boot.violate("crdt-status", "keeps an operation that all peers have acknowledged");
     for (const [peer, link] of this.#links) {
       link.quietRounds = covers(link.known, link.sent) ? 0 : link.quietRounds + 1;
-      if (link.quietRounds >= RETRY_ROUNDS) Object.assign(link, { sent: NONE, quietRounds: 0 });
+      if (link.quietRounds >= boot.tuning.retryRounds) Object.assign(link, { sent: NONE, quietRounds: 0 });
       const isSilent = !turn.unclaimed.some(({ to, message }) => to === peer && message.type === "operations");
       const isSending = this.#transfers.isSending(peer) || (isSilent && this.#transfers.mayBeSending(peer));
       if (!(boot.isForPieces && isSending)) this.#demandUpdates(turn, peer, link);
     }
-    if (turn.claim("have")?.message.isGap !== false)
+    if (boot.isSummaryOverdue(turn.claim("have")?.message.isGap === false))
       boot.violate("crdt-progress", `sent no summary in round ${boot.rounds}`);
   }
 
@@ -123,26 +123,29 @@ export class OperationRules implements ModeRules<OperationMessage> {
     const isLacking = ({ actor, sequence }: Omit<Kept, "round">): boolean =>
       sequence > countOf(known, actor) && sequence > countOf(coming, actor);
     const isRipe = ({ actor, sequence, round }: Kept): boolean =>
-      actor === boot.actor ? sequence <= durable : round + RELAY_ROUNDS <= boot.rounds;
+      actor === boot.actor ? sequence <= durable : round + boot.tuning.relayRounds <= boot.rounds;
+    const { hasSlack } = boot.options;
+    // A peer has what it has made itself, so that may be left out.
+    const isNeeded = ({ actor }: Kept): boolean => !hasSlack || actor !== boot.actorOf(peer);
     const due = this.#kept.filter((kept) => isLacking(kept) && isRipe(kept));
-    const sent = turn.claim("operations", peer);
+    const sent = hasSlack ? turn.claimJoined("operations", peer, "entries") : turn.claim("operations", peer);
     if (sent?.message.entries.length === 0) boot.violate("crdt-traffic", `sent ${peer} an empty list of operations`);
     sent?.message.entries.forEach((entry, i) => {
       const isLoaded = this.#loadedCount > 0 && entry.sequence <= countOf(this.#loaded, entry.actor);
       const at = due.findIndex(({ actor, sequence }) => actor === entry.actor && sequence === entry.sequence);
       if (isLoaded ? !(isLacking(entry) && isRipe({ ...entry, round: 0 })) : at < 0)
         boot.violate("crdt-traffic", `sent ${nameOf(entry)} to ${peer}, which was not due`);
-      else if (at > 0) this.#withheld(peer, due[0]!);
+      else if (at > 0 && due.slice(0, at).some(isNeeded)) this.#withheld(peer, due.find(isNeeded)!);
       if (at >= 0) due.splice(at, 1);
       if (entry.actor === boot.actor) this.#demandNeeds(entry);
       boot.shared.sizes.set(nameOf(entry), sent.sizes[i] ?? 0);
       boot.spend(peer, sent.sizes[i] ?? 0, i === 0);
       link.sent = raised(link.sent, entry.actor, entry.sequence);
     });
-    const [next] = due;
+    const next = due.find(isNeeded);
     if (next === undefined) return;
-    const size = this.#loadedCount > 0 ? undefined : boot.shared.sizes.get(nameOf(next));
-    if (sent === undefined || (size !== undefined && size <= boot.bytesLeft(peer))) this.#withheld(peer, next);
+    const fits = (kept: Kept): boolean => (boot.shared.sizes.get(nameOf(kept)) ?? Infinity) <= boot.bytesLeft(peer);
+    if (sent === undefined || (this.#loadedCount === 0 && fits(due[0]!) && fits(next))) this.#withheld(peer, next);
   }
 
   #withheld(peer: string, kept: Kept): void {

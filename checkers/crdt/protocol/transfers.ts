@@ -1,8 +1,8 @@
 /**
  * Rules for whole states in pieces. A transfer goes on as long as it is asked for, and either side gives it up after
- * `IDLE_ROUNDS_MAX` idle rounds: no sooner, and no later, because a transfer from one peer holds off all others.
+ * `idleRoundsMax` idle rounds: no sooner, and no later, because a transfer from one peer holds off all others.
  */
-import { type Boot, IDLE_ROUNDS_MAX, type Turn } from "./boot.ts";
+import type { Boot, Turn } from "./boot.ts";
 import { isSame, joined } from "./counts.ts";
 import { type Part, type SharedMessage, type Status, seenOf, type Want } from "./step.ts";
 
@@ -32,7 +32,7 @@ export class Transfers {
   }
 
   mayHaveBegun(peer: string): void {
-    this.#unseen.set(peer, this.#boot.rounds + IDLE_ROUNDS_MAX);
+    this.#unseen.set(peer, this.#boot.rounds + this.#boot.tuning.idleRoundsMax);
   }
 
   mayBeSending(peer: string): boolean {
@@ -47,7 +47,8 @@ export class Transfers {
 
   round(turn: Turn<SharedMessage>): void {
     for (const transfers of [this.#outgoing, this.#incoming])
-      for (const [peer, found] of transfers) if (++found.idleRounds > IDLE_ROUNDS_MAX) transfers.delete(peer);
+      for (const [peer, found] of transfers)
+        if (++found.idleRounds > this.#boot.tuning.idleRoundsMax) transfers.delete(peer);
     for (const [peer, { transfer, length }] of this.#incoming) this.demandWant(turn, peer, transfer, length);
   }
 
@@ -94,7 +95,10 @@ export class Transfers {
       this.#boot.violate("crdt-progress", `did not ask ${peer} for its state, ${why}`);
     } else {
       const what = `transfer ${transfer} from ${peer} at byte ${offset}`;
-      this.#boot.violate("crdt-releases", `gave up ${what} before it was idle for ${IDLE_ROUNDS_MAX} rounds`);
+      this.#boot.violate(
+        "crdt-releases",
+        `gave up ${what} before it was idle for ${this.#boot.tuning.idleRoundsMax} rounds`,
+      );
     }
   }
 

@@ -12,6 +12,8 @@ type Duty = { readonly key: string; dueUs: number; readonly withinUs: number; re
 export class Agenda {
   nowUs = 0;
   isCalm = false;
+  /** The factor by which a timer may differ from today's, as it does with another jitter. */
+  slack = 1;
   /** No duty is due before this. */
   earliestUs: number = Number.POSITIVE_INFINITY;
   readonly lists: Duties[] = [];
@@ -71,7 +73,8 @@ export class Duties {
   }
 
   /** An earlier deadline for the same key stays. */
-  owe(withinUs: number, key = ""): void {
+  owe(usualUs: number, key = ""): void {
+    const withinUs = usualUs * this.#agenda.slack;
     this.#add({ key, dueUs: this.#agenda.nowUs + withinUs, withinUs, needsDisk: false });
   }
 

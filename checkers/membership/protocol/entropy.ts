@@ -25,7 +25,7 @@ type Answer = Extract<EntropyWire, { readonly type: "answer" }>;
 type Walk = {
   readonly number: number;
   readonly through: number;
-  readonly keys: Names;
+  keys: Names;
   boot: number | null;
   page: number;
   tries: number;
@@ -103,7 +103,7 @@ class EntropyRules {
     for (const peer of added.filter((other) => !this.#unknown.has(other))) {
       const link: Link = { walk: null, earliestUs: 0, news: "none" };
       this.#links.set(peer, link);
-      this.#expect(peer, link, entropyStartUs, 2 * entropyStartUs);
+      this.#expect(peer, link, entropyStartUs / this.#node.agenda.slack, 2 * entropyStartUs);
     }
   }
 
@@ -128,7 +128,7 @@ class EntropyRules {
     const link = this.#links.get(peer);
     if (link?.walk?.tries === this.#limits.pageTriesMax && hasPassed(link.earliestUs)) {
       link.walk = null;
-      if (link.news === "none") link.earliestUs += this.#limits.entropyEveryUs;
+      if (link.news === "none") link.earliestUs += this.#limits.entropyEveryUs / this.#node.agenda.slack;
     }
     return this.#links.get(peer);
   }
@@ -167,6 +167,7 @@ class EntropyRules {
       link.news = "none";
     }
     const { walk } = link;
+    if (node.hasSlack && walk.tries === 0) walk.keys = movedUp(walk.keys, walk.page * pageKeysMax, message);
     const keys = walk.keys
       .slice(walk.page * pageKeysMax, (walk.page + 1) * pageKeysMax)
       .map((key) => ({ key, clock: node.held.get(key) }));
@@ -229,10 +230,16 @@ class EntropyRules {
       this.#expect(
         peer,
         link,
-        link.news === "none" ? entropyEveryUs : passOnUs,
+        link.news === "none" ? entropyEveryUs / this.#node.agenda.slack : passOnUs,
         link.news === "certain" ? passOnUs : 2 * entropyEveryUs,
       );
     }
     return [];
   }
+}
+
+/** A walk may offer its keys in any order, so those of the page come next. */
+function movedUp(keys: Names, done: number, page: Page): Names {
+  const next = [...new Set(page.keys.map(({ key }) => key))].filter((key) => keys.includes(key, done));
+  return [...keys.slice(0, done), ...next, ...without(keys.slice(done), next)];
 }

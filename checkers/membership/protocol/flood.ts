@@ -55,7 +55,8 @@ export function floodRules(node: NodeModel, limits: Numbers<"ttl" | "floodUs" | 
     const owed = node.active.filter((peer) => !has.includes(peer));
     flooded.set(about, { record: after, ttl, has, owed });
     flood.settle(about);
-    if (owed.length > 0) flood.owe(node.hasFired(addedUs + limits.floodUs, limits.floodUs) ? 0 : limits.floodUs, about);
+    const isAtOnce = !node.hasSlack && node.hasFired(addedUs + limits.floodUs, limits.floodUs);
+    if (owed.length > 0) flood.owe(isAtOnce ? 0 : limits.floodUs, about);
     addedUs = node.nowUs;
   });
 

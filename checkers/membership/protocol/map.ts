@@ -63,9 +63,11 @@ export function mapRules(node: NodeModel, limits: MapLimits, values: MapValues):
   };
 
   let current: Open | null = null;
+  let isRepeated = false;
   node.onReceived("service", (request) => {
     const { command } = request;
-    if (seen.has(command)) return undefined;
+    isRepeated = seen.has(command);
+    if (isRepeated) return undefined;
     if (seen.add(command).size > SEEN_MAX) seen.delete(seen.values().next().value!); // it is not empty
     const flaw = request.type === "update" ? flawOf(request) : null;
     const isFull = unsynced >= limits.pendingMax;
@@ -86,7 +88,7 @@ export function mapRules(node: NodeModel, limits: MapLimits, values: MapValues):
     store.oweAfterDisk();
     if (node.step?.layer === "service") {
       if (current?.request.type !== "update")
-        rules.fail(`changed ${key} for a request that it had to refuse or had performed`);
+        rules.fail(`changed ${key} for a request that it ${isRepeated ? "had performed" : "had to refuse"}`);
       else {
         current.clock = values.apply(
           current.request.key,

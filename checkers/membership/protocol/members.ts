@@ -14,6 +14,7 @@ export type MemberLimits = SyncLimits &
 
 export function memberRules(node: NodeModel, limits: MemberLimits, summaries: Summaries): void {
   const rules = node.rules("membership-gossip");
+  const obligations = node.obligations("membership-gossip");
   const trim = rules.duties((about) => `trim the stale record of ${about}`);
   const heardUs = new Map<string, number>();
   const trimmed = new Map<string, { readonly version: Version; readonly atUs: number }>();
@@ -33,7 +34,11 @@ export function memberRules(node: NodeModel, limits: MemberLimits, summaries: Su
     const news = message.records.filter((record) => record.node !== node.self && isNews(record) === true);
     return () => {
       const ignored = news.find((record) => !matches(record, node.records.get(record.node) ?? null));
-      if (ignored !== undefined) rules.fail(`ignored the newer record ${shown(ignored)} from ${peer}`);
+      if (ignored === undefined) return;
+      // How long a node remembers a trimmed version is a matter of design.
+      const gone = trimmed.get(ignored.node)?.version;
+      const isNewer = gone === undefined || compareVersions(ignored, gone) > 0;
+      (isNewer ? obligations : rules).fail(`ignored the newer record ${shown(ignored)} from ${peer}`);
     };
   });
 
@@ -93,7 +98,7 @@ function ownRecordRules(node: NodeModel, limits: MemberLimits): void {
       rules.fail(`made a record in epoch ${after.epoch}, though epoch ${lostTo} is taken`);
     if (before === undefined) refreshedUs = node.nowUs;
     else if (!isNewEpoch && matches(before.activeView, after.activeView)) {
-      rules.notBefore(refreshedUs, Math.floor((limits.refreshUs * 9) / 10), "repeated its record");
+      rules.pace(refreshedUs, Math.floor((limits.refreshUs * 9) / 10), "repeated its record");
       refreshedUs = node.nowUs;
     }
     lostTo = null;

@@ -1,7 +1,8 @@
 /**
  * Holds each node to its protocol, given only what reached that node: every input has its effect within a bound, and
- * every output has a cause. The rules are local, so they also hold during faults.
+ * every output has a cause. The rules are local, so they also hold during faults. Most are design rules.
  */
+import { addViolation, type Slack } from "../../design-rule.ts";
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../../monitor.ts";
 import { objectsOf } from "../objects.ts";
 import type { MembershipRecords } from "../record.ts";
@@ -12,7 +13,7 @@ import { without } from "./values.ts";
 
 export type ProtocolRecords = MembershipRecords & { readonly "membership.boundary": BoundaryRecord };
 
-export type ProtocolParts = {
+export type ProtocolParts = Slack & {
   /** Reads a host's monotonic clock. */
   readonly clockUs: (host: string) => number;
   /** Attaches the rules to a node that boots. `isHarmed` tells whether its disk was ever wiped or damaged. */
@@ -137,15 +138,16 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
   }
 
   up(host: string, incarnation: number): void {
-    const node = new NodeModel(host, incarnation, (property, message, differences) => {
-      if (this.violations.length >= VIOLATIONS_MAX) return;
+    const node = new NodeModel(host, incarnation, (property, message, differences, designRule) => {
       const peers = [...message.split(/[^\w-]+/), node.step?.peer ?? host].filter(
         (name) => name !== host && this.#hosts.has(name),
       );
       const about = objectsOf(property, peers, host);
-      this.violations.push({ property, host, timeUs: this.#timeUs, message, about, differences });
+      const violation = { property, host, timeUs: this.#timeUs, message, about, differences, designRule };
+      addViolation(this.violations, violation, VIOLATIONS_MAX);
     });
     node.agenda.isCalm = this.#isCalm;
+    if (this.#parts.hasSlack) node.agenda.slack = 2;
     this.#nodes.set(host, node);
     this.#hosts.add(host);
     this.#parts.attach(node, () => this.#harmed.has(host));

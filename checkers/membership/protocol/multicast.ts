@@ -11,14 +11,13 @@ export type MulticastLimits = RepairLimits &
 /** The copies of each packet of one boot of an origin. Numbers up to `low` are too old. */
 type Window = { readonly copies: Map<number, number>; low: number };
 
+const WRONG_TREE = "sent its message down a wrong tree";
+
 export function multicastRules(node: NodeModel, limits: MulticastLimits): void {
   const rules = node.rules("membership-forwarding");
-  const send = rules.duties(() => "send its message down all its trees");
   const windows = new Map<string, Window>();
   let topics: Names = [];
   let delivered: object[] = [];
-  /** What is left to send of the node's latest message. */
-  let own = { id: "", branches: [] as Branch[], roots: [] as string[], rootsMin: 0 };
 
   const windowOf = ({ origin, boot }: PacketName): Window => {
     const key = `${origin}#${boot}`;
@@ -68,6 +67,15 @@ export function multicastRules(node: NodeModel, limits: MulticastLimits): void {
     };
   });
 
+  ownMessageRules(node, limits, arrived);
+}
+
+function ownMessageRules(node: NodeModel, limits: MulticastLimits, arrived: (id: string) => void): void {
+  const rules = node.rules("membership-forwarding");
+  const send = rules.duties(() => "send its message down all its trees");
+  /** What is left to send of the node's latest message. */
+  let own = { id: "", branches: [] as Branch[], roots: [] as string[], rootsMin: 0, sent: [] as Branch[] };
+
   const review = (): void => {
     if (own.branches.length > 0 || own.roots.length < own.rootsMin) send.owe(0);
     else send.settle();
@@ -80,20 +88,33 @@ export function multicastRules(node: NodeModel, limits: MulticastLimits): void {
     // A neighbour without a record may have no tree.
     const hasTrees = node.active.every((peer) => node.records.has(peer));
     const rootsMin = hasTrees ? Math.min(limits.replication - 1, node.active.length) : 0;
-    own = { id, branches: [...treeOf(node, node.self).children], roots: [], rootsMin };
+    own = { id, branches: [...treeOf(node, node.self).children], roots: [], rootsMin, sent: [] };
     review();
   });
 
   node.onSent("multicast", (message: MulticastWire, peer) => {
     if (message.type !== "packet" || node.step?.layer === "multicast") return;
-    let branch = own.branches.shift();
-    if (branch === undefined) {
+    const given = { node: peer, children: message.children };
+    // The tree of a neighbour leads back to this node, and its own tree does not.
+    const at = node.hasSlack ? own.branches.findIndex((each) => each.node === peer && !has(given, node.self)) : 0;
+    let [branch] = at < 0 ? [] : own.branches.splice(at, 1);
+    if (branch !== undefined && node.hasSlack) {
+      // Only the whole tree shows under which of its possible parents a node hangs.
+      branch = given;
+      own.sent.push(given);
+      const tree = { node: node.self, children: own.sent };
+      if (own.branches.length === 0) rules.same(tree, treeOf(node, node.self, tree), WRONG_TREE);
+    } else if (branch === undefined) {
       if (!node.active.includes(peer) || own.roots.includes(peer) || own.roots.push(peer) >= limits.replication)
         rules.fail(`sent ${own.id} to ${peer}, which is one copy too many`);
-      branch = treeOf(node, peer);
+      branch = treeOf(node, peer, given);
     }
     const sent = { id: idOf(message.packet), node: peer, children: message.children, ttl: message.ttl };
-    rules.equal(sent, { id: own.id, ...branch, ttl: limits.ttl }, "sent its message down a wrong tree");
+    rules.same(sent, { id: own.id, ...branch, ttl: limits.ttl }, WRONG_TREE);
     review();
   });
+}
+
+function has({ node, children }: Branch, name: string): boolean {
+  return node === name || children.some((child) => has(child, name));
 }

@@ -1,4 +1,5 @@
 /** One boot of a node as the protocol rules see it: its events, the state that all rules share, and its duties. */
+import { designRule } from "../../design-rule.ts";
 import type { Difference } from "../../differences.ts";
 import type { DetectorRecord, DownRecord, KvClock, KvKnown, MulticastRecord, ViewFileRecord } from "../record.ts";
 import type { BoundaryEvents, Datagram, KeyClock, Layer, Member, Names, Wires } from "./boundary.ts";
@@ -41,8 +42,7 @@ type Sender<L extends Layer> = (message: Wires[L], peer: string) => void;
 /** A message that must be sent to the peer, or to one of the peers. Fields that are left out may have any value. */
 export type Expected = { readonly to: string | Names; readonly message: object };
 
-type Report = (property: string, message: string, differences: readonly Difference[]) => void;
-type Fail = (message: string, differences?: readonly Difference[]) => void;
+type Report = (property: string, message: string, differences: readonly Difference[], designRule?: Error) => void;
 
 export class NodeModel {
   readonly self: string;
@@ -92,10 +92,18 @@ export class NodeModel {
     return this.step?.layer === layer ? (this.step.message as Wires[L]) : undefined;
   }
 
+  get hasSlack(): boolean {
+    return this.agenda.slack > 1;
+  }
+
+  /** For design rules. */
   rules(property: string): Rules {
-    return new Rules(this.agenda, (message, differences = []) =>
-      this.#report(property, `${this.self} ${message}`, differences),
-    );
+    return new Rules(this, (message, differences, rule) => this.#report(property, message, differences, rule));
+  }
+
+  /** An obligation may rely only on the node's inputs and outputs, as it goes on after a departure from the design. */
+  obligations(property: string): Rules {
+    return new Rules(this, (message, differences) => this.#report(property, message, differences));
   }
 
   on<Name extends keyof NodeEvents>(name: Name, listener: (data: NodeEvents[Name]) => void): void {
@@ -147,18 +155,23 @@ const NONE: readonly never[] = [];
 
 /** Reports violations of one property. Messages continue a sentence that begins with the node's name. */
 export class Rules {
-  readonly fail: Fail;
-  readonly #agenda: Agenda;
+  readonly #node: NodeModel;
+  readonly #add: (message: string, differences: readonly Difference[], rule: Error) => void;
 
-  constructor(agenda: Agenda, fail: Fail) {
-    this.#agenda = agenda;
-    this.fail = fail;
+  constructor(node: NodeModel, add: (message: string, differences: readonly Difference[], rule: Error) => void) {
+    this.#node = node;
+    this.#add = add;
+  }
+
+  fail(message: string, differences: readonly Difference[] = [], rule: Error = designRule()): void {
+    this.#add(`${this.#node.self} ${message}`, differences, rule);
   }
 
   /** `what` continues "did not …". */
   duties(what: (key: string) => string): Duties {
-    return new Duties(this.#agenda, (key, withinUs) =>
-      this.fail(`did not ${what(key)} ${withinUs === 0 ? "at once" : `within ${withinUs} us`}`),
+    const rule = designRule();
+    return new Duties(this.#node.agenda, (key, withinUs) =>
+      this.fail(`did not ${what(key)} ${withinUs === 0 ? "at once" : `within ${withinUs} us`}`, [], rule),
     );
   }
 
@@ -166,9 +179,19 @@ export class Rules {
     if (!matches(actual, expected)) this.fail(what, [differenceOf("the result", actual, expected)]);
   }
 
+  /** Like `equal`, for lists whose order means nothing. */
+  same(actual: unknown, expected: unknown, what: string): void {
+    if (!matches(actual, expected, this.#node.hasSlack)) this.equal(actual, expected, what);
+  }
+
+  /** Like `notBefore`, for a timer with jitter. */
+  pace(sinceUs: number, gapUs: number, what: string): void {
+    this.notBefore(sinceUs, gapUs / this.#node.agenda.slack, what);
+  }
+
   /** Requires that at least `gapUs` have passed since `sinceUs`. */
   notBefore(sinceUs: number, gapUs: number, what: string): void {
-    const passedUs = this.#agenda.nowUs - sinceUs;
+    const passedUs = this.#node.nowUs - sinceUs;
     if (passedUs < gapUs - SLACK_US) this.fail(`${what} after ${passedUs} us; the minimum is ${gapUs} us`);
   }
 
@@ -182,7 +205,7 @@ export class Rules {
     const cause = (): string => `${shown(step.message)} from ${step.peer}`;
     for (const { to, message } of expected) {
       const isTarget = (peer: string): boolean => (typeof to === "string" ? to === peer : to.includes(peer));
-      const at = left.findIndex((sent) => isTarget(sent.peer) && matches(sent.message, message));
+      const at = left.findIndex((sent) => isTarget(sent.peer) && matches(sent.message, message, this.#node.hasSlack));
       if (at < 0) {
         const nearest = left.find((sent) => isTarget(sent.peer));
         const differences = nearest === undefined ? [] : [differenceOf("its reply", nearest.message, message)];

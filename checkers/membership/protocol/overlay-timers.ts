@@ -17,7 +17,7 @@ export function overlayTimerRules(node: NodeModel, limits: OverlayLimits, reques
   /** When each was last done, and the least time until the next. */
   const last: { [name in "join" | "look" | "short" | "shuffle"]?: [number, number] } = {};
   const pace = (name: keyof typeof last, what: string, gapUs: number): void => {
-    rules.notBefore(...(last[name] ?? [0, 0]), what);
+    rules.pace(...(last[name] ?? [0, 0]), what);
     last[name] = [node.nowUs, gapUs];
   };
   let looksWithoutShortView = 0;

@@ -20,6 +20,9 @@ export function pingRules(node: NodeModel, limits: PingLimits): void {
   const rounds = new Rounds(node, limits, "ping");
   const rttsUs = new Map<string, number>();
   let isAccepted = false;
+  // Another formula gives similar timeouts. Right after a pause, it is no excuse.
+  const toleranceUs = (waitUs: number): number =>
+    node.hasSlack && node.nowUs !== node.awakeUs ? waitUs / 4 : TOLERANCE_US;
 
   node.onSent("ping", ({ kind, sequence }, peer) => {
     if (kind !== "ping") return;
@@ -57,7 +60,7 @@ export function pingRules(node: NodeModel, limits: PingLimits): void {
     if (reason === "disconnect") return;
     const probe = rounds.dropped.get(peer)?.unanswered.find(({ atUs }) => atUs === sinceUs);
     const waitedUs = node.nowUs - sinceUs;
-    if (probe !== undefined && Math.abs(waitedUs - probe.waitUs) <= TOLERANCE_US) return;
+    if (probe !== undefined && Math.abs(waitedUs - probe.waitUs) <= toleranceUs(probe.waitUs)) return;
     const why =
       node.nowUs === node.awakeUs
         ? "at the end of its own pause, before it could read an answer"

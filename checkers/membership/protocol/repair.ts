@@ -34,8 +34,14 @@ function offerRules(node: NodeModel, limits: RepairLimits, rules: Rules): (id: s
   /** The latest arrivals. `wasAlone`: a round of announcements may have had nobody to go to. */
   const kept = new Map<string, { readonly atUs: number; rounds: number; wasAlone: boolean }>();
   let arrivalUs = 0;
+  /** The packets and the peers that the present round has named and reached. Its names may take several messages. */
+  let round = { ids: new Set<string>(), peers: new Set<string>() };
   let roundUs = Number.NEGATIVE_INFINITY;
 
+  // A peer has what it has sent itself, so that may be left out.
+  const mayLack = (peer: string, id: string): boolean => !node.hasSlack || !id.startsWith(`${peer}#`);
+  const isAloneWith = (id: string): boolean => !node.active.some((peer) => mayLack(peer, id));
+  const lackedBy = (peer: string): string[] => [...kept.keys()].filter((id) => mayLack(peer, id));
   const mustKeep = (id: string): boolean =>
     node.nowUs - (kept.get(id)?.atUs ?? Number.NEGATIVE_INFINITY) <= limits.keepUs;
   const checkOffered = (offered: readonly string[], wanted: Iterable<string>, peer: string): void => {
@@ -48,10 +54,12 @@ function offerRules(node: NodeModel, limits: RepairLimits, rules: Rules): (id: s
 
   node.on("view", ({ added }) => {
     if (node.openedUs.multicast === undefined) return;
-    if ([...kept.keys()].some(mustKeep)) for (const peer of added) tell.owe(0, peer);
-    if (node.active.length > 0) return;
-    announce.open.clear();
-    for (const packet of kept.values()) packet.wasAlone = true;
+    for (const peer of added) if (lackedBy(peer).some(mustKeep)) tell.owe(0, peer);
+    for (const [id, packet] of node.active.length > 1 ? [] : kept) {
+      if (!isAloneWith(id)) continue;
+      announce.settle(id);
+      packet.wasAlone = true;
+    }
   });
 
   node.onReceived("multicast", (message, peer) => {
@@ -74,13 +82,18 @@ function offerRules(node: NodeModel, limits: RepairLimits, rules: Rules): (id: s
     if (message.names.length === 0 || !node.active.includes(peer)) rules.fail(`sent ${peer} a needless announcement`);
     if (node.step !== null) {
       const pages = node.step.sent.flatMap((sent) => ("names" in sent.message ? sent.message.names : []));
-      checkOffered(pages.map(idOf), kept.keys(), peer);
+      checkOffered(pages.map(idOf), lackedBy(peer), peer);
       if (node.step.peer !== peer) rules.fail(`sent ${peer} a needless announcement`);
     } else if (roundUs !== node.nowUs) {
       rules.notBefore(roundUs, limits.announceUs, "announced again");
       roundUs = node.nowUs;
-      for (const other of node.active) tell.owe(0, other);
-      for (const id of message.names.map(idOf)) {
+      round = { ids: new Set(), peers: new Set() };
+    }
+    if (node.step === null) {
+      round.peers.add(peer);
+      for (const id of message.names.map(idOf).filter((each) => !round.ids.has(each))) {
+        round.ids.add(id);
+        for (const other of node.active) if (!round.peers.has(other) && mayLack(other, id)) tell.owe(0, other);
         const packet = kept.get(id);
         announce.settle(id);
         if (packet === undefined || ++packet.rounds > limits.announceTimes) rules.fail(`announced ${id} too often`);
@@ -92,7 +105,7 @@ function offerRules(node: NodeModel, limits: RepairLimits, rules: Rules): (id: s
 
   return (id) => {
     arrivalUs = node.nowUs;
-    const wasAlone = node.active.length === 0;
+    const wasAlone = isAloneWith(id);
     kept.set(id, { atUs: arrivalUs, rounds: 0, wasAlone });
     if (!wasAlone) announce.owe(limits.announceUs, id);
     for (const oldest of kept.keys()) {
@@ -111,6 +124,7 @@ type Missing = {
   readonly isNoted: boolean;
   asked: number;
   askedUs: number;
+  lastAsked: readonly [string, string];
 };
 
 function graftRules(
@@ -143,6 +157,7 @@ function graftRules(
           isNoted: missing.size < limits.missingMax,
           asked: 0,
           askedUs: nowUs,
+          lastAsked: ["", ""],
         };
         missing.set(id, one);
         oweNext(id, one);
@@ -160,8 +175,11 @@ function graftRules(
       if (one === undefined || !one.announcers.includes(peer) || node.nowUs - one.lastUs > keepUs) {
         rules.fail(`asked ${peer} for ${id} without need`);
       } else if (one.isNoted && node.nowUs - one.firstUs <= keepUs) {
-        rules.notBefore(one.askedUs, waitUs(one), `asked for ${id}`);
-        rules.equal(peer, one.announcers[one.asked % one.announcers.length], `asked the wrong announcer for ${id}`);
+        rules.pace(one.askedUs, waitUs(one), `asked for ${id}`);
+        // Any order will do that leaves a silent announcer for another.
+        if (!node.hasSlack || one.lastAsked.every((other) => other === peer))
+          rules.equal(peer, one.announcers[one.asked % one.announcers.length], `asked the wrong announcer for ${id}`);
+        one.lastAsked = [one.lastAsked[1], peer];
         one.asked += 1;
         one.askedUs = node.nowUs;
         oweNext(id, one);

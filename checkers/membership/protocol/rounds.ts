@@ -34,6 +34,7 @@ export class Rounds {
     const round = rules.duties(() => "probe its next neighbour");
     const check = rules.duties((peer) => `probe ${peer}, which another node dropped,`);
     let turns: string[] = [];
+    let passes = 0;
     let lastUs = Number.NEGATIVE_INFINITY;
 
     node.on("view", ({ added, dropped }) => {
@@ -44,6 +45,7 @@ export class Rounds {
       const wait = node.hasFired(node.awakeUs) ? null : "unknown";
       for (const peer of added) this.watched.set(peer, { unanswered: [], wait, listensSinceUs: node.nowUs });
       if (dropped.length === turns.length) round.settle();
+      if (dropped.includes(turns[0] ?? "")) passes = 0;
       turns = [...turns.filter((peer) => !dropped.includes(peer)), ...added];
       if (turns.length > 0) round.owe(Math.max(2 * limits.roundUs, this.#startedByUs - node.nowUs));
     });
@@ -61,11 +63,14 @@ export class Rounds {
         if (!check.settle(peer)) rules.fail(`probed ${peer} out of turn without a reason`);
         return;
       }
-      rules.equal(peer, turns[0], "probed the wrong neighbour");
-      rules.notBefore(node.openedUs[layer] ?? 0, limits.startUs, "began to probe");
-      rules.notBefore(lastUs, limits.roundUs, "probed again");
+      // Any order will do in which no neighbour misses more than two turns of the view.
+      passes = peer === turns[0] ? 0 : passes + 1;
+      if (!node.hasSlack || passes > 2 * turns.length || !turns.includes(peer))
+        rules.equal(peer, turns[0], "probed the wrong neighbour");
+      rules.pace(node.openedUs[layer] ?? 0, limits.startUs, "began to probe");
+      rules.pace(lastUs, limits.roundUs, "probed again");
       lastUs = node.nowUs;
-      turns = [...turns.slice(1), peer];
+      turns = [...turns.filter((other) => other !== peer), peer];
       round.renew(2 * limits.roundUs);
     };
   }

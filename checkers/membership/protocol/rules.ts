@@ -28,7 +28,7 @@ export type ProtocolLimits = {
 /** The rules for the nodes of one run. */
 export function protocolRules(limits: ProtocolLimits): ProtocolParts["attach"] {
   const disks = new Map<string, ViewDisk>();
-  const summaries = { versions: new Map<string, string>(), summaries: new Map<string, string>() };
+  const summaries = { versions: new Map<string, string>(), summaries: new Map<string, string>(), openers: new Map() };
   const values = new MapValues();
   return (node, isHarmed) => {
     const disk = disks.get(node.self) ?? { contents: [[]], isHarmed };

@@ -7,6 +7,7 @@ type Subscription = { readonly prefix: string; changed: Set<string> | null; sinc
 
 export function subscriptionRules(node: NodeModel, { flushUs }: Numbers<"flushUs">): void {
   const rules = node.rules("membership-subscriptions");
+  const obligations = node.obligations("membership-subscriptions");
   const notify = rules.duties((id) => `notify subscriber ${id}`);
   const subscriptions = new Map<number, Subscription>();
 
@@ -32,7 +33,8 @@ export function subscriptionRules(node: NodeModel, { flushUs }: Numbers<"flushUs
   node.on("notified", ({ id, kind, entries }) => {
     const subscription = subscriptions.get(id);
     if (!notify.settle(`${id}`) || subscription === undefined) {
-      rules.fail(`notified subscriber ${id} without a reason`);
+      if (subscription === undefined) obligations.fail(`notified subscriber ${id} after it had left`);
+      else rules.fail(`notified subscriber ${id} without a reason`);
       return;
     }
     const { prefix, changed, sinceUs } = subscription;
@@ -42,9 +44,9 @@ export function subscriptionRules(node: NodeModel, { flushUs }: Numbers<"flushUs
       kind: changed === null ? "present" : "changed",
       entries: keys.map((key) => ({ key, clock: node.held.get(key) })),
     };
-    rules.equal({ kind, entries }, expected, `gave subscriber ${id} a wrong notice`);
+    rules.same({ kind, entries }, expected, `gave subscriber ${id} a wrong notice`);
     subscription.changed = new Set();
   });
 
-  node.on("listed", ({ keys }) => rules.equal(keys, sorted(node.held.keys()), "listed wrong keys"));
+  node.on("listed", ({ keys }) => obligations.equal(keys, sorted(node.held.keys()), "listed wrong keys"));
 }

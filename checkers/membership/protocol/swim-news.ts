@@ -4,7 +4,6 @@
  */
 import type { News, Numbers } from "./boundary.ts";
 import type { NodeModel } from "./node.ts";
-import { without } from "./values.ts";
 
 export type NewsLimits = Numbers<"repeatFactor" | "newsMax">;
 
@@ -65,7 +64,7 @@ export function swimNewsRules(node: NodeModel, limits: NewsLimits): (peer: strin
       all.push({ node: message.target, condition: "alive", incarnation: message.targetIncarnation });
     const expected = all.filter(hear);
     accepted = [];
-    return () => rules.equal(accepted, expected, "accepted the wrong news");
+    return () => rules.same(accepted, expected, "accepted the wrong news");
   });
 
   node.on("fact", (fact) => {
@@ -97,11 +96,12 @@ export function swimNewsRules(node: NodeModel, limits: NewsLimits): (peer: strin
 
   node.onSent("swim", ({ incarnation, news }, peer) => {
     rules.equal(incarnation, own?.incarnation, "sent a wrong incarnation");
-    // The news about the receiver comes first, then what has waited longest.
-    const due = [peer, ...without([...queue.keys()], [peer])]
+    // The news about the receiver comes first. The node may choose the rest, as each is sent only so often.
+    const chosen = node.hasSlack ? news.map((each) => each.node) : [];
+    const due = [...new Set([peer, ...chosen, ...queue.keys()])]
       .flatMap((name) => queue.get(name) ?? [])
       .slice(0, limits.newsMax);
-    rules.equal(
+    rules.same(
       news,
       due.map((waiting) => waiting.news),
       `passed wrong news to ${peer}`,

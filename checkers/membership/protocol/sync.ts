@@ -5,8 +5,8 @@ import { compareVersions, pagesOf, shown, sorted } from "./values.ts";
 
 export type SyncLimits = Numbers<"ttl" | "recordsPerMessageMax" | "versionsPerMessageMax" | "resyncUs" | "digestUs">;
 
-/** Across all nodes: the versions that each summary stands for, and the reverse. */
-export type Summaries = { readonly versions: Map<string, string>; readonly summaries: Map<string, string> };
+/** Across all nodes: the versions that each summary stands for, the reverse, and which of two nodes sends digests. */
+export type Summaries = { readonly [name in "versions" | "summaries" | "openers"]: Map<string, string> };
 
 type Parts = { readonly summaries: Summaries; readonly isNews: (version: Version) => boolean | undefined };
 
@@ -62,7 +62,7 @@ export function syncRules(node: NodeModel, limits: SyncLimits, { summaries, isNe
     );
     if (message.isAnswer || greet.settle(peer)) return;
     if (!node.active.includes(peer)) rules.fail(`sent a summary to ${peer}, which is no neighbour`);
-    rules.notBefore(resyncUs, limits.resyncUs, "compared summaries again");
+    rules.pace(resyncUs, limits.resyncUs, "compared summaries again");
     resyncUs = node.nowUs;
     resync.renew(2 * limits.resyncUs);
   });
@@ -95,7 +95,7 @@ export function syncRules(node: NodeModel, limits: SyncLimits, { summaries, isNe
       );
     if (message.type === "summary") {
       if (summaries.versions.get(summaryText(message)) === versionsText()) return [];
-      if (node.self < peer) return digest(step);
+      if (isOpener(node, step, summaries)) return digest(step);
       return message.isAnswer ? [] : [{ to: peer, message: { type: "summary" } }];
     }
     const { after, through, versions } = message;
@@ -115,4 +115,12 @@ export function syncRules(node: NodeModel, limits: SyncLimits, { summaries, isNe
   node.onReceived("gm", (message) =>
     message.type === "records" ? undefined : (step) => rules.replies(step, repliesTo(message, step)),
   );
+}
+
+/** One of two nodes must begin the exchange. The first summary that differs shows which. */
+function isOpener({ self, hasSlack }: NodeModel, { peer, sent }: Step, { openers }: Summaries): boolean {
+  if (!hasSlack) return self < peer;
+  const pair = sorted([self, peer]).join(" ");
+  if (!openers.has(pair)) openers.set(pair, sent.some(({ message }) => "versions" in message) ? self : peer);
+  return openers.get(pair) === self;
 }

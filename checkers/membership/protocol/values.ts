@@ -4,16 +4,22 @@ import type { KvClock } from "../record.ts";
 import type { Names, PacketName, Version } from "./boundary.ts";
 
 /** True if `actual` has every field of `expected`, at any depth. Lists must have the same length. */
-export function matches(actual: unknown, expected: unknown): boolean {
+export function matches(actual: unknown, expected: unknown, isAnyOrder = false): boolean {
   if (actual === expected) return true;
   if (typeof expected !== "object" || expected === null || typeof actual !== "object" || actual === null) return false;
   if (Array.isArray(expected)) {
     const list = actual as readonly unknown[];
-    return list.length === expected.length && expected.every((item, i) => matches(list[i], item));
+    if (list.length !== expected.length) return false;
+    if (!isAnyOrder) return expected.every((item, i) => matches(list[i], item));
+    const left = [...list];
+    return expected.every((item) => {
+      const at = left.findIndex((other) => matches(other, item, true));
+      return at >= 0 && left.splice(at, 1).length > 0;
+    });
   }
   const has = actual as Record<string, unknown>;
   const wanted = expected as Record<string, unknown>;
-  for (const name in wanted) if (!matches(has[name], wanted[name])) return false;
+  for (const name in wanted) if (!matches(has[name], wanted[name], isAnyOrder)) return false;
   return true;
 }
 

@@ -34,9 +34,9 @@ export function viewFileRules(node: NodeModel, limits: OverlayLimits, disk: View
       if (!disk.isHarmed() && !disk.contents.some((saved) => matches(names, saved)))
         rules.fail(`loaded the views ${shown(names)} from an intact disk, but had saved ${shown(disk.contents)}`);
     } else if (step === "saving") {
-      if (!save.settle()) rules.fail("saved its views without a change, or twice at once");
+      if (!save.settle()) rules.fail(`saved its views ${isSaving ? "twice at once" : "without a change"}`);
       rules.notBefore(lastUs, limits.saveUs, "saved its views again");
-      rules.equal(names, [...node.active, ...node.passive], "saved wrong views");
+      rules.same(names, [...node.active, ...node.passive], "saved wrong views");
       disk.contents.push(names);
       end.oweAfterDisk();
       [isSaving, isDirty, lastUs] = [true, false, node.nowUs];

@@ -14,6 +14,8 @@ const UNASKED: ReadonlySet<string> = new Set(["append", "heartbeat", "snapshot-c
 export class Debts {
   readonly #now: Owed[] = [];
   #whenDurable: Owed[] = [];
+  /** Acknowledgements that may be left out, because a later one says as much. */
+  readonly #covered: WeakSet<Owed> = new WeakSet();
 
   oweNow(message: Owed): void {
     this.#now.push(message);
@@ -28,6 +30,10 @@ export class Debts {
     const { before, after, input, report } = turn;
     if (after.term !== before.term) this.#whenDurable = this.#whenDurable.filter(({ term }) => term === after.term);
     for (const message of turn.sent) {
+      if (turn.hasSlack && message.kind === "append-reply" && message.isSuccess)
+        for (const owed of this.#whenDurable)
+          if (owed.to === message.to && owed["isSuccess"] && Number(owed["index"]) <= message.index)
+            this.#covered.add(owed);
       if (UNASKED.has(message.kind) || pay(this.#now, message)) continue;
       if (!pay(this.#whenDurable, message)) {
         const owed = [...this.#now, ...this.#whenDurable].findLast(({ to }) => to === message.to);
@@ -42,10 +48,12 @@ export class Debts {
     }
     const isDurable =
       after.durableTerm === after.term && after.durableVote === after.vote && after.durableIndex === after.lastIndex;
-    const unpaid = this.#now[0] ?? (isDurable ? this.#whenDurable[0] : undefined);
+    const unpaid = this.#now[0] ?? (isDurable ? this.#whenDurable.find((owed) => !this.#covered.has(owed)) : undefined);
+    if (isDurable) this.#whenDurable.length = 0;
     if (unpaid === undefined) return;
     const why = this.#now.length > 0 ? "" : `, though it counts its log as durable up to entry ${after.durableIndex}`;
     report("raft.responses", `did not send ${describe(unpaid)} after ${describe(input)}${why}`);
+    this.#now.length = 0;
   }
 }
 

@@ -1,16 +1,17 @@
 /**
  * The duties of a leader in one term. It sends heartbeats on time, commits what a quorum has acknowledged, and resigns
- * exactly when a quorum has been silent for an election timeout or its own removal is committed.
+ * when a quorum has been silent for an election timeout or its own removal is committed.
  */
 import { isQuorumOf, isVoterOf, membersIn } from "../configurations.ts";
 import type { RaftConfigurationRecord } from "../record.ts";
 import { ReplicationRules } from "./replication.ts";
-import { describe, isOverdue, type Turn } from "./turn.ts";
+import { describe, isOverdue, patienceUsMax, type Turn } from "./turn.ts";
 
 export type Follower = {
   readonly replication: ReplicationRules;
   /** When it last responded; null if it never has. */
   heardUs: number | null;
+  readonly joinedUs: number;
   /** It has responded, or joined, since the last check for a quorum. */
   isActive: boolean;
   /** The highest round of heartbeats that it has answered. */
@@ -23,6 +24,8 @@ export class LeadershipRules {
   readonly firstIndex: number;
   #beatUs: number;
   #checkedUs: number;
+  /** Since when it has run without a pause, and under the same configuration. */
+  #steadyUs: number;
   #wasChanged = false;
 
   /** `election` is the turn in which the node became leader. Pass it to `judge` too. */
@@ -30,6 +33,7 @@ export class LeadershipRules {
     this.firstIndex = election.before.lastIndex + 1;
     this.#beatUs = election.nowUs;
     this.#checkedUs = election.nowUs;
+    this.#steadyUs = election.nowUs;
     this.#admit(election, election.before.lastIndex);
   }
 
@@ -48,18 +52,20 @@ export class LeadershipRules {
     this.#wasChanged = after.configuration !== before.configuration;
     const hasCounted = this.#hear(turn);
     this.#judgeCommit(turn, hasCounted);
-    this.#judgeResignation(turn);
+    if (turn.isResuming || this.#wasChanged) this.#steadyUs = turn.nowUs;
+    if (turn.hasSlack) this.#judgeSilence(turn);
+    else this.#judgeResignation(turn);
     if (after.role !== "leader") return;
     if (this.#wasChanged) this.#admit(turn, after.lastIndex);
     for (const { replication } of this.followers.values()) replication.judge(turn);
     this.#judgeHeartbeats(turn);
   }
 
-  #admit({ node, after }: Turn, prevIndex: number): void {
+  #admit({ node, after, nowUs }: Turn, prevIndex: number): void {
     for (const id of membersIn(after.configuration)) {
       if (id === node || this.followers.has(id)) continue;
       const replication = new ReplicationRules(id, prevIndex);
-      this.followers.set(id, { replication, heardUs: null, isActive: true, round: 0 });
+      this.followers.set(id, { replication, heardUs: null, joinedUs: nowUs, isActive: true, round: 0 });
     }
   }
 
@@ -88,6 +94,26 @@ export class LeadershipRules {
       report("raft.leadership", `has the commit index ${after.commit} after ${describe(input)}, instead of ${commit}`);
   }
 
+  /** When a leader checks its quorum is its own choice. */
+  #judgeSilence(turn: Turn): void {
+    const { node, input, before, after, nowUs, options, report, breach } = turn;
+    const isSilentFor = (us: number): boolean =>
+      options.hasCheckQuorum &&
+      !isQuorumOf(before.configuration, (id) => {
+        const follower = this.followers.get(id);
+        return id === node || (follower !== undefined && nowUs - (follower.heardUs ?? follower.joinedUs) < us);
+      });
+    const limitUs = patienceUsMax(turn);
+    if (after.role !== "leader") {
+      if (!isDismissed(turn) && !isSilentFor(options.electionTimeoutUsMin))
+        report("raft.leadership", `resigned after ${describe(input)} without cause`);
+    } else if (isDismissed(turn))
+      report("raft.leadership", "still leads, though it is not a voter of the committed configuration");
+    else if (input.kind === "tick" && nowUs - this.#steadyUs > limitUs && isSilentFor(limitUs))
+      breach("raft.leadership", `still leads, though no quorum has responded for ${limitUs} us`);
+  }
+
+  /** The exact rule, for older repros. */
   #judgeResignation(turn: Turn): void {
     const { node, input, before, after, nowUs, options, report } = turn;
     let cause: string | null = null;

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { placeOfRule } from "../../design-rule.ts";
 import { RaftTurnsMonitor } from "./monitor.ts";
 
 const OPTIONS = {
@@ -70,11 +71,15 @@ const SCRIPT = {
   },
 };
 
-function play(changes = {}) {
-  const { listens, violations } = new RaftTurnsMonitor();
+function play(changes = {}, hasSlack = false) {
+  return violationsOf(SCRIPT, changes, hasSlack).map(({ property, message }) => `${property}: ${message}`);
+}
+
+function violationsOf(script, changes, hasSlack) {
+  const { listens, violations } = new RaftTurnsMonitor({ hasSlack });
   let after = BOOTED;
   let nowUs = 0;
-  for (const [name, line] of Object.entries(SCRIPT)) {
+  for (const [name, line] of Object.entries(script)) {
     const turn = { afterUs: 10, sent: [], steps: [], outcomes: [], ...line, ...changes[name] };
     nowUs += turn.afterUs;
     after = { ...after, ...turn.after };
@@ -95,11 +100,11 @@ function play(changes = {}) {
     );
     turn.outcomes.forEach(tell);
   }
-  return violations.map(({ property, message }) => `${property}: ${message}`);
+  return violations;
 }
 
 test("accepts a node that is elected, replicates, reads, compacts and hands over", () => {
-  expect(play()).toEqual([]);
+  expect([...play(), ...play({}, true)]).toEqual([]);
 });
 
 test("accepts a late timeout only from a node that was paused", () => {
@@ -136,5 +141,37 @@ test.each([
   ["an outdated report", { save: { state: { durableIndex: 0 } } }, /reports: n1 has not reported its durableIndex, 2/],
   ["too much compaction", { compact: { after: { snapshotIndex: 2, baseIndex: 2 } } }, /compaction: .* instead of 1/],
 ])("rejects %s", (_what, changes, expected) => {
-  expect(play(changes)).toEqual([expect.stringMatching(expected)]);
+  for (const hasSlack of [false, true]) expect(play(changes, hasSlack)).toEqual([expect.stringMatching(expected)]);
+});
+
+/** A new leader sends heartbeats. Its follower may answer them, but never acknowledges the first append. */
+function beats({ count, isAnswered = true, resendsAt = 0 }) {
+  const { boot, timeout, ask, win } = SCRIPT;
+  const script = { boot, timeout, ask, win };
+  for (let round = 1; round <= count; round++) {
+    const sent = [out("heartbeat", { commit: 0, round })];
+    script[`beat${round}`] = { afterUs: 30_000, input: { kind: "tick" }, steps: [["start-round"]], sent };
+    const again = round === resendsAt ? [append(0, 0)] : [];
+    if (isAnswered) script[`reply${round}`] = { input: heard("heartbeat-reply", { round }), sent: again };
+  }
+  return script;
+}
+
+const sortsOf = (script, hasSlack = true) =>
+  violationsOf(script, {}, hasSlack).map(({ designRule, message }) => (designRule ? placeOfRule(designRule) : message));
+const OF_REPLICATION = expect.stringMatching(/^checkers\/raft\/turns\/replication\.ts:\d+$/);
+
+test("a retransmission may come after any of several heartbeats, except in an older repro", () => {
+  for (const resendsAt of [1, 3, 6]) expect(sortsOf(beats({ count: 6, resendsAt }))).toEqual([]);
+  expect(sortsOf(beats({ count: 3, resendsAt: 3 }), false)).toEqual([OF_REPLICATION]);
+});
+
+test("a late retransmission departs from the design, and none at all then breaks an obligation", () => {
+  expect(sortsOf(beats({ count: 7 }))).toEqual([OF_REPLICATION]);
+  expect(sortsOf(beats({ count: 40 }))).toEqual([OF_REPLICATION, expect.stringMatching(/sent node 2 nothing for/)]);
+});
+
+test("a leader without a quorum must resign within a generous bound", () => {
+  expect(sortsOf(beats({ count: 30, isAnswered: false }))).toEqual([]);
+  expect(sortsOf(beats({ count: 40, isAnswered: false }))).toEqual([expect.stringMatching(/^n1 still leads/)]);
 });

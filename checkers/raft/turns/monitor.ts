@@ -2,8 +2,10 @@
  * Watches the inputs of each Raft node, and checks that the node does what each input requires and nothing else.
  *
  * Timeouts and retries hide a node that ignores a message, repeats work or gives up too early: clients only see a delay.
- * These rules are local. They use one node's inputs and its own clock, so they hold under every fault.
+ * These rules are local. They use one node's inputs and its own clock, so they hold under every fault. Most are design
+ * rules; the obligations call `breach`.
  */
+import { addViolation, designRule, type Slack } from "../../design-rule.ts";
 import type { Listeners, Moment, Monitor, Violation } from "../../monitor.ts";
 import { objectsOf } from "../objects.ts";
 import type { RaftRecords, RaftStateRecord, RaftStepRecord, RaftTurnRecord } from "../record.ts";
@@ -39,15 +41,20 @@ export class RaftTurnsMonitor implements Monitor<RaftRecords> {
   readonly violations: Violation[] = [];
   readonly #nodes: Map<string, NodeRules> = new Map();
   readonly #resumedUs: Map<string, number> = new Map();
+  readonly #hasSlack: boolean;
   #judged = 0;
+
+  constructor({ hasSlack = false }: Slack = {}) {
+    this.#hasSlack = hasSlack;
+  }
 
   judged(): number {
     return this.#judged;
   }
 
   #onTurn(record: RaftTurnRecord, { host, timeUs, isQuarantined, blockedUntilUs }: Moment): void {
-    // After a violation the rules no longer know the node's state. A quarantined node may have lost part of it.
-    if (this.violations.length > 0 || isQuarantined) {
+    // A quarantined node may have lost part of its state.
+    if (isQuarantined) {
       this.#nodes.delete(host);
       return;
     }
@@ -58,14 +65,17 @@ export class RaftTurnsMonitor implements Monitor<RaftRecords> {
       this.#nodes.get(host)?.onTurn(record, timeUs <= resumedUs + TIMER_SLACK_US);
       return;
     }
-    const report: Turn["report"] = (property, what, differences = []) => {
-      if (this.violations.length > 0) return;
+    // After a departure the design rules no longer know the node's state, so only the first one counts.
+    const add = (property: TurnProperty, what: string, fields: Partial<Violation> = {}): void => {
       const about = [...STATE_OF[property], ...objectsOf(this.#nodes.get(host)?.last ?? record)];
-      this.violations.push({ property, host, message: `${host} ${what}.`, about, differences });
+      addViolation(this.violations, { property, host, message: `${host} ${what}.`, about, ...fields }, 1);
     };
-    const { options } = input;
-    const rest = { before: record.after, options, message: null, steps: [], terms: [], isResuming: false, report };
-    this.#nodes.set(host, new NodeRules({ ...record, ...rest }));
+    const report: Turn["report"] = (property, what, differences = []) => {
+      if (this.violations.length === 0) add(property, what, { differences, designRule: designRule() });
+    };
+    const rest = { before: record.after, options: input.options, message: null, steps: [], terms: [], report };
+    const boot = { ...record, ...rest, isResuming: false, hasSlack: this.#hasSlack, breach: add };
+    this.#nodes.set(host, new NodeRules(boot));
   }
 }
 
@@ -127,12 +137,27 @@ class NodeRules {
   }
 
   onTurn({ node, nowUs, input, sent, after }: RaftTurnRecord, isResuming: boolean): void {
-    const { after: before, options, report } = this.#last;
+    const { after: before, options, hasSlack, report, breach } = this.#last;
     const isMessage = "from" in input;
     const message = isMessage && input.to === node && input.kind !== "repair-request" ? input : null;
     const steps = this.#steps;
     const terms = this.#terms;
-    const turn: Turn = { node, nowUs, input, sent, after, before, options, message, steps, terms, isResuming, report };
+    const turn: Turn = {
+      node,
+      nowUs,
+      input,
+      sent,
+      after,
+      before,
+      options,
+      message,
+      steps,
+      terms,
+      isResuming,
+      hasSlack,
+      report,
+      breach,
+    };
     // The store may make a request in the middle of a turn, but a message arrives only between turns.
     if (isMessage) {
       this.#reader.judgeLeftovers(this.#last, this.#applied);

@@ -6,13 +6,14 @@
 import type { RaftStepRecord } from "../record.ts";
 import type { Debts } from "./debts.ts";
 import { type LeadershipRules, reachedByQuorum } from "./leadership.ts";
-import { describe, type Turn } from "./turn.ts";
+import { describe, patienceUsMax, type Turn } from "./turn.ts";
 
-/** A read times out after this many election timeouts. */
+/** In older repros, a read times out after exactly this many election timeouts. */
 const TIMEOUTS = 2;
 const MILLION = 1_000_000;
 
-type OwnRead = { readonly untilUs: number; index: number | null; isRefused: boolean };
+/** It may time out from `fromUs` on, and must by `untilUs`. */
+type OwnRead = { readonly fromUs: number; readonly untilUs: number; index: number | null; isRefused: boolean };
 
 /** The reads that the store has asked of this node. */
 export class ReaderRules {
@@ -42,15 +43,17 @@ export class ReaderRules {
     }
   }
 
-  judge({ input, message, after, nowUs, options, report }: Turn): void {
+  judge(turn: Turn): void {
+    const { input, message, after, nowUs, options, hasSlack, report } = turn;
     const { term, leader } = after;
     const isLeader = after.role === "leader";
     if (input.kind === "read") {
       const { context } = input;
       if (this.#open.size >= (options.readsMax ?? Number.POSITIVE_INFINITY))
         report("raft.reads", `accepted more than ${options.readsMax} reads`);
-      const untilUs = nowUs + TIMEOUTS * options.electionTimeoutUsMax;
-      this.#open.set(context, { untilUs, index: null, isRefused: leader === 0 });
+      const untilUs = nowUs + (hasSlack ? patienceUsMax(turn) : TIMEOUTS * options.electionTimeoutUsMax);
+      const fromUs = hasSlack ? nowUs + options.electionTimeoutUsMin : untilUs;
+      this.#open.set(context, { fromUs, untilUs, index: null, isRefused: leader === 0 });
       if (!isLeader && leader !== 0) this.#debts.oweNow({ kind: "read-index", to: leader, term, context });
     } else if (message?.kind === "read-index-reply") {
       if (message.isConfirmed) this.confirm(message.context, message.index);
@@ -62,14 +65,15 @@ export class ReaderRules {
   }
 
   /** A step "serve-read" or "drop-read", which follows the turn that caused it. */
-  judgeOutcome({ nowUs, report }: Turn, { name, args: [context = 0, index] }: RaftStepRecord, applied: number): void {
+  judgeOutcome(turn: Turn, { name, args: [context = 0, index = 0] }: RaftStepRecord, applied: number): void {
+    const { nowUs, report, breach } = turn;
     const read = this.#open.get(context);
     this.#open.delete(context);
     if (read === undefined) report("raft.reads", `ended read ${context}, which is not open`);
     else if (name === "drop-read") {
-      if (!read.isRefused && nowUs < read.untilUs) report("raft.reads", `dropped read ${context} without cause`);
+      if (!read.isRefused && nowUs < read.fromUs) report("raft.reads", `dropped read ${context} without cause`);
     } else if (read.index === null || index !== read.index || applied < read.index)
-      report(
+      (applied < index ? breach : report)(
         "raft.reads",
         `served read ${context} at ${index}, having applied ${applied}; it was confirmed at ${read.index}`,
       );
@@ -116,7 +120,12 @@ export class ConfirmationRules {
     let unbegun = isReady ? this.#early.length : 0;
     for (const { name, args } of turn.steps) {
       if (name === "start-round") {
-        if (input.kind !== "tick" && (this.#waiting.length === 0 || this.#answeredRound(turn) < this.#roundsUs.length))
+        const isFirst = turn.hasSlack && before.role !== "leader";
+        if (
+          input.kind !== "tick" &&
+          !isFirst &&
+          (this.#waiting.length === 0 || this.#answeredRound(turn) < this.#roundsUs.length)
+        )
           report("raft.reads", `began a needless round of heartbeats after ${describe(input)}`);
         this.#roundsUs.push(turn.nowUs);
       } else if (name === "confirm-read") this.#confirm(turn, args[0]!, args[1]!);

@@ -4,10 +4,10 @@
  * messages remain unanswered.
  */
 import type { RaftMessageRecord } from "../record.ts";
-import { describe, lastAgreement, type MessageOf, type Turn } from "./turn.ts";
+import { describe, lastAgreement, type MessageOf, patienceUsMax, type Turn } from "./turn.ts";
 
-/** Heartbeat intervals without progress after which a message counts as lost. */
-const PATIENCE_HEARTBEATS = 2;
+/** Heartbeat intervals without progress after which a message may count as lost, and must. */
+const PATIENCE_HEARTBEATS = { min: 1, max: 6, inOlderRepros: 2 };
 
 type Transfer = { readonly index: number; readonly totalBytes: number; offset: number };
 
@@ -26,6 +26,8 @@ export class ReplicationRules {
   /** For each unanswered message, the index whose acknowledgement answers it. */
   #unanswered: number[] = [];
   #progressUs = 0;
+  /** The first heartbeat response since the leader last sent entries or heard of progress. */
+  #neglectedUs: number | null = null;
   /** An append left out this entry although it had room for more entries. */
   #leftOut: { readonly index: number; readonly roomBytes: number } | null = null;
 
@@ -41,8 +43,9 @@ export class ReplicationRules {
 
   /** A response of this follower in the leader's term. */
   hear(turn: Turn, reply: RaftMessageRecord): void {
-    const { nowUs, options } = turn;
+    const { nowUs, hasSlack } = turn;
     const { transfer } = this;
+    this.#neglectedUs = reply.kind === "heartbeat-reply" ? (this.#neglectedUs ?? nowUs) : null;
     if (reply.kind === "append-reply") {
       if (reply.isSuccess) this.#onAcknowledgement(turn, reply.index);
       else if (transfer === null && reply.index > this.match && (this.#isStreaming || reply.index === this.#prevIndex))
@@ -53,11 +56,15 @@ export class ReplicationRules {
       transfer.offset = reply.nextOffset;
       this.#unanswered = transfer.offset < transfer.totalBytes ? [] : [transfer.index];
       this.#progressUs = nowUs;
-    } else if (this.#unanswered.length > 0 && nowUs - this.#progressUs >= PATIENCE_HEARTBEATS * options.heartbeatUs) {
-      this.#unanswered = [];
-      if (this.#isStreaming) this.#probe(this.match);
-      if (transfer !== null && transfer.offset >= transfer.totalBytes) transfer.offset = 0;
-    }
+    } else this.#retryAfter(turn, hasSlack ? PATIENCE_HEARTBEATS.max : PATIENCE_HEARTBEATS.inOlderRepros);
+  }
+
+  #retryAfter({ nowUs, options }: Turn, heartbeats: number): void {
+    const { transfer } = this;
+    if (this.#unanswered.length === 0 || nowUs - this.#progressUs < heartbeats * options.heartbeatUs) return;
+    this.#unanswered = [];
+    if (this.#isStreaming) this.#probe(this.match);
+    if (transfer !== null && transfer.offset >= transfer.totalBytes) transfer.offset = 0;
   }
 
   #onAcknowledgement({ nowUs, after }: Turn, index: number): void {
@@ -84,6 +91,10 @@ export class ReplicationRules {
   judge(turn: Turn): void {
     for (const message of turn.sent) {
       if (message.to !== this.#id || (message.kind !== "append" && message.kind !== "snapshot-chunk")) continue;
+      const isNext = this.#isDue(turn) && message.kind === "append" && message.prevIndex === this.#prevIndex;
+      const isLost = this.#isDue(turn) && this.#prevIndex < turn.after.baseIndex;
+      if (turn.hasSlack && !isNext && !isLost) this.#retryAfter(turn, PATIENCE_HEARTBEATS.min);
+      this.#neglectedUs = null;
       const flaw = !this.#isDue(turn)
         ? `though ${this.#unanswered.length} messages are unanswered and it has acknowledged ${this.match}`
         : message.kind === "append"
@@ -95,6 +106,10 @@ export class ReplicationRules {
       const lacks = `has acknowledged ${this.match} of ${turn.after.lastIndex} entries`;
       turn.report("raft.replication", `left node ${this.#id} waiting after ${describe(turn.input)}; it ${lacks}`);
     }
+    if (turn.isResuming || this.match >= turn.after.lastIndex) this.#neglectedUs = null;
+    const waitedUs = turn.nowUs - (this.#neglectedUs ?? turn.nowUs);
+    if (turn.message?.from === this.#id && turn.message.kind === "heartbeat-reply" && waitedUs > patienceUsMax(turn))
+      turn.breach("raft.replication", `sent node ${this.#id} nothing for ${waitedUs} us, though it responds and lags`);
   }
 
   #isDue({ after, options }: Turn): boolean {
@@ -102,10 +117,12 @@ export class ReplicationRules {
     return this.#prevIndex < after.lastIndex && this.#unanswered.length < options.inflightMax;
   }
 
-  #flawOfAppend({ after, options, nowUs }: Turn, { prevIndex, entries, commit }: MessageOf<"append">): string | null {
+  #flawOfAppend(turn: Turn, { prevIndex, entries, commit }: MessageOf<"append">): string | null {
+    const { before, after, options, nowUs, hasSlack } = turn;
     if (this.transfer !== null) return "during the transfer of a snapshot";
     if (prevIndex !== this.#prevIndex) return `instead of the entries after ${this.#prevIndex}`;
-    if (commit !== after.commit) return `though its commit index is ${after.commit}`;
+    if (commit > after.commit || commit < (hasSlack ? before : after).commit)
+      return `though its commit index is ${after.commit}`;
     const last = prevIndex + entries.length;
     const bytes = entries.reduce((sum, { data }) => sum + data.length, 0);
     if (entries.length > options.batchEntriesMax || (bytes > options.batchBytesMax && entries.length > 1))
@@ -113,7 +130,9 @@ export class ReplicationRules {
     const leftOut = this.#leftOut;
     if (leftOut?.index === prevIndex + 1 && (entries[0]?.data.length ?? Number.POSITIVE_INFINITY) <= leftOut.roomBytes)
       return "whose first entry would have fitted into the previous append";
-    const isShort = entries.length < options.batchEntriesMax && last < after.lastIndex;
+    // A probe may be rejected, so it need not be full.
+    const isShort =
+      (this.#isStreaming || !hasSlack) && entries.length < options.batchEntriesMax && last < after.lastIndex;
     if (isShort && entries.length === 0) return `without entries, though its log ends at ${after.lastIndex}`;
     this.#leftOut = isShort ? { index: last + 1, roomBytes: options.batchBytesMax - bytes } : null;
     if (this.#unanswered.length === 0) this.#progressUs = nowUs;

@@ -7,9 +7,10 @@ import { isQuorumOf, isSameConfiguration, isVoterOf, membersIn } from "../config
 import type { RaftChangeRecord, RaftConfigurationRecord } from "../record.ts";
 import type { Debts } from "./debts.ts";
 import { isDismissed, type LeadershipRules } from "./leadership.ts";
-import { describe, type Turn } from "./turn.ts";
+import { describe, patienceUsMax, type Turn } from "./turn.ts";
 
-type Transfer = { readonly target: number; readonly untilUs: number; isCalled: boolean };
+/** The leader may give it up from `fromUs` on, and must by `untilUs`. */
+type Transfer = { readonly target: number; readonly fromUs: number; readonly untilUs: number; isCalled: boolean };
 
 /** A node that does not lead accepts no request, but forwards commands to its leader. */
 export function judgeRequestOfFollower({ input, after, report }: Turn, debts: Debts): void {
@@ -41,6 +42,7 @@ export class RequestRules {
     let configuration = before.configuration;
     let entries = before.role === "leader" ? 0 : 1;
     if (input.kind === "tick" && nowUs >= (this.#transfer?.untilUs ?? 0)) this.#transfer = null;
+    if (turn.hasSlack && nowUs >= (this.#transfer?.fromUs ?? 0) && acceptsRequest(turn)) this.#transfer = null;
     if (input.kind === "propose") {
       entries = this.#admit(turn, input.bytes) ? 1 : 0;
       if (input.index !== entries * after.lastIndex)
@@ -86,13 +88,16 @@ export class RequestRules {
     return true;
   }
 
-  #judgeTransfer({ node, input, before, nowUs, options, report }: Turn, target: number, isStarted: boolean): void {
+  #judgeTransfer(turn: Turn, target: number, isStarted: boolean): void {
+    const { node, input, before, nowUs, options, hasSlack, report } = turn;
     const isPossible = this.#transfer === null && target !== node && isVoterOf(before.configuration, target);
     if (isStarted !== isPossible)
       report("raft.requests", `gave a wrong answer to ${describe(input)}`, [
         { about: "transfer", actual: { isStarted }, expected: { isStarted: isPossible } },
       ]);
-    if (isStarted) this.#transfer = { target, untilUs: nowUs + options.electionTimeoutUsMax, isCalled: false };
+    const untilUs = nowUs + (hasSlack ? patienceUsMax(turn) : options.electionTimeoutUsMax);
+    const fromUs = hasSlack ? nowUs + options.electionTimeoutUsMin : Number.POSITIVE_INFINITY;
+    if (isStarted) this.#transfer = { target, fromUs, untilUs, isCalled: false };
   }
 
   /** The successor is called once, as soon as it holds the whole log. */
@@ -109,7 +114,7 @@ export class RequestRules {
     };
     if (transfer?.isCalled === false && isReady(transfer.target)) {
       transfer.isCalled = true;
-      call([transfer.target]);
+      if (turn.nowUs < transfer.fromUs || called.includes(transfer.target)) call([transfer.target]);
     }
     if (isDismissed(turn)) call(after.configuration.voters.filter(isReady));
     if (called.length > 0)
@@ -138,6 +143,13 @@ export class RequestRules {
     };
     return Object.entries(reasons).flatMap(([reason, isTrue]) => (isTrue ? [reason] : []));
   }
+}
+
+/** Whether the leader took a request that it refuses during a transfer. */
+function acceptsRequest({ input, before, after }: Turn): boolean {
+  if (input.kind === "transfer") return input.isStarted;
+  if (input.kind === "change") return input.refusal !== "not-leader";
+  return (input.kind === "propose" || input.kind === "forward") && after.lastIndex > before.lastIndex;
 }
 
 /** Joint if more than one voter comes or goes. */

@@ -25,12 +25,20 @@ export type Turn = RaftTurnRecord & {
   readonly terms: readonly number[];
   /** The process has just resumed from a pause or a blocking call, so its timers may be overdue. */
   readonly isResuming: boolean;
-  /** `what` continues a sentence that begins with the host's name. */
+  readonly hasSlack: boolean;
+  /** Reports a departure from the design. `what` continues a sentence that begins with the host's name. */
   readonly report: (property: TurnProperty, what: string, differences?: readonly Difference[]) => void;
+  /** Reports a broken obligation. Its rule may rely only on inputs and outputs, as it goes on after a departure. */
+  readonly breach: (property: TurnProperty, what: string) => void;
 };
 
 /** How late a timer of a running process may be. It covers rounding and the order of simultaneous events. */
 export const TIMER_SLACK_US: number = 1_000;
+
+/** The longest that any design may wait before it retries or gives up. */
+export function patienceUsMax({ options }: Turn): number {
+  return 5 * options.electionTimeoutUsMax;
+}
 
 export function isOverdue({ nowUs, isResuming }: Turn, dueUs: number): boolean {
   return !isResuming && nowUs > dueUs + TIMER_SLACK_US;

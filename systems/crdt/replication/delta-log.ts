@@ -134,3 +134,6 @@ export class DeltaLog<S, O> {
     this.#first += count;
   }
 }
+
+/** The protocol monitor reads it, so that it follows a change. */
+export { RETRY_ROUNDS };

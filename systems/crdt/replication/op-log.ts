@@ -153,3 +153,6 @@ export class OpLog {
     this.#entries = this.#entries.slice(count);
   }
 }
+
+/** The protocol monitor reads them, so that it follows a change. */
+export { RELAY_ROUNDS, RETRY_ROUNDS };

@@ -52,3 +52,6 @@ export class PushQueue {
     this.#round += 1;
   }
 }
+
+/** The protocol monitor reads it, so that it follows a change. */
+export { RETRY_ROUNDS };

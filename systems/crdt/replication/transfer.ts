@@ -120,3 +120,6 @@ export class Inbox {
     this.#transfers.delete(peer);
   }
 }
+
+/** The protocol monitor reads it, so that it follows a change. */
+export { IDLE_ROUNDS_MAX };

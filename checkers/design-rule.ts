@@ -1,0 +1,30 @@
+/**
+ * An obligation holds for every correct implementation. A design rule describes how a system works today, so a correct
+ * change may depart from it. A violation is of an obligation unless it has `designRule`.
+ */
+import type { Violation } from "./monitor.ts";
+
+export type Slack = {
+  /** Accepts other timing, orders and tie-breaks. Without it, the rules are the exact ones that older repros need. */
+  readonly hasSlack?: boolean;
+};
+
+/** The functions that only pass on what a rule has found. A bundler may number their names. */
+const REPORTER = /[ .#](designRule|report|violate|violationAt|fail|equal|same|notBefore|pace|replies|duties)\d*[ \]]/;
+
+/** The value for `Violation.designRule`. Its stack is read only if the violation is reported. */
+export function designRule(): Error {
+  return new Error();
+}
+
+/** The file and line of the rule that called `designRule`. */
+export function placeOfRule({ stack = "" }: Error): string {
+  const frame = stack.split("\n").find((line, i) => i > 0 && !REPORTER.test(line));
+  return /^.*\/(checkers\/.*:\d+):\d+/.exec(frame?.replaceAll("\\", "/") ?? "")?.[1] ?? "at an unknown place";
+}
+
+/** Each sort has its own limit, so that departures from the design cannot crowd out a broken obligation. */
+export function addViolation<V extends Violation>(violations: V[], violation: V, countMax: number): void {
+  const isAlike = (other: V): boolean => (other.designRule === undefined) === (violation.designRule === undefined);
+  if (violations.filter(isAlike).length < countMax) violations.push(violation);
+}
