@@ -3,6 +3,7 @@
  * was.
  */
 import { BUGS } from "../scenarios/bugs.ts";
+import { CORRECT_CHANGES } from "../scenarios/correct-changes.ts";
 import { buildMutant, demandSources, loadMutant, type Mutant } from "../campaign/bugs/mutant.ts";
 import { PatchError } from "../campaign/bugs/patch.ts";
 import { type Cataloged, loadScenario } from "../campaign/catalog.ts";
@@ -60,7 +61,9 @@ export async function openRepro(
   const scenario = await scenarioOf(target, ref, code.loadScenario);
   // Its errors would be classes of the mutant: what is wrong with the input is found here.
   if (bug !== null) demandInput(scenario, repro.input, reproPlaces(target));
-  const notices = bug === null ? [] : [`applied: bug ${bug.bug.id} of the bug catalogue (${bug.bug.title})`];
+  const { id, title } = bug?.bug ?? {};
+  const applied = title === undefined ? `the correct change ${id}` : `bug ${id} of the bug catalogue (${title})`;
+  const notices = bug === null ? [] : [`applied: ${applied}`];
   const later = differencesOfSpecification(target, repro, scenario);
   tell(later);
   return {
@@ -105,7 +108,7 @@ function mutantOf(target: string, { id }: NonNullable<Repro["bug"]>, file: strin
       `${target}: bug: catalogued bugs apply only to built-in scenarios, but file names ${quoted(file)}.`,
     );
   demandSources();
-  const bug = BUGS.find((each) => each.id === id);
+  const bug = [...BUGS, ...CORRECT_CHANGES].find((each) => each.id === id);
   if (bug === undefined)
     throw new UsageError(
       `${target}: bug.id: the bug catalogue has no bug ${quoted(id)}. Run seedbed bugs to list them.`,

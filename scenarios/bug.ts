@@ -33,3 +33,10 @@ export type Bug = {
   /** The rule for checks and workloads (1 to 10, in CONTRIBUTING.md) without which campaigns miss the bug. */
   readonly rule?: number;
 };
+
+/** What it takes to run a bug or a correct change. */
+export type Patch = Pick<Bug, "id" | "scenario" | "settings"> & {
+  readonly title?: string;
+  /** For a correct change: the monitor whose design rule it breaks. It runs without the design rules. */
+  readonly differsFrom?: string;
+};

@@ -1,5 +1,5 @@
 /** The bug catalogue. Each bug is a patch on the current sources: scenarios/<system>/bugs/<id>.patch. */
-import type { Bug } from "./bug.ts";
+import type { Bug, Patch } from "./bug.ts";
 import { BUGS as balancer } from "./balancer/bugs/index.ts";
 import { BUGS as blink } from "./blink/bugs/index.ts";
 import { BUGS as crdt } from "./crdt/bugs/index.ts";
@@ -39,10 +39,10 @@ export const BUGS_BY_SYSTEM: { readonly [system: string]: readonly Bug[] } = {
 
 export const BUGS: readonly Bug[] = Object.values(BUGS_BY_SYSTEM).flat();
 
-/** The path of a bug's patch, relative to the root of the package. */
-export function patchPath({ id }: Bug): string {
+/** The path of the patch of a bug or a correct change, relative to the root of the package. */
+export function patchPath({ id }: Patch): string {
   const system = Object.keys(BUGS_BY_SYSTEM).find((name) => BUGS_BY_SYSTEM[name]!.some((bug) => bug.id === id));
-  return `scenarios/${system}/bugs/${id}.patch`;
+  return `scenarios/${system === undefined ? `${id.split("-")[0]}/correct-changes` : `${system}/bugs`}/${id}.patch`;
 }
 
 /** Throws RangeError with the list when there is no such bug. */

@@ -6,7 +6,7 @@ import { isAimedRun, isGuided, type SearchStrategy } from "../search/strategy.ts
 import type { Strategy } from "../../nemesis/index.ts";
 import type { RunInput } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import type { Bug } from "../../scenarios/bug.ts";
+import type { Patch } from "../../scenarios/bug.ts";
 
 /** Makes at most `runsMax` inputs. `last`: the results of the batch before, by place; a killed run has none. */
 export type NextBatch = (runsMax: number, last: readonly (RunSummary | undefined)[]) => readonly RunInput[];
@@ -14,7 +14,7 @@ export type NextBatch = (runsMax: number, last: readonly (RunSummary | undefined
 const BATCH = 16;
 
 export function batchesOf(
-  { settings = {} }: Bug,
+  { settings = {} }: Patch,
   scenario: Scenario,
   base: string,
   wanted: SearchStrategy | undefined,

@@ -18,7 +18,7 @@ import type { Scenario } from "../../run/scenario.ts";
 import type { ValidationMismatch } from "../../run/specification/validation.ts";
 import { resolveSettings } from "../../run/settings.ts";
 import { batchesOf, type NextBatch } from "./batches.ts";
-import type { Bug } from "../../scenarios/bug.ts";
+import type { Patch } from "../../scenarios/bug.ts";
 import type { Mutant } from "./mutant.ts";
 import { kaplanMeierMedian } from "./statistics.ts";
 import { RESIDENT_MB_MAX } from "../../runtime/capacity.ts";
@@ -69,7 +69,7 @@ export type HuntResult = {
   readonly starts: readonly HuntStart[];
 };
 
-export async function hunt(bug: Bug, mutant: Mutant, options: HuntOptions): Promise<HuntResult> {
+export async function hunt(bug: Patch, mutant: Mutant, options: HuntOptions): Promise<HuntResult> {
   const scenario = await loadScenario({ name: bug.scenario, file: null });
   // A wrong setting should be told before any process starts.
   resolveSettings(scenario, "0", bug.settings ?? {});
@@ -123,7 +123,7 @@ type Failure = {
 type Cost = { readonly events: number; readonly cpuMs: number };
 
 class Search {
-  readonly #bug: Bug;
+  readonly #bug: Patch;
   readonly #options: HuntOptions;
   readonly #pool: Pool;
   #any: Failure | null = null;
@@ -139,7 +139,7 @@ class Search {
   };
   #cpuMs = 0;
 
-  constructor(bug: Bug, mutant: Mutant, options: HuntOptions) {
+  constructor(bug: Patch, mutant: Mutant, options: HuntOptions) {
     this.#bug = bug;
     this.#options = options;
     this.#pool = new Pool({
@@ -228,7 +228,7 @@ class Search {
     const job = {
       id: ordinal,
       scenario,
-      input,
+      input: this.#bug.differsFrom === undefined ? input : { ...input, designRules: "off" as const },
       hasStates: isGuided(this.#options.strategy),
       isDeepChecking: false,
       isTracing: false,

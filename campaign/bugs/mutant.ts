@@ -11,12 +11,12 @@ import { toolRoot } from "../../runtime/version.ts";
 import { registerTypeScript } from "../../runtime/loader/typescript.mjs";
 import type { loadScenario } from "../catalog.ts";
 import type { execute } from "../../run/execute.ts";
-import type { Bug } from "../../scenarios/bug.ts";
+import type { Patch } from "../../scenarios/bug.ts";
 import { patchPath } from "../../scenarios/bugs.ts";
 import { applyPatch } from "./patch.ts";
 
 export type Mutant = {
-  readonly bug: Bug;
+  readonly bug: Patch;
   /** SHA-256 of the patch. */
   readonly patchHash: string;
   readonly folder: string;
@@ -24,7 +24,7 @@ export type Mutant = {
   readonly runnerEntry: URL;
 };
 
-export function patchText(bug: Bug): string {
+export function patchText(bug: Patch): string {
   return fs.readFileSync(path.join(toolRoot(), patchPath(bug)), "utf8");
 }
 
@@ -41,7 +41,7 @@ export function demandSources(): void {
 }
 
 /** Throws PatchError when the patch does not fit the present sources. */
-export function buildMutant(bug: Bug, parent?: string): Mutant {
+export function buildMutant(bug: Patch, parent?: string): Mutant {
   return { bug, ...buildPatched(bug.id, patchText(bug), parent) };
 }
 

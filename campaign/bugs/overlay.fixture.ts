@@ -7,7 +7,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { SOURCE_FOLDERS } from "../../runtime/layers.ts";
 import { toolRoot } from "../../runtime/version.ts";
-import type { Bug } from "../../scenarios/bug.ts";
+import type { Patch } from "../../scenarios/bug.ts";
 import { patchText } from "./mutant.ts";
 import { applyPatch } from "./patch.ts";
 
@@ -33,7 +33,7 @@ export function readImporters(root: string = toolRoot()): Importers {
 }
 
 /** Makes the folder. Throws PatchError when the patch does not fit the present sources. */
-export function overlay(bug: Bug, folder: string, importers: Importers, root: string = toolRoot()): void {
+export function overlay(bug: Patch, folder: string, importers: Importers, root: string = toolRoot()): void {
   const mutated = applyPatch(patchText(bug), (file) => fs.readFileSync(path.join(root, file), "utf8"));
   const own = new Set<string>();
   const waiting = [...mutated.keys()].map((file) => path.normalize(file));

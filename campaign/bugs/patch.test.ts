@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
 import { expect, test } from "vitest";
 import { BUGS } from "../../scenarios/bugs.ts";
+import { CORRECT_CHANGES } from "../../scenarios/correct-changes.ts";
 import { patchText } from "./mutant.ts";
 import { applyPatch, PatchError } from "./patch.ts";
 
@@ -21,6 +22,6 @@ test("text that is not a diff is refused", () => {
   expect(() => applyPatch("hello", () => source)).toThrow(PatchError);
 });
 
-test.each(BUGS)("the patch of $id fits the sources", (bug) => {
+test.each([...BUGS, ...CORRECT_CHANGES])("the patch of $id fits the sources", (bug) => {
   expect(applyPatch(patchText(bug), (file) => fs.readFileSync(file, "utf8")).size).toBeGreaterThan(0);
 });

@@ -1,6 +1,7 @@
 /** `seedbed bugs run`: builds catalogued bugs, and counts what a campaign needs to find each. */
-import type { Bug } from "../../scenarios/bug.ts";
+import type { Bug, Patch } from "../../scenarios/bug.ts";
 import { BUGS, bugById } from "../../scenarios/bugs.ts";
+import { CORRECT_CHANGES } from "../../scenarios/correct-changes.ts";
 import { type HuntJudge, hunt } from "../../campaign/bugs/hunt.ts";
 import { keepRepros, type KeptHunt, REPROS_FOLDER } from "../../campaign/bugs/keep.ts";
 import { buildMutant, demandSources } from "../../campaign/bugs/mutant.ts";
@@ -15,6 +16,7 @@ export type BugsRunArguments = {
   readonly json: boolean;
   readonly color?: boolean | undefined;
   readonly ids: readonly string[];
+  readonly correct?: boolean;
   readonly seeds?: string | undefined;
   readonly starts?: string | undefined;
   readonly clientSeeds?: string | undefined;
@@ -26,21 +28,23 @@ export type BugsRunArguments = {
 };
 
 const SEEDS_DEFAULT = 1000;
+const SEEDS_OF_CHANGE = 20;
 const STARTS_DEFAULT = 3;
 const CLIENT_SEEDS_DEFAULT = 300;
 
 export async function bugsRunCommand(args: BugsRunArguments): Promise<number> {
   demandSources();
   const terminal = makeTerminal(args);
-  const bugs = args.ids.length === 0 ? BUGS : args.ids.map(chosen);
+  const { correct: isCorrect = false, ids } = args;
+  const bugs = ids.length > 0 ? ids.map(isCorrect ? chosenChange : chosen) : isCorrect ? CORRECT_CHANGES : BUGS;
   const number = (flag: string, text: string | undefined, fallback: number): number =>
     text === undefined ? fallback : integerOf(flag, text, 1);
   const by = judgeOf(args.by);
   const interrupt = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => interrupt.abort());
   const options = {
-    seedsMax: number("--seeds", args.seeds, SEEDS_DEFAULT),
-    starts: number("--starts", args.starts, STARTS_DEFAULT),
+    seedsMax: number("--seeds", args.seeds, isCorrect ? SEEDS_OF_CHANGE : SEEDS_DEFAULT),
+    starts: number("--starts", args.starts, isCorrect ? 1 : STARTS_DEFAULT),
     clientSeedsMax: number("--client-seeds", args.clientSeeds, CLIENT_SEEDS_DEFAULT),
     workers: workerCount(args.workers),
     by,
@@ -68,7 +72,16 @@ export async function bugsRunCommand(args: BugsRunArguments): Promise<number> {
   if (!args.json && !args.quiet && results.some(({ repros }) => repros.some((file) => file !== null)))
     terminal.err(`the first failure of each search is in ${REPROS_FOLDER}; replay FILE applies its bug again\n`);
   if (interrupt.signal.aborted) return EXIT.interrupted;
-  return results.every(({ starts }) => starts.every(({ caught }) => caught)) ? EXIT.held : EXIT.failed;
+  const isAsWanted = results.every(({ starts }) =>
+    starts.every((it) => (isCorrect ? it.property === null : it.caught)),
+  );
+  return isAsWanted ? EXIT.held : EXIT.failed;
+}
+
+function chosenChange(id: string): Patch {
+  const change = CORRECT_CHANGES.find((each) => each.id === id);
+  if (change !== undefined) return change;
+  throw new UsageError(`there is no correct change ${quoted(id)} (${CORRECT_CHANGES.map((it) => it.id).join(", ")}).`);
 }
 
 function chosen(id: string): Bug {

@@ -101,6 +101,7 @@ const bugsRun = command({
   summary: "apply each bug and count the seeds needed to find it",
   positionals: { ids: zeroOrMore("bug ids (default: all)") },
   flags: {
+    correct: toggle("run the catalogue of correct changes instead: no seed may fail (default 20 seeds, 1 start)"),
     seeds: text("end a search after this many seeds (default 1000)"),
     strategy: STRATEGY,
     budget: text("end a search after this much processor time: 30s"),
