@@ -36,11 +36,11 @@ export class AwkwardListeners {
 
   /** Adds a listener that checks what each event says about itself, and keeps it for the check of orders. */
   addObserver(): void {
-    let before: { readonly [field: string]: unknown } = this.#document.read();
+    let before = this.#document.read();
     let past = namesIn(this.#document);
     const own = `${this.#host.name}#${this.#host.boot.incarnation}/`;
     this.#follow(({ fields, changes, isLocal }, follower) => {
-      const after: typeof before = follower.read();
+      const after = follower.read();
       const unnamed = Object.keys(after).filter((at) => !fields.includes(at) && !isEqual(before[at], after[at]));
       this.#host.always(unnamed.length === 0, PROPERTY, () => `an event did not name the changed fields ${unnamed}`);
       const known = new Set(past);
@@ -56,27 +56,29 @@ export class AwkwardListeners {
 
   /** Makes a change, which must throw exactly the errors of the listeners, and notify all of them. */
   during(change: () => void): void {
-    const version = this.#document.version();
     let actual = 0;
     this.#throws = 0;
     try {
       change();
     } catch (error) {
-      this.#compare();
-      if (!(error instanceof AggregateError)) throw error;
+      if (!(error instanceof AggregateError)) {
+        // A rollback may leave another state with the same version.
+        this.#compare([...this.#followers]);
+        throw error;
+      }
       actual = error.errors.length;
     }
-    if (actual === 0 && !equalBytes(version, this.#document.version())) this.#compare();
+    const version = this.#document.version();
+    this.#compare([...this.#followers].filter((follower) => !equalBytes(follower.version(), version)));
     const expected = this.#throws;
     this.#host.always(actual === expected, PROPERTY, () => ({ about: "errors", actual, expected }));
   }
 
-  #compare(): void {
-    const real = JSON.stringify(this.#document.read());
-    for (const follower of this.#followers) {
+  #compare(followers: readonly Receiver[]): void {
+    for (const follower of followers) {
       const missed = (): string[] => namesIn(this.#document).filter((name) => !namesIn(follower).includes(name));
       const details = (): string => `a listener's copy differs after a call; the updates that it lacks: [${missed()}]`;
-      this.#host.always(JSON.stringify(follower.read()) === real, PROPERTY, details);
+      this.#host.always(isEqual(follower.read(), this.#document.read()), PROPERTY, details);
     }
   }
 

@@ -12,20 +12,23 @@ export type Change = {
 
 export type Receiver = {
   receive(bytes: Uint8Array): boolean;
-  read(): { readonly updates: readonly { readonly name?: string }[] };
+  readonly fields: { readonly updates: { read(): readonly { readonly name?: string }[] } };
+  read(): { readonly [field: string]: unknown };
   save(): Uint8Array;
   version(): Uint8Array;
   changesSince(version: Uint8Array): Uint8Array;
 };
 
+type Create = (logBytesMax?: number) => Receiver;
+
 /** How many of the following updates a receiver gets while one is withheld. The cost is otherwise quadratic. */
 const FOLLOWING_MAX = 12;
 
 export function namesIn(document: Receiver): string[] {
-  return document.read().updates.map(({ name }) => name!);
+  return document.fields.updates.read().map(({ name }) => name!);
 }
 
-export function documentOrders(create: () => Receiver): Monitor<{ "document.event": () => Change }> {
+export function documentOrders(create: Create): Monitor<{ "document.event": () => Change }> {
   const events: Change[] = [];
   const violations: Violation[] = [];
   const finish = (): void => {
@@ -46,10 +49,11 @@ export function documentOrders(create: () => Receiver): Monitor<{ "document.even
   return { name: "crdt-any-order", violations, finish, listens: { "document.event": keep } };
 }
 
-function checkOrders(events: readonly Change[], create: () => Receiver): void {
+function checkOrders(events: readonly Change[], create: Create): void {
   const random = new Random(String(events.at(-1)?.bytes), "any-order");
   const updates = events.filter(({ isLocal }) => isLocal);
-  const reference = create();
+  // Without a log, its saves are much cheaper to load.
+  const reference = create(0);
   for (const [i, withheld] of updates.entries()) {
     const order = `that lacks ${withheld.news}`;
     const receiver = create();

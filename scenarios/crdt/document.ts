@@ -28,8 +28,8 @@ const TYPE = crdt.crdtRecord({
 });
 
 /** These documents never write, so they need no name of their own. */
-const createReceiver = (): crdt.CrdtDocument<typeof TYPE.fields> =>
-  new crdt.CrdtDocument(TYPE, { random: { uint32: () => 0 } });
+const createReceiver = (logBytesMax = 65_536): crdt.CrdtDocument<typeof TYPE.fields> =>
+  new crdt.CrdtDocument(TYPE, { logBytesMax, random: { uint32: () => 0 } });
 
 export const crdtDocument: Scenario = scenario({
   ...listed("crdt-document"),
