@@ -32,7 +32,7 @@ test("a list whose merged deltas forget early inserts fails, although its replic
 test("a document that does not report waiting changes fails", async () => {
   wrap(CrdtDocument.prototype, "receive", (receive, bytes) => receive(bytes) || true);
   expect(await violations("crdt-document", { hasAwkwardListeners: false })).toEqual([
-    expect.stringMatching(/^crdt-any-order: a new document that lacks \S+ accepted/),
+    expect.stringMatching(/^crdt-any-order: a new document that lacks \S+: accepted/),
   ]);
 });
 

@@ -4,6 +4,7 @@
  */
 import type { Host, HostRandom } from "../../sim/host.ts";
 import { type DocumentEvent, equalBytes } from "../../systems/crdt/index.ts";
+import { isEqual } from "../equal.ts";
 import { type Change, namesIn, type Receiver } from "./document-orders.ts";
 
 type Document = Receiver & {
@@ -111,8 +112,4 @@ export class AwkwardListeners {
     this.#throws += 1;
     throw new Error("This listener throws on purpose.");
   }
-}
-
-function isEqual(a: unknown, b: unknown): boolean {
-  return JSON.stringify(a) === JSON.stringify(b);
 }

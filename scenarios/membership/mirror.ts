@@ -2,6 +2,7 @@
 import { behavioursOn } from "../../sim/behaviours.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Membership } from "../../systems/membership/membership.ts";
+import { isEqual } from "../equal.ts";
 
 type Table = Map<string, unknown>;
 
@@ -60,9 +61,4 @@ export function mirror(host: Host, { overlay, gm, routes, kv }: Membership): voi
 
 function named(names: readonly string[]): Table {
   return new Map(names.map((name) => [name, name]));
-}
-
-function isEqual(a: unknown, b: unknown): boolean {
-  const text = (value: unknown): string => JSON.stringify(value, (_, it) => (it instanceof Map ? [...it] : it));
-  return a === b || text(a) === text(b);
 }
