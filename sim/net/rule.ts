@@ -44,7 +44,7 @@ export type Rule = {
   readonly reorder: CompiledOdds | null;
   readonly delay: CompiledLatency | null;
   readonly delayOdds: CompiledOdds | null;
-  delaysLeft: number;
+  delaysLeft?: number | undefined;
 };
 
 /** What holds on one link now: its own properties and all rules on it. Shared by links that have the same. */
@@ -87,7 +87,7 @@ export function compileRule(options: RuleOptions, indexOf: (name: string) => num
     reorder: compileOdds(props.reorder),
     delay: props.delay === undefined ? null : compileLatency(props.delay),
     delayOdds: compileOdds(props.delay?.odds),
-    delaysLeft: props.delay?.messagesMax ?? Number.POSITIVE_INFINITY,
+    delaysLeft: props.delay?.messagesMax,
   };
 }
 

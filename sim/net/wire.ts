@@ -337,7 +337,7 @@ export class Wire {
         const outcome = kernel.outcome(consumer, packet.ordinal, PURPOSE.netDelayOdds);
         if (!hits(rule.delayOdds, outcome, number)) continue;
       }
-      rule.delaysLeft--;
+      if (rule.delaysLeft !== undefined) rule.delaysLeft--;
       const delayUs = drawLatencyUs(kernel, rule.delay, consumer, packet.ordinal, DELAY);
       if (delayUs > 0) credit(packet, rule.fault);
       sumUs += delayUs;
