@@ -32,9 +32,7 @@ export async function scoreExplanations(args: string[]): Promise<void> {
     Object.entries(bugs).map(([id, probes]) => ({ ...system, id, probes })),
   );
   if (named.length === 0 || named.some((name) => !all.some(({ id, half }) => name === id || name === half)))
-    throw new UsageError(
-      `expected tuning, other, applications, unseen, or some of ${all.map(({ id }) => id).join(", ")}`,
-    );
+    throw new UsageError(`expected tuning, other, applications, or some of ${all.map(({ id }) => id).join(", ")}`);
   if (!["find", "shrink", "explain"].includes(values.until))
     throw new UsageError("--until: expected find, shrink or explain");
   const places = { tree: path.resolve(values.tree), store: path.resolve(values.store) };

@@ -7,13 +7,16 @@
 export type Probe = readonly [file: string, anchor: string, code: string];
 
 export type System = {
-  readonly half: "tuning" | "other" | "applications" | "unseen";
+  readonly half: "tuning" | "other" | "applications";
   /** Its file, absolute or relative to the sources. The variable BUG selects a bug. Absent for catalogued bugs. */
   readonly scenario?: string;
+  /** They are set in every run of the search. */
+  readonly settings?: { readonly [name: string]: boolean };
   readonly bugs: { readonly [id: string]: readonly Probe[] };
 };
 
 const [RAFT, LEASE, BACKUP] = ["raft.mjs", "lease.mjs", "primary-backup.mjs"];
+const [SHARDS, BLOBS] = ["shards.mjs", "blobs.mjs"];
 const [CHAIN, SAGA, SEATS] = ["chain.ts", "service.ts", "seats.ts"];
 // biome-ignore format: a table
 const staleRead = (file: string): Probe[] => [
@@ -97,7 +100,7 @@ export const SYSTEMS: readonly System[] = [
       [SAGA, "count += added", "for (const { id } of added) memo[id] = true"],
     ],
   } },
-  { half: "applications", scenario: "tests/bench/systems/seats/seats.scenario.ts", bugs: {
+  { half: "applications", scenario: "tests/bench/systems/seats/seats.scenario.ts", settings: { isShort: true }, bugs: {
     "sweep-unconditional": [
       [SEATS, "store.serve(host", "memo[host.boot.incarnation] = true"],
       [SEATS, "if (due.length > 0)", "for (const key of due) memo[key] = rows[key].version"],
@@ -113,5 +116,23 @@ export const SYSTEMS: readonly System[] = [
     ],
     "timeout-means-no": [[SEATS, 'if (BUG === "timeout-means', 'effect(true, "change", key, false)']],
     "wall-clock-expiry": [[SEATS, "if (due.length > 0)", 'for (const key of due) effect(nowUs - firstSeenUs.get(id(key)) < HOLD_US - 200_000, "commit", key, null)']],
+  } },
+  { half: "applications", scenario: "tests/bench/systems/shards/shards.scenario.mjs", bugs: {
+    "freeze-not-durable": [
+      [SHARDS, 'return BUG === "freeze-', "if (epoch > copies[shard].epoch) memo[[host.name, shard]] = epoch"],
+      [SHARDS, "dataApi.serve(host, {", 'effect(copies.some(({ role, epoch }, shard) => role === "serving" && epoch < memo[[host.name, shard]]))'],
+    ],
+    "write-slips-past-freeze": [[SHARDS, "copy.rows[record.key] =", 'effect(copy.role !== "serving", "write", record.key, record.value)']],
+    "sweep-ignores-epoch": [[SHARDS, 'Object.assign(copy, { role: "absent"', "effect(epoch !== copy.epoch)"]],
+    "rollback-after-activation": [[SHARDS, "await journal.append({ shard, epoch: epoch + 1, owner: source,", "effect(true)"]],
+  } },
+  { half: "applications", scenario: "tests/bench/systems/blobs/blobs.scenario.mjs", bugs: {
+    "rename-escapes-marking": [[BLOBS, "state.marks = null;", 'effect([...state.blobs.values()].some(({ id }) => id < horizon && !live.includes(id)), "sweep", horizon)']],
+    "relocation-overwrites": [[BLOBS, "if (isOutdated && BUG", "effect(isOutdated)"]],
+    "commit-after-expiry": [[BLOBS, "blobs.set(name, chunk);\n      return true;", 'effect(!isOpen, "commit", chunk.id)']],
+    "snapshot-drops-counter": [
+      [BLOBS, "return chunk;", "memo[chunk.id] = true"],
+      [BLOBS, 'await journal.append({ type: "allocate"', 'effect(memo[chunk.id] === true, "allocate", chunk.id)'],
+    ],
   } },
 ];

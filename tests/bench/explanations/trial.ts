@@ -81,7 +81,7 @@ function editedCopies(): { [url: string]: string } {
 
 /** A failure without any effect of the bug is a false alarm. */
 async function find(): Promise<object> {
-  const next = (await from("campaign/bugs/batches.ts")).batchesOf(bug ?? {}, scenario, "t10");
+  const next = (await from("campaign/bugs/batches.ts")).batchesOf(bug ?? trial, scenario, "t10");
   const results: RunResult[] = [];
   for (const end = seconds() + trial.findSeconds; seconds() < end; ) {
     const { result } = await execute(scenario, next(1, results.slice(-1))[0]);
@@ -112,11 +112,18 @@ async function explainAndScore(input: RunInput): Promise<object> {
   const explainSeconds = seconds() - start;
   const effects = await effectsIn(run.outcome.result);
   const steps: StoryLine[] = explanation.story.filter(({ step }: StoryLine) => step !== null);
+  // An effect and its step may lie at different points of one write to a disk: its call, its completion or its sync.
+  const beginningOf = (event: number): number => {
+    const head = run.outcome.trace.find((record) => record.event === event);
+    return /^disk\.(write|append|sync)$/.test(head?.action) ? beginningOf(head.cause) : event;
+  };
   const isShown = ({ event, timeUs, words }: Effect): boolean =>
     steps.some(({ step, text }) => {
       const hasContent =
         words.length > 1 && wordsOf(words.map(String).join(" ")).every((word) => wordsOf(text).includes(word));
-      return step!.event === event || (hasContent && Math.abs(step!.timeUs - timeUs) <= MERGED_US);
+      return (
+        beginningOf(step!.event) === beginningOf(event) || (hasContent && Math.abs(step!.timeUs - timeUs) <= MERGED_US)
+      );
     });
   write(`${label}/${id}.txt`, `${explanationLines(explanation, run.outcome).join("\n")}\n`);
   const shown = { first: effects.slice(0, 1).some(isShown), any: effects.some(isShown) };
