@@ -63,6 +63,10 @@ export type Evidence = {
   readonly about?: readonly string[];
   /** The fields of those objects that differ from what was expected. Their texts follow the first of `lines`. */
   readonly differences?: readonly FieldDifference[];
+  /** The line of a script that failed, or the function of a loop that never ends. */
+  readonly place?: string;
+  /** For an uncaught error: a heading, and the calls that it came from. They also end `lines`. */
+  readonly origin?: readonly string[];
   /** The evidence as structured data. */
   readonly details?: PlainJson;
 };

@@ -3,6 +3,7 @@ import { explain, type Explanation } from "./reruns/explain.ts";
 import { kindsIn, type Recording, record } from "./reruns/recording.ts";
 import { inputWithout, type Suspect, suspectsOf } from "./reruns/without.ts";
 import { failingIn as failingLike } from "../campaign/shrink/candidates.ts";
+import type { ControlFinding } from "../campaign/failures/control-findings.ts";
 import { kindsOf } from "../campaign/failures/signature.ts";
 import { type Failing, failingOf } from "../campaign/shrink/failing.ts";
 import { type Laboratory, RunnerLaboratory, type RunsAs } from "../campaign/shrink/laboratory.ts";
@@ -10,12 +11,12 @@ import type { execute } from "../run/execute.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import type { RunInput, RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
-import { originIn } from "../runtime/event-hooks.ts";
 import { counted } from "../runtime/numbers.ts";
 import { storingHosts } from "./story/file-steps.ts";
 import { withLibraryCalls } from "./story/library-calls.ts";
 import { withSources } from "./story/sources.ts";
-import { type Contrast, FAULTS_TOLD_MAX, failedIn, storyOf } from "./story/story.ts";
+import { type Contrast, FAULTS_TOLD_MAX, storyOf } from "./story/story.ts";
+import { failedIn } from "./story/violation.ts";
 import { planWithout } from "../nemesis/execute/scripted.ts";
 import { unplannedIn } from "../run/unplanned-faults.ts";
 import { scriptCaveats, withScriptSteps } from "./story/script-steps.ts";
@@ -31,6 +32,8 @@ export type ExplainableRun = {
   readonly execute: typeof execute;
   /** The runner of a mutant; absent: the tool's. */
   readonly runnerEntry?: URL | undefined;
+  /** What the control runs of its campaign found. */
+  readonly controls?: readonly ControlFinding[];
 };
 
 export type AskOptions = {
@@ -66,7 +69,7 @@ export async function explainRun(run: ExplainableRun, options: AskOptions): Prom
 
 export async function explainIn(
   laboratory: Laboratory,
-  { outcome, scenario, execute, as: recordedAs }: ExplainableRun,
+  { outcome, scenario, execute, as: recordedAs, controls = [] }: ExplainableRun,
   { signal, onProgress, hasAllSteps, onTraced }: Omit<AskOptions, "workers">,
 ): Promise<Explanation | null> {
   // Only the first violation is explained, so a run that was recorded past it ends there.
@@ -113,17 +116,24 @@ export async function explainIn(
     passing += Number(!failsWithout);
     if (suspect !== "messages" && suspect.length === 1) faults[suspect[0]!] = { ...faults[suspect[0]!]!, failsWithout };
   }
-  const story = storyOf({ ...explanation, faults, needsNoFault }, recording, contrasts, scenario, hasAllSteps);
-  const [heading, ...calls] = originIn(failedIn(recording.outcome).evidence.lines).map((line) => line.trim());
+  const control = controls.find(
+    (each) => each.scenario === scenario.name && !each.disk && each.properties.includes(broken.name),
+  );
+  const measured = {
+    ...explanation,
+    faults,
+    ...(needsNoFault && { needsNoFault }),
+    ...(control && { controlSeed: control.seed }),
+  };
+  const story = storyOf(measured, recording, contrasts, scenario, hasAllSteps);
+  const [heading, ...calls] = (failedIn(recording.outcome).evidence.origin ?? []).map((line) => line.trim());
   const origin =
     heading === undefined ? [] : [{ part: "fault", text: `${heading} ${calls.join(", ")}`, step: null } as const];
   const sourced = withSources(withLibraryCalls(story, recording, scenario.service !== undefined), recording);
   const afterFaults = sourced.findLastIndex(({ part }) => part === "fault") + 1;
   const told = sourced.toSpliced(afterFaults, 0, ...scriptCaveats(recording.outcome, contrasts));
   return {
-    ...explanation,
-    faults,
-    ...(needsNoFault && { needsNoFault }),
+    ...measured,
     story: [...origin, ...withScriptSteps(told, recording.outcome.trace, hasAllSteps)],
   };
 }

@@ -39,10 +39,16 @@ export type PlanContext = {
 export class PlanError extends Error {
   /** "faults[2].hosts[0]"; empty for the plan itself. */
   readonly path: string;
+  /** Where the plan came from, such as its file. */
+  readonly source: string;
+  /** What is wrong there, and on a second line what to do. */
+  readonly problem: string;
   constructor(source: string, path: string, what: string, next: string) {
     super(`${source}: ${path === "" ? "" : `${path}: `}${what}\n${next}`);
     this.name = "PlanError";
+    this.source = source;
     this.path = path;
+    this.problem = `${what}\n${next}`;
   }
 }
 

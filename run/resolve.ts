@@ -103,7 +103,7 @@ function planOf(scenario: Scenario, input: RunInput, context: ScenarioContext): 
     return parsePlan(drawPlan(scenario, input, context), { ...known, source: "plan()" });
   } catch (error) {
     if (error instanceof PlanError && scenario.plan !== undefined)
-      throw new ScenarioError("plan()", error.message.replace(/^plan\(\): /, ""));
+      throw new ScenarioError("plan()", [error.path, error.problem].filter(Boolean).join(": "));
     throw error;
   }
 }

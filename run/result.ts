@@ -60,6 +60,8 @@ export type PropertyResult = {
   readonly reason: string;
   /** True if the verdict comes from internal state rather than from the client history. */
   readonly monitor: boolean;
+  /** The line of a script that failed, or the function of a loop that never ends. */
+  readonly place?: string;
 };
 
 export type FaultCounts = { readonly [kind: string]: { readonly injected: number; readonly effective: number } };

@@ -115,6 +115,8 @@ function violation(
     const flat = line.replace(/\s+/g, " ");
     return flat.length > LINE_MAX ? `${flat.slice(0, LINE_MAX - 1)}…` : flat;
   });
-  const evidence = { property: name, sentence: "the final state violates the invariant", lines, proof: [asked] };
+  // The keys and values in the user's own message are the most exact.
+  const about = complaint.split(/[\s"'`,;()[\]{}]+/).filter((word) => /\d/.test(word));
+  const evidence = { property: name, sentence: "the final state violates the invariant", lines, proof: [asked], about };
   return { kind: "invalid", checker: name, operations: seen, evidence };
 }

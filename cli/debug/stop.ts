@@ -8,8 +8,8 @@ import type { RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { layerOf } from "../../runtime/layers.ts";
-import { leadsTo, wrongRecord } from "../../explain/story/leads.ts";
-import { causalTrace } from "../../explain/trace/chain.ts";
+import { wrongRecord } from "../../explain/story/violation.ts";
+import { answersBefore, causalTrace } from "../../explain/trace/causes.ts";
 import type { Moment } from "./events.ts";
 import type { IsWanted, Probe } from "./probe.ts";
 
@@ -99,7 +99,7 @@ function violationIn(
     return chain;
   };
   // A client only receives a wrong response. The node that sent it has the state that explains it.
-  const act = leadsTo(causal, end, [], []).act ?? end;
+  const act = answersBefore(causal, end)[0] ?? end;
   const before = causesOf(act);
   const elsewhere = before.findIndex((at) => trace[at]!.host !== trace[act]!.host);
   const sending = act === end ? [] : before.slice(0, elsewhere < 0 ? undefined : elsewhere);

@@ -1,5 +1,8 @@
 /** Explains a recorded failure: `explainRepro` of the package, and the work of `seedbed explain`. */
+import * as path from "node:path";
 import { z } from "zod";
+import type { ControlFinding } from "../../campaign/failures/control-findings.ts";
+import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
 import type { Explanation } from "../../explain/reruns/explain.ts";
 import { asUsageError, reproPlaces } from "../../run/definition/demand-input.ts";
 import { episodeNumber, type Finding, findingLines } from "../../run/episodes/episodes.ts";
@@ -8,7 +11,7 @@ import { shellFlag, shellPath } from "../../runtime/shell.ts";
 import { type ExplainableRun, explainRun, failingIn } from "../../explain/explain-run.ts";
 import { describing, differencesOfNode, recordedOptions } from "../open-repro.ts";
 import { debugLine, explanationLines } from "../report/explanation.ts";
-import { failedIn } from "../../explain/story/story.ts";
+import { failedIn } from "../../explain/story/violation.ts";
 import { toolCommand } from "../tool-command.ts";
 import { demandOptions, demandPath, openReproFile, REPRO_OPTIONS, type ReproOptions, workersOf } from "./options.ts";
 
@@ -63,7 +66,13 @@ export async function explainAs(name: string, target: string, options: ExplainOp
     for (const message of differencesOfNode(opened.repro)) options.onNotice?.({ kind: "differs", message });
   const at = options.scenarioFile === undefined ? "" : ` ${shellFlag("--scenario", options.scenarioFile)}`;
   const run = { outcome, scenario, as: { scenario: ref, ...how }, execute, runnerEntry: opened.runnerEntry };
-  return explainOutcome(run, `${toolCommand()} replay ${name}${at}`, options);
+  return explainOutcome({ ...run, controls: controlsOf(target) }, `${toolCommand()} replay ${name}${at}`, options);
+}
+
+/** A campaign keeps each repro in a folder below `failures`. One that has not ended has no report. */
+function controlsOf(repro: string): readonly ControlFinding[] {
+  const campaign = new StoredCampaign(path.resolve(repro, "../../.."));
+  return (campaign.has("config") && campaign.has("report") && campaign.report().controlFindings) || [];
 }
 
 /** `replay` is the command that executes the run again. */

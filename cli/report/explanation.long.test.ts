@@ -42,22 +42,28 @@ test("a crash that loses state: the fault, the state before and after it, and th
       without.
     Steps that led to it:
           0.000 ms  #3   n2: counter (count 0)
-        250.004 ms  #4   n1: counter (count 1); sends copy to n2
+        250.004 ms  #4   n1: counter (count 1)
+        250.004 ms  #4   n1 sends {"type":"copy","count":1} to n2
         251.004 ms  #5   n2 gets copy from n1: counter (count 0→1)
-        300.004 ms  #6   n1: counter (count 1→2); sends copy to n2
+        300.004 ms  #6   n1: counter (count 1→2)
+        300.004 ms  #6   n1 sends {"type":"copy","count":2} to n2
         301.004 ms  #7   n2 gets copy from n1: counter (count 1→2)
-        350.005 ms  #8   n1: counter (count 2→3); sends copy to n2
+        350.005 ms  #8   n1: counter (count 2→3)
+        350.005 ms  #8   n1 sends {"type":"copy","count":3} to n2
         351.005 ms  #9   n2 gets copy from n1: counter (count 2→3)
-        400.005 ms  #10  n1: counter (count 3→4); sends copy to n2
+        400.005 ms  #10  n1: counter (count 3→4)
+        400.005 ms  #10  n1 sends {"type":"copy","count":4} to n2
         401.005 ms  #11  n2 gets copy from n1: counter (count 3→4)
-        450.006 ms  #12  n1: counter (count 4→5); sends copy to n2
+        450.006 ms  #12  n1: counter (count 4→5)
+        450.006 ms  #12  n1 sends {"type":"copy","count":5} to n2
         451.006 ms  #13  n2 gets copy from n1: counter (count 4→5)
-        460.000 ms  #14  n2 is killed  <- fault
+        460.000 ms  #14  kill of n2 until 470.000 ms  <- fault
         470.000 ms  #15  n2 restarts (boot 2)
         470.000 ms  #16  n2 after its restart: counter (count 5→0)  <- first difference
-        500.007 ms  #17  n1: counter (count 5→6); sends copy to n2
-        501.007 ms  #18  n2 gets copy from n1: copy-out-of-order; fails an assertion with
-                           {sent:6,count:0}  <- violation"
+        500.007 ms  #17  n1: counter (count 5→6)
+        500.007 ms  #17  n1 sends {"type":"copy","count":6} to n2
+        501.007 ms  #18  n2 gets copy from n1: copy-out-of-order
+        501.007 ms  #18  n2 violates follows: {"sent":6,"count":0}  <- violation"
   `);
   expect(progress).toContainEqual(expect.stringMatching(/^explaining: 20 reruns, \d+% of the budget$/));
 });
@@ -71,16 +77,30 @@ test("a stall: the last change of state, what is repeated from then on, and wher
       n1→n2. 20 of 20 reruns with other timing fail with it, 0 without.
     First difference, at 401.005 ms: without the fault, n2 gets copy from n1: counter (count 3→4)
     Steps that led to it:
+          0.000 ms  #3   n2: counter (count 0)
+        250.004 ms  #4   n1: counter (count 1)
+        250.004 ms  #4   n1 sends {"type":"copy","count":1} to n2
         251.004 ms  #5   n2 gets copy from n1: counter (count 0→1)
+        300.004 ms  #6   n1: counter (count 1→2)
+        300.004 ms  #6   n1 sends {"type":"copy","count":2} to n2
         301.004 ms  #7   n2 gets copy from n1: counter (count 1→2)
+        350.005 ms  #8   n1: counter (count 2→3)
+        350.005 ms  #8   n1 sends {"type":"copy","count":3} to n2
         351.005 ms  #9   n2 gets copy from n1: counter (count 2→3)
-        400.005 ms  #11  n1: counter (count 3→4); sends copy to n2
-        400.005 ms  #11  n1 loses its copy message to n2 (partition)  <- fault
-        450.006 ms  #13  n1: counter (count 4→5); sends copy to n2
-        451.006 ms  #14  n2 gets copy from n1: copy-out-of-order
-                           <- repeats from here on, only with the fault
-        500.007 ms  #15  n1: counter (count 5→6); sends copy to n2
-        600.008 ms  #19  n1: counter (count 7→8); sends copy to n2  <- last change of state
+        390.000 ms  #10  partition of n2 until 410.000 ms  <- fault
+        400.005 ms  #11  n1: counter (count 3→4)
+        400.005 ms  #11  n1 sends {"type":"copy","count":4} to n2 (never arrives: partition)
+        450.006 ms  #13  n1: counter (count 4→5)
+        450.006 ms  #13  n1 sends {"type":"copy","count":5} to n2
+        451.006 ms  #14  n2 gets copy from n1: copy-out-of-order  <- repeats from here on
+        500.007 ms  #15  n1: counter (count 5→6)
+        500.007 ms  #15  n1 sends {"type":"copy","count":6} to n2
+        501.007 ms  #16  n2 gets copy from n1: copy-out-of-order (and 25 more like it until 1751.022 ms)
+        550.007 ms  #17  n1: counter (count 6→7)
+        550.007 ms  #17  n1 sends {"type":"copy","count":7} to n2
+        600.008 ms  #19  n1: counter (count 7→8)  <- last change of state
+        600.008 ms  #19  n1 sends {"type":"copy","count":8} to n2 (and 23 more like it until 1750.022
+                           ms)
     At the end of the run:
       n2: count 3; repeats copy-out-of-order (10 times)
       n1: count 8; keeps sending copy to n2 and gets no answer"
@@ -126,27 +146,29 @@ test("a system that reports nothing is explained by its messages, with the step 
       client c2   read -> null                         2089.0 - 2093.8 ms
     Needs the partition (halves) on n3 at 1035.254 ms for 5.000 ms, which dropped 1 packet (copy) on
       n1→n3. 12 of 20 reruns with other timing fail with it, 0 without.
-    First difference, at 1037.570 ms: without the fault, n3 gets copy from n1: sends copied to n1
     1 other fault (partition on n2) had no observable effect before the failure.
+    First difference, at 1037.570 ms: without the fault, n3 gets copy from n1
     Steps that led to it:
-       1032.796 ms  #8   c1 invokes write v70: sends write {value:v70,id:1} to n1
+       1032.796 ms  #8   c1 invokes write "v70"  at systems/lessons/stale-read.ts:NN
+       1032.796 ms  #8   c1 sends {"type":"write","value":"v70","id":1} to n1
                            at systems/lessons/stale-read.ts:NN
-       1035.183 ms  #9   n1 gets write v70 from c1: sends copy {value:v70,version:1,id:1} to n2, n3
+       1035.183 ms  #9   n1 sends {"type":"copy","value":"v70","version":1,"id":1} to n2
                            at systems/lessons/stale-read.ts:NN
-       1037.570 ms  #11  n2 gets copy from n1: sends copied {id:-1} to n1
+       1035.183 ms  #9   n1 sends {"type":"copy","value":"v70","version":1,"id":2} to n3 (never arrives:
+                           partition)  at systems/lessons/stale-read.ts:NN
+       1035.254 ms  #10  partition of n3 until 1040.254 ms  <- fault
+       1037.570 ms  #11  n2 sends {"type":"copied","id":-1} to n1  at systems/lessons/stale-read.ts:NN
+       1085.180 ms  #15  n1 sends {"type":"written","id":-1} to c1  at systems/lessons/stale-read.ts:NN
+       1087.567 ms  #16  c1 completes write "v70"
+       2089.000 ms  #17  c1 invokes read  at systems/lessons/stale-read.ts:NN
+       2089.000 ms  #17  c1 sends {"type":"read","id":2} to n2  at systems/lessons/stale-read.ts:NN
+       2089.000 ms  #18  c2 invokes read  at systems/lessons/stale-read.ts:NN  <- timing decides
+       2089.000 ms  #18  c2 sends {"type":"read","id":1} to n3  at systems/lessons/stale-read.ts:NN
+       2091.387 ms  #19  n2 sends {"type":"value","value":"v70","id":-2} to c1
                            at systems/lessons/stale-read.ts:NN
-       1037.570 ms  #12  n1 loses its copy message to n3 (partition)  <- fault
-       1039.957 ms  #13  n1 gets copied from n2
-       1085.180 ms  #15  n1 sends written {id:-1} to c1  at systems/lessons/stale-read.ts:NN
-       1087.567 ms  #16  c1 completes write v70
-       2089.000 ms  #17  c1 invokes read: sends read {id:2} to n2  at systems/lessons/stale-read.ts:NN
-       2089.000 ms  #18  c2 invokes read: sends read {id:1} to n3
-                           at systems/lessons/stale-read.ts:NN  <- timing decides
-       2091.387 ms  #19  n2 gets read from c1: sends value {value:v70,id:-2} to c1
+       2091.387 ms  #20  n3 sends {"type":"value","value":null,"id":-1} to c2
                            at systems/lessons/stale-read.ts:NN
-       2091.387 ms  #20  n3 gets read from c2: sends value {value:null,id:-1} to c2
-                           at systems/lessons/stale-read.ts:NN
-       2093.774 ms  #21  c1 completes read v70
+       2093.774 ms  #21  c1 completes read "v70"
        2093.774 ms  #22  c2 completes read -> null  <- violation
     Timing decides at 2089.000 ms: 20 of 20 reruns fail if they keep that step, 7 if not."
   `);

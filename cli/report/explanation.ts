@@ -4,9 +4,9 @@ import type { Evidence } from "../../checkers/verdict.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import { clientsOf, withClientNames } from "./client-names.ts";
 import { noteLines, operationLines } from "./failure.ts";
-import { failedIn } from "../../explain/story/story.ts";
+import { failedIn } from "../../explain/story/violation.ts";
 import { cut, ms } from "../../explain/story/words.ts";
-import { FIRST_WRONG } from "../../explain/story/wrong-steps.ts";
+import { FIRST_WRONG } from "../../explain/story/required.ts";
 import { wrapped } from "./style.ts";
 
 const WIDTH_MAX = 100;
@@ -30,7 +30,7 @@ export function explanationLines({ story = [] }: Explanation, outcome: RunOutcom
   return [
     ...paragraph("", withClientNames(`${failed.name} fails: ${sentenceOf(evidence)}`, clients)),
     ...(evidence.differences ?? []).flatMap(({ text }) => wrapped("  ", text, WIDTH_MAX, "    ")),
-    ...operationLines(evidence.proof, OPERATIONS_MAX).map((line) =>
+    ...operationLines(shownProof(evidence), OPERATIONS_MAX).map((line) =>
       cut(`  ${withClientNames(line.trimStart(), clients)}`, WIDTH_MAX),
     ),
     ...noteLines(outcome.result).flatMap((line) => paragraph("", line)),
@@ -39,6 +39,13 @@ export function explanationLines({ story = [] }: Explanation, outcome: RunOutcom
       return [...(heading === undefined ? [] : [heading]), ...printed(line, story, eventWidth)];
     }),
   ];
+}
+
+/** The call that a model rejects may have begun before the last few of the proof, and must be among those shown. */
+function shownProof({ proof, details }: Evidence): Evidence["proof"] {
+  const { failing } = Object(details) as { readonly failing?: number };
+  const last = proof.filter(({ id }) => id !== failing).slice(1 - OPERATIONS_MAX);
+  return failing === undefined ? proof : proof.filter((each) => each.id === failing || last.includes(each));
 }
 
 /** The last line of an explanation. `replay`: the command that runs the failure again. */

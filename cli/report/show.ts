@@ -5,10 +5,9 @@
 import type { RunOutcome } from "../../run/result.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { isSame } from "./comparison.ts";
-import { wrongRecord } from "../../explain/story/leads.ts";
-import { isNamedIn } from "../../explain/story/objects.ts";
-import { failedIn } from "../../explain/story/story.ts";
-import { focusOf } from "../../explain/story/traffic-focus.ts";
+import { failedIn, wrongRecord } from "../../explain/story/violation.ts";
+import { hasName } from "../../explain/story/line.ts";
+import { focusOf } from "../../explain/story/focus.ts";
 import { counted } from "./style.ts";
 import { causesOf, chainOf } from "../../explain/trace/causes.ts";
 import { formatRecord } from "../../explain/trace/describe.ts";
@@ -67,7 +66,7 @@ function linesAbout(outcome: RunOutcome): readonly string[] {
   const { values, hosts, until } = focusOf(evidence, outcome.trace, null);
   const isAbout = (record: TraceRecord): boolean =>
     values.length > 0
-      ? values.some((value) => isNamedIn(formatRecord(record), value))
+      ? values.some((value) => hasName(formatRecord(record), value))
       : hosts.size === 0 || hosts.has(record.host!);
   const records = outcome.trace
     .slice(0, until)

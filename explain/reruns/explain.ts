@@ -33,6 +33,8 @@ export type Explanation = FaultAnswers & {
   readonly wrong: FirstWrong | null;
   /** The same input fails in the same way without any of its faults. */
   readonly needsNoFault?: boolean;
+  /** The seed with which a control run of the campaign violated the same property without any fault. */
+  readonly controlSeed?: string;
   /** How many reruns were made. A share that was too costly to measure, or could not tell anything, is 0 of 0. */
   readonly effort?: Effort;
   /** What the text says below the violated property, sentence by sentence and step by step. */

@@ -9,6 +9,7 @@ import { libraryCalls } from "../../runtime/event-hooks.ts";
 import { followLibraries, type LibraryCall, type Waiting } from "../../runtime/library-calls.ts";
 import type { Control } from "../../sim/control.ts";
 import { contentText } from "../../sim/trace.ts";
+import { type TypedRecord, typed } from "../../sim/trace-records.ts";
 import { type Fields, fieldsOf } from "./fields.ts";
 import { type FileChange, followFiles } from "./file-changes.ts";
 import { type Narrator, narratorOf } from "./sentences.ts";
@@ -62,11 +63,10 @@ export type TracedExecute = (scenario: Scenario) => Promise<RunOutcome>;
 const REPORTS_MAX = 100_000;
 /** A longer datagram loses its middle. */
 const CONTENT_MAX = 8000;
-const WITH_SITE = /^(net\.(send|write)|host\.(log|print)|property\.violated)$/;
 
 /** The kinds of observation that a traced run made. */
 export function kindsIn({ trace }: RunOutcome): ReadonlySet<string> {
-  return new Set(trace.flatMap(({ action, data }) => (action === "host.observe" ? [String(data!["observed"])] : [])));
+  return new Set(typed(trace).flatMap(({ action, data }) => (action === "host.observe" ? data.observed : [])));
 }
 
 /**
@@ -151,12 +151,18 @@ function followSites(
     }
   };
   const trace = world.trace.bind(world);
-  world.trace = (action, host, data) => {
+  const addSiteOf = ({ action, host, data }: TypedRecord): void => {
+    if (action === "net.send") add(null, data.type ?? action, data.code);
+    else if (action === "net.write") add(null, action, data.code);
+    else if (action === "host.log") add(null, action, data["code"]);
     // A monitor reports a sentence, and its site is that of the observation that it rejects.
-    const isOfMonitor = action === "property.violated" && typeof data!["details"] === "string";
-    if (WITH_SITE.test(action) && !isOfMonitor) add(null, String(data!["type"] ?? action), data!["code"]);
-    if (action === "net.refused" || (action === "net.open" && !data!["isAccepted"]))
-      add(null, "connect", ...(dialers.get(`${host}:${data!["port"]}`) ?? []));
+    else if (action === "host.print" || (action === "property.violated" && typeof data.details !== "string"))
+      add(null, action);
+    else if (action === "net.refused" || (action === "net.open" && !data.isAccepted))
+      add(null, "connect", ...(dialers.get(`${host}:${data.port}`) ?? []));
+  };
+  world.trace = (action, host, data) => {
+    addSiteOf({ action, host, data } as TypedRecord);
     trace(action, host, data);
   };
   return (report) => add(report, report.fields?.["name"] ?? report.kind);

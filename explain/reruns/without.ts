@@ -2,6 +2,7 @@
 import type { RunInput, RunOutcome } from "../../run/result.ts";
 import { violationUs } from "../../run/verdict/violation-time.ts";
 import { isFate } from "../../sim/fates.ts";
+import { recordsOf } from "../../sim/trace-records.ts";
 import type { Failing } from "../../campaign/shrink/failing.ts";
 import type { Explanation } from "./explain.ts";
 import { isClearlyLess } from "./faults.ts";
@@ -20,8 +21,8 @@ export function isTelling(all: Explanation["whole"], without: Explanation["whole
 /** The faults that were injected before the failure, as indexes in the plan. */
 export function struckBeforeFailure(outcome: RunOutcome): readonly number[] {
   const wrongUs = violationUs(outcome) ?? Number.POSITIVE_INFINITY;
-  return outcome.trace.flatMap(({ action, timeUs, data }) =>
-    action === "nemesis.strike" && timeUs <= wrongUs ? [Number(data!["fault"])] : [],
+  return recordsOf(outcome.trace, "nemesis.strike").flatMap(({ timeUs, data }) =>
+    timeUs <= wrongUs ? data.fault : [],
   );
 }
 

@@ -22,13 +22,12 @@ export function wordsIn(text: string): Set<string> {
 }
 
 /**
- * The message of an assertion knows best. In a list of otherwise unique values, the repeated ones count. Names of fields
+ * What the check states knows best. In a list of otherwise unique values, the repeated ones count. Names of fields
  * are left out: they stand in every query.
  */
 export function valuesIn(evidence: Evidence): Set<string> {
-  const { lines, proof } = evidence;
-  const message = lines.length > 1 && !lines[0]!.includes(" returned ") ? lines[0]! : "";
-  const named = [...wordsIn(message)].filter((word) => /\d/.test(word) && isTelling(word));
+  const { lines, proof, about = lines.length > 1 ? lines.slice(0, 1) : [] } = evidence;
+  const named = [...wordsIn(about.join(" "))].filter((word) => /\d/.test(word) && isTelling(word));
   if (named.length > 0) return new Set(named);
   const repeated = proof.flatMap(({ output }) => repeatedIn(output));
   if (repeated.length > 0) return wordsIn(repeated.join(" "));

@@ -1,74 +1,194 @@
-/**
- * Chooses the steps of a system that observes its state. Those that mention the violation's keys and values come first,
- * changes before reads. Others count for more the rarer they are, and the nearer to the violation.
- */
-import { wordsIn } from "./carriers.ts";
-import type { Fact } from "./facts.ts";
+/** Chooses the lines that are shown besides the required ones. ARCHITECTURE.md states these rules in a paragraph. */
+import type { CausalTrace } from "../trace/causes.ts";
+import { type Causes, causesAmong } from "./causes.ts";
+import type { Call, Focus } from "./focus.ts";
 import { groupedBy } from "./habits.ts";
-import { isChange, type Step } from "./steps.ts";
-import type { Terms } from "./terms.ts";
+import { hasName, involves, type Line } from "./line.ts";
+import { type Relevance, relevanceOf } from "./relevance.ts";
 
-export type Focus = {
-  readonly terms: Terms;
-  readonly values: readonly string[];
-  /** The node that gave the wrong answer or took the wrong step, if there is one. */
-  readonly culprit: string | null;
-  /** Events that led to the violation or to the state that it contradicts, each with how directly: up to 1. */
-  readonly leads: ReadonlyMap<number, number>;
-  /** The index of the step that nearness is measured from. */
-  readonly anchor: number;
+export type Choice = {
+  readonly focus: Focus;
+  readonly causal: CausalTrace;
+  /** The hosts that gave the results of the proof, beginning with the one that gave the wrong result. */
+  readonly answerers: ReadonlySet<string>;
+  readonly required: readonly Line[];
+  /** How many more lines may be chosen. */
+  readonly room: number;
+  /** The required lines have the changes and their causes already, as the findings of a service do. */
+  readonly isAnalysed: boolean;
 };
 
-const WEIGHTS = {
-  /** The less often a correct run has a sort of fact, the more it is worth. */
-  sort: { fall: 2.2, notice: 1.8, switch: 1.6, event: 1.2, change: 1, step: 0.6 },
-  /** A log of inputs only repeats the messages. */
-  input: 0.7,
-  /** For each key or value, on any host. One that more than `stepsMax` steps mention counts for less. */
-  value: { change: 3, read: 1.5, stepsMax: 12 },
-  /** A detail has a name or a number of the violation. */
-  term: 1,
-  bystander: 0.6,
-  /** A cause may be old, so a distant step keeps this share. The rest halves over `nearSteps`. */
-  far: 0.4,
-  nearSteps: 60,
-  /** How fast a fact becomes routine, by the logarithm of its count. */
-  routineSlope: 0.7,
-  /** For each better step of its kind. Variety shows more of a mechanism. */
-  again: 0.6,
-  /** Below this, a step distracts more than it explains, even if more steps would fit. */
-  scoreMin: 0.3,
-} as const;
+/** `lines` returns those that the rule wants, the best first. */
+type Rule = { readonly lines: () => readonly Line[]; readonly max: number };
 
-export type Ranking = { readonly worthOf: (fact: Fact) => number; readonly best: readonly Step[] };
+/** The lines of a run, with what the rules ask about them. */
+type Run = Choice &
+  Relevance & {
+    readonly lines: readonly Line[];
+    readonly changes: ReadonlyMap<string, readonly Line[]>;
+    readonly causes: Causes;
+  };
 
-export function rankingOf(steps: readonly Step[], { terms, values, culprit, leads, anchor }: Focus): Ranking {
-  const all = steps.flatMap(({ facts }) => facts);
-  const labels = groupedBy(all, ({ label }) => label);
-  const worthOf = ({ label, sort, isInput }: Fact): number =>
-    (WEIGHTS.sort[sort] * (isInput ? WEIGHTS.input : 1)) /
-    (1 + WEIGHTS.routineSlope * Math.log(labels.get(label)?.length ?? 1));
-  const mentions = steps.map(({ facts, sent, request }) => {
-    const said = facts.map(({ head, details }) => [head, details.map(({ name, value }) => [name.split("."), value])]);
-    const words = wordsIn(JSON.stringify([said, sent.map(({ text, content }) => text ?? content), request?.data]));
-    return values.filter((value) => words.has(value));
-  });
-  const counts = groupedBy(mentions.flat(), (value) => value);
-  const scored = steps.map((step, i) => {
-    const { host, facts, event, sent } = step;
-    const { value, far } = WEIGHTS;
-    const shares = mentions[i]!.map((each) => Math.min(1, Math.sqrt(value.stepsMax / counts.get(each)!.length)));
-    const carried = shares.reduce((x, y) => x + y, 0) * (isChange(step) ? value.change : value.read);
-    const named = facts.some(({ details }) => details.some((each) => terms.names(each))) ? WEIGHTS.term : 0;
-    const where = host === culprit || culprit === null || terms.hosts.has(host) ? 1 : WEIGHTS.bystander;
-    const nearness = far + (1 - far) / (1 + Math.abs(i - anchor) / WEIGHTS.nearSteps);
-    const [main] = facts.toSorted((x, y) => worthOf(y) - worthOf(x));
-    const score = (carried + (main ? worthOf(main) + named : 0) * where) * nearness + (leads.get(event) ?? 0);
-    const kind = `${host} ${main?.label ?? sent[0]?.text?.split(" ")[0] ?? sent[0]?.type} ${mentions[i]}`;
-    return { step, score, kind };
-  });
-  const bestFirst = (some: typeof scored): typeof scored => some.sort((x, y) => y.score - x.score);
-  for (const same of groupedBy(bestFirst(scored), ({ kind }) => kind).values())
-    for (const [i, each] of same.entries()) each.score *= WEIGHTS.again ** i;
-  return { worthOf, best: bestFirst(scored).flatMap(({ step, score }) => (score < WEIGHTS.scoreMin ? [] : step)) };
+/** About four lines of one kind from one host are enough. */
+const LIKENESS_MAX = 8;
+/** Bounds the time: only so many lines are asked for their causes. */
+const NEAREST_MAX = 100;
+/** A key's older changes have been overwritten. */
+const RECENT_MAX = 6;
+
+/** The result includes the required lines. */
+export function choose(lines: readonly Line[], choice: Choice): ReadonlySet<Line> {
+  const run = runOf(lines, choice);
+  const chosen = new Set(choice.required);
+  const size = chosen.size + choice.room;
+  for (const rules of stagesOf(run, chosen)) {
+    const left = rules.map(({ max }) => max);
+    // The rules of a stage take turns, so that each has a share of little room.
+    while (chosen.size < size && left.some((count) => count > 0))
+      for (const [i, rule] of rules.entries()) {
+        if (left[i] === 0 || chosen.size === size) continue;
+        const line = leastLike(rule.lines(), chosen, run);
+        left[i] = line === undefined ? 0 : left[i]! - 1;
+        if (line !== undefined) chosen.add(line);
+      }
+  }
+  return chosen;
+}
+
+function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
+  const { lines, changes, answerers, causal, valuesIn, isNamed, isOfOtherKey } = run;
+  const started = startOf(run);
+  // All lists have the latest line first. The messages of a client stand for its operations.
+  const senders = new Set(lines.flatMap(({ host, message }) => (message ? host : [])));
+  const relevant = lines
+    .filter((line) => isNamed(line) || (!isOfOtherKey(line) && (line.at > started || line.isTrouble)))
+    .filter(({ sort, host }) => sort !== "operation" || !senders.has(host))
+    .reverse();
+  const [first = [], ...rest] = [...answerers].map((host) => changes.get(host)?.toReversed() ?? []);
+  const ofKey = first.filter(isNamed).slice(0, RECENT_MAX);
+  const ofKeyElsewhere = latestFirst(rest.flatMap((own) => own.filter(isNamed).slice(0, RECENT_MAX)));
+  const ofAnswerers = latestFirst([first, ...rest].flat());
+  const ofNoKey = ofAnswerers.filter((line) => !isNamed(line) && !isOfOtherKey(line) && line.at > started);
+  const general = ofNoKey.length > 0 || ofAnswerers.some(isNamed) ? ofNoKey : ofAnswerers;
+  const changed = new Set([...changes.values()].flat());
+  const hasSeveral = (line: Line): number => Number(valuesIn(line).length > 1);
+  const named = relevant.filter(isNamed).sort((x, y) => hasSeveral(y) - hasSeveral(x));
+  const isRead = (line: Line): boolean =>
+    !changed.has(line) && line.sort !== "sentence" && (causal.clients.has(line.host) || !hasSeveral(line));
+  const elsewhere = named.filter((line) => !isRead(line)).slice(0, 3 * RECENT_MAX);
+  const shapes = groupedBy([...changed], ({ shape }) => shape);
+  const rare = relevant
+    .filter((line) => changed.has(line))
+    .sort((x, y) => shapes.get(x.shape)!.length - shapes.get(y.shape)!.length);
+  const losses = relevant
+    .filter(({ loses }) => loses)
+    .sort((x, y) => Number(answerers.has(y.host)) - Number(answerers.has(x.host)));
+  const troubles = relevant.filter(({ isTrouble }) => isTrouble);
+  const others = relevant.filter(({ sort, isTrouble }) => sort !== "connection" || isTrouble);
+
+  const causesOf = (line: Line): Line[] => run.causes.of(line).filter((cause) => !isOfOtherKey(cause));
+  // Two steps lead from a change to the message that caused it, and on to the change that its sender had made.
+  const causesAcross = (roots: readonly Line[]): Line[] =>
+    [...chosen]
+      .filter((line) => roots.includes(line))
+      .flatMap((root) =>
+        causesOf(root).flatMap((cause) => [cause, ...causesOf(cause).filter(({ host }) => host !== root.host)]),
+      );
+  // A host that ignores a message changes nothing itself, so no other rule finds that step.
+  const idle = others.filter((line) => answerers.has(line.host) && !changed.has(line));
+  const isEffect = (line: Line): boolean =>
+    causesOf(line).some((cause) => chosen.has(cause) && cause.host !== line.host);
+  const nearby = (): Line[] => nearestFirst(others, chosen);
+  if (run.isAnalysed) return [[{ max: 3, lines: nearby }], [{ max: Infinity, lines: () => named }]];
+  return [
+    [{ max: Infinity, lines: () => run.focus.calls.flatMap((call) => linesOfCall(call, run)) }],
+    [
+      { max: 4, lines: () => ofKey },
+      { max: 3, lines: () => ofKeyElsewhere },
+      { max: 4, lines: () => causesAcross([...ofKey, ...ofKeyElsewhere]) },
+      { max: 3, lines: () => general },
+      { max: 4, lines: () => causesAcross(general) },
+      { max: 4, lines: () => elsewhere },
+      { max: 3, lines: () => losses.flatMap((line) => [line, ...causesOf(line)]) },
+      { max: 2, lines: () => rare },
+    ],
+    [
+      { max: 3, lines: () => nearestFirst(idle, chosen).slice(0, NEAREST_MAX).filter(isEffect) },
+      { max: Infinity, lines: () => named },
+      { max: 3, lines: () => nearestFirst(troubles, chosen) },
+      { max: Infinity, lines: () => [...chosen].flatMap(causesOf) },
+    ],
+    [{ max: Infinity, lines: nearby }],
+    [{ max: Infinity, lines: () => lines.filter(isNamed).reverse() }],
+  ];
+}
+
+/** The first message of a call, and the one that completed it. A call without any is shown itself. */
+function linesOfCall({ host, from, to, words }: Call, { lines, causes, causal }: Run): Line[] {
+  const own = lines.filter((line) => line.at >= from && line.at <= to && involves(line, host));
+  const sent = own.filter(({ sort }) => sort === "message" || sort === "sentence");
+  if (sent.length === 0) return own.filter(({ at }) => at === from || at === to);
+  // The client may have other calls open, whose messages fit less well.
+  const shared = ({ data }: Line): number => words.filter((word) => hasName(data, word)).length;
+  const first = sent.reduce((best, line) => (shared(line) > shared(best) ? line : best));
+  const last = causes.ofEvent(causal.trace[to]!.event).at(-1) ?? first;
+  return last.data === first.data ? [first] : [first, last];
+}
+
+function latestFirst(lines: readonly Line[]): Line[] {
+  return [...new Set(lines)].sort((x, y) => y.at - x.at);
+}
+
+/** The first of the lines that least repeat the chosen ones, since variety shows more of a mechanism. */
+function leastLike(lines: readonly Line[], chosen: ReadonlySet<Line>, { valuesIn }: Run): Line | undefined {
+  const kindOf = (line: Line): string => `${line.shape} ${valuesIn(line)}`;
+  const kinds = groupedBy([...chosen], kindOf);
+  let best: Line | undefined;
+  let least = LIKENESS_MAX;
+  for (const line of lines) {
+    const alike = kinds.get(kindOf(line)) ?? [];
+    const likeness = alike.length + alike.filter(({ host }) => host === line.host).length;
+    if (chosen.has(line) || likeness >= least) continue;
+    if (likeness === 0) return line;
+    best = line;
+    least = likeness;
+  }
+  return best;
+}
+
+function nearestFirst(lines: readonly Line[], chosen: ReadonlySet<Line>): Line[] {
+  const places = [...chosen].map(({ at }) => at);
+  return lines
+    .map((line) => ({ line, distance: Math.min(...places.map((at) => Math.abs(at - line.at))) }))
+    .sort((x, y) => x.distance - y.distance)
+    .map(({ line }) => line);
+}
+
+/** The programs only start until the first operation or fault. If the violation came first, that is the whole story. */
+function startOf({ causal, focus }: Choice): number {
+  const at = causal.trace.findIndex(({ action }) => action === "client.invoke" || action === "nemesis.strike");
+  return at < focus.until ? at - 1 : -1;
+}
+
+function runOf(lines: readonly Line[], choice: Choice): Run {
+  const { focus, causal } = choice;
+  const relevance = relevanceOf(lines, focus);
+  // Servers that neither store nor report anything change only by the messages that they get.
+  const isSilent = lines.every(({ changes }) => changes === undefined || causal.clients.has(changes));
+  const changedBy = (line: Line): readonly string[] =>
+    line.changes !== undefined
+      ? [line.changes, ...(line.echoes ?? []).map(({ host }) => host)]
+      : isSilent && line.sort === "message"
+        ? line.peers
+        : [];
+  const changes = new Map<string, Line[]>();
+  for (const line of lines)
+    for (const host of changedBy(line)) {
+      if (!changes.has(host)) changes.set(host, []);
+      changes.get(host)!.push(line);
+    }
+  const causes = causesAmong(lines, causal, (host) =>
+    (changes.get(host) ?? []).filter((each) => !relevance.isOfOtherKey(each)),
+  );
+  return { ...choice, ...relevance, lines, changes, causes };
 }

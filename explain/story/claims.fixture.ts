@@ -5,8 +5,6 @@ import type { TraceRecord } from "../../sim/trace.ts";
 
 export type Claim = { readonly sort: string; readonly text: string; readonly isTrue: boolean };
 
-/** The most writes that one read is searched for. */
-const SENDS_MAX = 20;
 const usOf = (ms: string): number => Math.round(Number(ms) * 1000);
 const isSend = ({ action }: TraceRecord): boolean => action === "net.send" || action === "net.write";
 const wordsOf = (text: string): string[] => text.replace(/[^\s,]*…/g, "").match(/\w+/g) ?? [];
@@ -55,32 +53,12 @@ export function claimsOf(story: readonly StoryLine[], { outcome: { trace }, repo
       ["cannot connect", "net.refused"],
     ] as const)
       if (text.startsWith(`${host} ${words}`)) claim("machine", has(action));
-    const [, sentIn] = /^\w+ receives the message of #(\d+)/.exec(text) ?? [];
-    if (sentIn !== undefined)
+    const [, what, from] = /^\w+ gets (\S+)(?: again)? from (\w+)(?::|$)/.exec(text) ?? [];
+    if (what !== undefined)
       claim(
         "delivery",
-        trace.some((each) => isSend(each) && each.event === Number(sentIn) && arrivalsOf(own, each).length > 0),
+        own.some(({ data }) => (data?.["from"] ?? data?.["peer"]) === from && (data!["type"] ?? "data") === what),
       );
-    const [, what, from] = /^\w+ gets (.*?)(?: again)? from (\w+)(?::| \(|$)/.exec(text) ?? [];
-    if (what !== undefined) {
-      const receipt = own.find(
-        ({ action, data }) => /^net\.(deliver|data)$/.test(action) && (data!["from"] ?? data!["peer"]) === from,
-      );
-      const earlier = trace.filter(
-        (each) => isSend(each) && each.host === from && each.data!["to"] === host && each.event < step.event,
-      );
-      const sends = earlier
-        .filter((each) => arrivalsOf(own, each).length > 0)
-        .slice(-SENDS_MAX)
-        .filter((each) => arrivalsOf(trace, each).includes(receipt!));
-      const decoded = sends.filter(({ data }) => data!["content"] === undefined);
-      claim("delivery", receipt !== undefined);
-      if (receipt !== undefined && what !== "data" && what !== receipt.data!["type"] && !says(decoded, what))
-        claim(
-          "attribution",
-          sends.some((send) => invocationsBefore(trace, send).some((each) => each.host === from && says([each], what))),
-        );
-    }
     const [, request, reply] =
       /^\w+(?: \([^)]*\))? to \w+: (.*?)(?: \((?:never|arrives).*?\))?(?: -> (.*?))?(?: \(.*\))?$/.exec(text) ?? [];
     const [, message, receivers] =
@@ -139,17 +117,4 @@ function arrivalsOf(trace: readonly TraceRecord[], { action, host, event, data: 
     data!["port"] === sent!["peerPort"] &&
     Number(data!["position"]) >= Number(sent!["position"]);
   return later.filter(isRead).slice(0, 1);
-}
-
-/** The invocations in the events from which this record descends, that were pending when it was made. */
-function invocationsBefore(trace: readonly TraceRecord[], record: TraceRecord): TraceRecord[] {
-  const pending = trace
-    .slice(0, trace.indexOf(record))
-    .findLast(({ action, host }) => action.startsWith("client.") && host === record.host);
-  for (let at: TraceRecord | undefined = record; at !== undefined && at.event > 0; ) {
-    if (at.event === pending?.event) return pending.action === "client.invoke" ? [pending] : [];
-    const cause: number = at.cause;
-    at = trace.find(({ event }) => event === cause);
-  }
-  return [];
 }

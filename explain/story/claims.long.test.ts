@@ -16,7 +16,7 @@ import { failingIn } from "../explain-run.ts";
 import { showLines } from "../../cli/report/show.ts";
 import { claimsOf } from "./claims.fixture.ts";
 import { storyOf } from "./story.ts";
-import { trafficLines } from "./traffic-lines.ts";
+import { linesOf } from "./lines.ts";
 
 const one = { kind: "choice", of: [1], about: "one" } as const;
 const talks = scenario({
@@ -74,8 +74,7 @@ test.each(["lesson-stale-read", "lesson-early-ack-log", "lesson-wall-clock-lock"
   "the claims about %s are true",
   async (name) => {
     const [{ scenario }] = await selectScenarios({ arguments: [name] });
-    // The operations of a lock have no arguments, so no message is worded as its operation.
-    await expectClaims(scenario, ["time", "host", "delivery", ...(name.endsWith("-lock") ? [] : ["attribution"])]);
+    await expectClaims(scenario, ["time", "host", "message"]);
   },
 );
 
@@ -84,21 +83,20 @@ test.each(FAULTY)("the claims about a toy for %s that %s are true", async (workl
   await expectClaims(await toy(workload, edit), ["time", "host", ...(callsServer ? ["message"] : [])]);
 });
 
-test("frames and datagrams are shown as they were sent, and not as the latest operation", async () => {
+test("frames and datagrams are shown as they were sent", async () => {
   const { all, story, recording } = (await told(talks, { seed: "1", settings: { hasFaults: false } }))!;
   expect(all.map(({ text }) => text)).toEqual(
     expect.arrayContaining(
-      ["c1 connects to n1:8080", 'n1 gets {"type":"heartbeat"} from c1', 'n1 gets {"type":"add"} from c1'].map((text) =>
+      ["c1 connects to n1:8080", 'sends {"type":"heartbeat"} to n1', 'sends {"type":"add"} to n1'].map((text) =>
         expect.stringContaining(text),
       ),
     ),
   );
-  expect(all.filter(({ text }) => text.includes("gets add"))).toEqual([]);
   expect(story.map(({ text }) => text).join("\n")).toContain('sends {"type":"edit","value":"first"} to n1');
   expect(showLines(recording.outcome, { hosts: ["n1"], types: ["add"], only: [] })).toHaveLength(2);
-  const lie = all.find(({ text }) => text.includes("gets {"))!;
-  expect(claimsOf([{ ...lie, text: "n1 gets add second from c1" }], recording).at(-1)).toMatchObject({ isTrue: false });
-  await expectClaims(talks, ["delivery"]);
+  const lie = all.find(({ text }) => text.includes("sends {"))!;
+  expect(claimsOf([{ ...lie, text: "c1 sends add second to n1" }], recording).at(-1)).toMatchObject({ isTrue: false });
+  await expectClaims(talks, ["message"]);
 });
 
 test("the time of a late reply is not given as that of its request", () => {
@@ -109,7 +107,8 @@ test("the time of a late reply is not given as that of its request", () => {
   const trace = [write(1, "c1", "db", { requests: ["BLPOP q"] }), write(2, "db", "c1", { responses: ["job"] })];
   const read = { ...trace[0], host: "db", action: "net.data", data: { peer: "c1", port: 1, peerPort: 1, position: 1 } };
   const recording = { outcome: { trace: trace.toSpliced(1, 0, read as never) }, reports: [] } as unknown as Recording;
-  const { text, event, timeUs } = trafficLines(recording, new Map(), [])[0]!;
+  const { words, event, timeUs } = linesOf(recording, { values: [] })[0]!;
+  const text = words();
   const isTrue = (said: string) =>
     claimsOf([{ part: "step", text: said, step: { event, timeUs, mark: "" } }], recording).every((each) => each.isTrue);
   expect(text).toBe("c1 to db: BLPOP q -> job (the reply is sent at 400.000 ms)");

@@ -9,14 +9,15 @@ export type Difference = { readonly here: Step | null; readonly there: Step | nu
 const ROUTINE_MIN = 20;
 
 /**
- * Steps are compared by what they change, not by when: a fault delays much that then happens all the same. `untilUs` is
- * the time of the failure, after which the other run has nothing to be compared with.
+ * Steps are compared by what they change, not by when: a fault delays much that then happens all the same. The other
+ * run is compared only until the time of the failure.
  */
 export function firstDifference(
   here: readonly Step[],
   there: readonly Step[],
   clients: ReadonlySet<string | null>,
   fromUs: number,
+  isSmall: boolean,
 ): Difference {
   const untilUs = here.at(-1)?.timeUs ?? 0;
   // That a host which the fault has stopped does nothing is no news.
@@ -43,9 +44,11 @@ export function firstDifference(
     sort !== "step" &&
     (sort !== "event" || (times.get(`${host} ${label}`) ?? 0) < ROUTINE_MIN);
   const inState = first(({ host, facts }) => facts.filter((fact) => isNews(host, fact)).map(keyOf));
-  if (inState.here !== null || inState.there !== null) return inState;
-  // A system that reports nothing shows its state only in its messages.
-  return first(({ received }) => (received === null ? [] : [`${received.type} ${received.from}`]));
+  if (inState.here !== null || inState.there !== null || !isSmall) return inState;
+  // A system that reports nothing shows its state only in its messages. In a long run, most of them are routine.
+  return first(({ received }) =>
+    received === null || ["data", "udp"].includes(received.type) ? [] : [`${received.type} ${received.from}`],
+  );
 }
 
 /** Times and hashes differ whenever anything is delayed. */

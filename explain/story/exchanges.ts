@@ -6,12 +6,13 @@ import { PUSHED } from "../../servers/redis/decoder.ts";
 import { SQLITE } from "../../runtime/undecided.ts";
 import { shownOf } from "../../servers/decoders.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
+import { type Decoded, typed } from "../../sim/trace-records.ts";
 import { STILL_OPEN } from "../trace/messages.ts";
 import { cut } from "./words.ts";
 
 export type Exchange = {
   /** The `net.write` of the request, and its index in the trace. */
-  readonly record: TraceRecord;
+  readonly record: Pick<TraceRecord, "event" | "timeUs"> & { readonly host: string; readonly data: Decoded };
   readonly at: number;
   readonly protocol: string;
   readonly request: string;
@@ -39,12 +40,15 @@ export function allExchangesOf(trace: readonly TraceRecord[]): Exchange[] {
   const exchanges: Exchange[] = [];
   const waiting = new Map<unknown, Exchange[]>();
   const transactions = new Map<unknown, Exchange[]>();
-  for (const [at, record] of trace.entries()) {
-    const { protocol, connection, requests, responses, status } = isTraffic(record) ? record.data! : {};
-    if (typeof protocol !== "string") continue;
+  for (const [at, each] of typed(trace).entries()) {
+    const isTraffic = each.action === "net.write" || (each.action === "host.log" && each.data["protocol"] === SQLITE);
+    if (!isTraffic) continue;
+    const record = each as Exchange["record"];
+    const { protocol, connection, requests = [], responses = [], status } = record.data;
+    if (protocol === undefined) continue;
     const queue = waiting.get(connection) ?? [];
     waiting.set(connection, queue);
-    for (const request of (requests ?? []) as string[]) {
+    for (const request of requests) {
       const statement = shownOf(protocol).statement(request);
       const own = shownOf(protocol).session?.(request);
       const key = own?.id ?? connection;
@@ -64,16 +68,11 @@ export function allExchangesOf(trace: readonly TraceRecord[]): Exchange[] {
       else if (isBegin) transactions.set(key, exchange.transaction);
     }
     if (status !== undefined && queue.length > 0) queue[0]!.response = `${status} ${STILL_OPEN}`;
-    for (const response of (responses ?? []) as string[])
+    for (const response of responses)
       if (!response.startsWith(PUSHED) && queue.length > 0)
         Object.assign(queue.shift()!, { response, respondedUs: record.timeUs });
   }
   return exchanges;
-}
-
-/** SQLite has no connection to decode, and logs its statements with the same fields. */
-function isTraffic({ action, data }: TraceRecord): boolean {
-  return action === "net.write" || (action === "host.log" && data!["protocol"] === SQLITE);
 }
 
 export function isWrite({ statement }: Exchange): boolean {
@@ -82,9 +81,12 @@ export function isWrite({ statement }: Exchange): boolean {
 
 /** Whether it changed data, or may have. */
 export function hasEffect(exchange: Exchange): boolean {
-  const isIdle = /^(?:ERR|ROLLBACK|(?:UPDATE|DELETE|INSERT(?: 0)?) 0$|nil$)/.test(exchange.response ?? "");
-  if (shownOf(exchange.protocol).unchanged?.test(exchange.response ?? "")) return false;
-  return isWrite(exchange) && !exchange.isUncommitted && !isIdle;
+  return isWrite(exchange) && !exchange.isUncommitted && !changesNothing(exchange.protocol, exchange.response ?? "");
+}
+
+export function changesNothing(protocol: string, response: string): boolean {
+  const isIdle = /^(?:ERR|ROLLBACK|(?:UPDATE|DELETE|INSERT(?: 0)?) 0$|nil$)/.test(response);
+  return isIdle || shownOf(protocol).unchanged?.test(response) === true;
 }
 
 /** The default client gives each request a word such as w12w. */
@@ -94,7 +96,7 @@ export function idOf({ request }: Exchange): string | undefined {
 
 /** A long text is cut so that the `values` in it stay visible. */
 export function exchangeText({ record, request, response }: Exchange, values: readonly string[] = []): string {
-  const { to, code } = record.data!;
+  const { to, code } = record.data;
   const from = code === undefined ? record.host : `${record.host} (${code})`;
   return `${from} to ${to}: ${cutAround(request, 190, values)} -> ${response === null ? "no response" : cutAround(response, 90, values)}`;
 }
@@ -121,15 +123,15 @@ export function cutAround(text: string, length: number, values: readonly string[
 export function shapeOf({ record, protocol, request }: Exchange): string {
   const { values } = shownOf(protocol);
   const text = values === undefined ? request.split(" ", 2).join(" ") : request.replace(values, "");
-  return `${record.host} ${record.data!["to"]} ${text.replace(/\w*\d\w*/g, "")}`;
+  return `${record.host} ${record.data.to} ${text.replace(/\w*\d\w*/g, "")}`;
 }
 
 /** A driver that queues or resends a request loses its source line. Others of its shape have it, if they all agree. */
 export function withCode(exchange: Exchange, all: readonly Exchange[]): Exchange {
   const { record } = exchange;
-  if (record.data!["code"] !== undefined || /^EVAL/.test(exchange.request)) return exchange;
+  if (record.data.code !== undefined || /^EVAL/.test(exchange.request)) return exchange;
   const shape = shapeOf(exchange);
-  const codes = new Set(all.flatMap((each) => (shapeOf(each) === shape ? (each.record.data!["code"] ?? []) : [])));
+  const codes = new Set(all.flatMap((each) => (shapeOf(each) === shape ? (each.record.data.code ?? []) : [])));
   return codes.size === 1
     ? { ...exchange, record: { ...record, data: { ...record.data, code: [...codes][0] } } }
     : exchange;

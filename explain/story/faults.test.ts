@@ -1,20 +1,23 @@
 import { expect, test } from "vitest";
-import { variantOf } from "./faults.ts";
 import { execute } from "../../run/execute.ts";
 import { organizer } from "../../scenarios/organizer/organizer.ts";
-import { deedsOf, neededSentence } from "./faults.ts";
+import { neededSentence, neededSentences, variantOf } from "./faults.ts";
 
 test.each([
-  ["reset", /^Needs the reset on n2>n1 at 700.000 ms, which ended 1 connection \(n2 to n1\)\./, /to n1 reset$/],
-  ["blackhole", /^Needs the blackhole on n2>n1 at 700.000 ms for .*, which dropped \d+ packets on /, /loses a packet/],
-])("a %s is described by what it did to connections", async (kind, sentence, deed) => {
+  ["reset", /^Needs the reset on n2>n1 at 700.000 ms, which ended 1 connection \(n2 to n1\)\./],
+  ["blackhole", /^Needs the blackhole on n2>n1 at 700.000 ms for .*, which dropped \d+ packets on /],
+])("a %s is described by what it did to connections", async (kind, sentence) => {
   const faults = [{ kind, links: ["n2>n1"], atUs: 700_000, forUs: 500_000 }];
   const input = { seed: "1", settings: { topology: "hub", pingUs: 100_000 }, plan: { format: 1, faults } };
   const outcome = await execute(organizer, input, { isTracing: true });
   const explanation = { faults: [{ with: { failed: 9, of: 9 }, without: { failed: 0, of: 9 } }], redundant: null };
   expect(neededSentence([0], explanation, outcome)).toMatch(sentence);
-  const near = { before: outcome.trace.length, host: null, events: new Set() };
-  expect(deedsOf(outcome.trace, [0], near)[0].text).toMatch(deed);
+  const once = { faults: [{ with: { failed: 1, of: 9 }, without: { failed: 0, of: 0 } }], redundant: null };
+  expect(neededSentences([[0]], once, outcome)[0]).toMatch(/^Needs/);
+  // One rerun does not outweigh the campaign's control run.
+  expect(neededSentences([[0]], { ...once, controlSeed: "s" }, outcome).join(" ")).toMatch(
+    /^The campaign violated this property without any fault \(seed "s"\)\. The same run does not fail without this/,
+  );
 });
 
 test.each([

@@ -9,54 +9,64 @@ import { KEPT_DOWN } from "../../nemesis/execute/stage.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import { violationUs } from "../../run/verdict/violation-time.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
+import {
+  isOfFile,
+  isRecord,
+  type RecordOf,
+  recordsOf,
+  type Trace,
+  type TypedRecord,
+  typed,
+} from "../../sim/trace-records.ts";
 import { describeFates } from "../trace/fates.ts";
 import { counted } from "../../runtime/numbers.ts";
-import { type ChainLine, inWords } from "../trace/chain.ts";
-import { deedOf, type Near, shownAt } from "../trace/deeds.ts";
+import { ownType } from "../trace/rpc-calls.ts";
 import { groupedBy } from "./habits.ts";
 import { listed, ms } from "./words.ts";
 import { unplannedIn } from "../../run/unplanned-faults.ts";
 
+type Strike = RecordOf<"nemesis.strike">;
+
 /** A trace has this many effects of a fault at most. */
 const EFFECTS_TRACED_MAX = 1_000;
-const DEEDS_MAX = 3;
 const FRAGILE = 0.25;
 const FRAGILE_FAULTS = 3;
 
-export function strikesOf(suspect: Suspect, trace: readonly TraceRecord[]): readonly TraceRecord[] {
-  if (suspect === "messages") return trace.filter(isMessageFault);
-  return trace.filter(({ action, data }) => action === "nemesis.strike" && suspect.includes(Number(data!["fault"])));
+/** The records of the message faults, or those with which the faults of the plan begin. */
+export function strikesOf(suspect: Suspect, trace: readonly TraceRecord[]): readonly TypedRecord[] {
+  if (suspect !== "messages") return plannedStrikes(suspect, trace);
+  return typed(trace).filter(
+    ({ action, data }) => action === "net.late" || (action === "net.drop" && data.reason === "choice"),
+  );
+}
+
+export function plannedStrikes(suspect: Suspect, trace: readonly TraceRecord[]): readonly Strike[] {
+  const strikes = trace.filter((record) => isRecord(record, "nemesis.strike"));
+  return strikes.filter(({ data }) => suspect !== "messages" && suspect.includes(data.fault));
 }
 
 /** `replay` counts a fault as effective by the same calls that write these records. */
 export function hasEffect(fault: number, trace: readonly TraceRecord[]): boolean {
-  return trace.some(({ action, data }) => action === "nemesis.effect" && data!["fault"] === fault);
+  return typed(trace).some(({ action, data }) => action === "nemesis.effect" && data.fault === fault);
 }
 
-/** The effect of each of these faults that is nearest to the failure. Of many faults, those with the nearest effects. */
-export function deedsOf(trace: readonly TraceRecord[], suspect: Suspect, near: Near): readonly ChainLine[] {
-  if (suspect === "messages")
-    return trace
-      .flatMap((record, at) => (at < near.before && isMessageFault(record) ? [{ at, text: inWords(record) }] : []))
-      .slice(-DEEDS_MAX);
-  // Among equals the first to be injected, which the sentence about the group names too.
-  const deeds = strikesOf(suspect, trace).flatMap(({ data }) => deedOf(trace, Number(data!["fault"]), near) ?? []);
-  return deeds
-    .filter(({ at }) => at <= near.before)
-    .sort((x, y) => x.distance - y.distance)
-    .slice(0, DEEDS_MAX)
-    .sort((x, y) => x.at - y.at);
-}
-
-export function isMessageFault({ action, data }: TraceRecord): boolean {
-  return action === "net.late" || (action === "net.drop" && data!["reason"] === "choice");
+/** What a fault did to a packet or a disk stands behind its effect, and what it did to a machine before it. */
+function effectsOf(fault: number, trace: Trace): TypedRecord[] {
+  return recordsOf(trace, "nemesis.effect").flatMap(({ at, event, data }) => {
+    if (data.fault !== fault) return [];
+    const isNear = (i: number, actions: RegExp): boolean => trace[i]?.event === event && actions.test(trace[i]!.action);
+    // A crash is followed by what it does to the disk and to connections.
+    for (let i = at - 1; trace[i]?.event === event; i--) if (trace[i]!.action === `host.${data.kind}`) return trace[i]!;
+    if (isNear(at - 1, /^host\.(kill|power-loss|pause|wipe)$/)) return trace[at - 1]!;
+    return trace[isNear(at + 1, /^(net|disk|action)\./) ? at + 1 : at]!;
+  });
 }
 
 /** "Needs the partition of n3 at 250.000 ms for 1,200 ms, which dropped …. Reruns: 20 of 20 fail with it, 0 without." */
 export function neededSentence(suspect: Suspect, explanation: Explanation, outcome: RunOutcome): string {
   const { faults, redundant, messages } = explanation;
   if (suspect === "messages") return `Needs ${describeFates(outcome.result.input.choices)}. ${evidenceText(messages!)}`;
-  const texts = strikesOf(suspect, outcome.trace).map((strike) => faultText(strike, outcome));
+  const texts = plannedStrikes(suspect, outcome.trace).map((strike) => faultText(strike, outcome));
   const part = faults[suspect[0]!]!;
   if (redundant === null) return `Needs ${texts[0]}. ${evidenceText(part)}`;
   const isEnough = redundant.alone.every(({ failed }) => failed * 2 >= part.with.failed);
@@ -64,17 +74,30 @@ export function neededSentence(suspect: Suspect, explanation: Explanation, outco
   return `Needs ${isEnough ? "any one" : "more than one"} of these faults: ${texts.slice(0, 3).join("; ")}${texts.length > 3 ? `; and ${texts.length - 3} more` : ""}. ${evidence}`;
 }
 
-/** A run that passes without any one of many faults, and has too few reruns for a comparison, shows only that it is fragile. */
+/**
+ * One rerun without a fault also shifts the timing. If the run passes without any one of many faults, or if a control
+ * run of the campaign failed without all of them, such a rerun shows only that the run is fragile.
+ */
 export function neededSentences(suspects: readonly Suspect[], explanation: Explanation, outcome: RunOutcome): string[] {
-  const isOfOneRun = (suspect: Suspect): boolean =>
-    suspect !== "messages" &&
-    suspect.every((i) => !isTelling(explanation.faults[i]!.with, explanation.faults[i]!.without));
+  const isOfOneRun = (suspect: Suspect): boolean => {
+    const parts = suspect === "messages" ? [explanation.messages!] : suspect.map((i) => explanation.faults[i]!);
+    return parts.every((part) => !isTelling(part.with, part.without));
+  };
+  const { controlSeed } = explanation;
   const isFragile = suspects.length >= FRAGILE_FAULTS && struckBeforeFailure(outcome).length > suspects.length;
-  if (!isFragile || !suspects.every(isOfOneRun))
+  if (suspects.length === 0 || !suspects.every(isOfOneRun) || (!isFragile && controlSeed === undefined))
     return suspects.map((each) => neededSentence(each, explanation, outcome));
-  const texts = suspects.flatMap((each) => strikesOf(each, outcome.trace)).map((strike) => faultText(strike, outcome));
+  const texts = suspects.flatMap((each) =>
+    each === "messages"
+      ? describeFates(outcome.result.input.choices)!
+      : plannedStrikes(each, outcome.trace).map((strike) => faultText(strike, outcome)),
+  );
+  const which = texts.length === 1 ? "this fault" : "any one of these faults";
   return [
-    `The same run does not fail without any one of these faults, which may only shift its timing: ${texts.join("; ")}.`,
+    ...(controlSeed === undefined
+      ? []
+      : [`The campaign violated this property without any fault (seed ${JSON.stringify(controlSeed)}).`]),
+    `The same run does not fail without ${which}, which may only shift its timing: ${texts.join("; ")}.`,
   ];
 }
 
@@ -104,14 +127,14 @@ export function otherFaultsSentence(
     // A shrunk run is often fragile although its failure is frequent, so this says nothing of the failure.
     const fragile = whole.failed < whole.of * FRAGILE ? " This run depends on its exact timing:" : "";
     const reruns = whole.of === 0 ? "" : `${fragile} ${rerunsText(whole)} fail.`;
-    const kept = outcome.trace.filter(({ action, data }) => action === "host.kill" && data!["reason"] === KEPT_DOWN);
+    const kept = recordsOf(outcome.trace, "host.kill").filter(({ data }) => data.reason === KEPT_DOWN);
     if (kept.length === 0 || kept[0]!.timeUs > (violationUs(outcome) ?? Infinity))
       return `Fails without any injected fault.${reruns}`;
-    const stop = `stops ${listed(kept.map(({ host }) => host!))} at ${ms(kept[0]!.timeUs)}`;
+    const stop = `stops ${listed(kept.map(({ host }) => host))} at ${ms(kept[0]!.timeUs)}`;
     return `The plan injects no fault, but the setting healing=core ${stop}: a majority must recover alone.${reruns}`;
   }
   const placed = ({ index, kind }: (typeof others)[number]): string =>
-    kind + whereText(strikesOf([index], outcome.trace)[0], outcome);
+    kind + whereText(plannedStrikes([index], outcome.trace)[0]!, outcome);
   const named = (parts: typeof others): string =>
     `${counted(parts.length, told.length > 0 ? "other fault" : "fault")} (${listed(parts.map(placed))})`;
   const idle = others.filter(({ index }) => !hasEffect(index, outcome.trace));
@@ -141,36 +164,28 @@ function evidenceText(part: { readonly with: Share; readonly without: Share }): 
 }
 
 /** " on n1, n2": the hosts or links that the fault was aimed at, or else the hosts at which it had an effect. */
-function whereText(strike: TraceRecord | undefined, { trace, result }: RunOutcome): string {
-  const { fault, hosts, links } = strike?.data ?? {};
-  if (isHoldOfScript(result.input.plan?.faults[Number(fault)])) return " by the script";
-  const affected = trace.flatMap(({ action, data }, at) =>
-    action === "nemesis.effect" && data!["fault"] === fault ? (trace[shownAt(trace, at)]!.host ?? []) : [],
-  );
-  const names = [hosts, links, affected].find((each) => Array.isArray(each) && each.length > 0) as
-    | unknown[]
-    | undefined;
-  return names === undefined ? "" : ` on ${listed(names.map(String))}`;
+function whereText({ data: { fault, hosts, links } }: Strike, { trace, result }: RunOutcome): string {
+  if (isHoldOfScript(result.input.plan?.faults[fault])) return " by the script";
+  const affected = effectsOf(fault, typed(trace)).flatMap(({ host }) => host ?? []);
+  const names = [hosts, links, affected].find((each) => each?.length);
+  return names === undefined ? "" : ` on ${listed(names)}`;
 }
 
-function faultText(strike: TraceRecord, outcome: RunOutcome): string {
+function faultText(strike: Strike, outcome: RunOutcome): string {
   const { trace, result } = outcome;
-  const { timeUs, data } = strike;
-  const { fault, kind } = data!;
-  const isOwn = (record: TraceRecord, action: string): boolean =>
-    record.action === action && record.data!["fault"] === fault;
-  const heal = trace.find((record) => isOwn(record, "nemesis.heal"));
+  const { timeUs } = strike;
+  const { fault, kind } = strike.data;
+  const heal = recordsOf(trace, "nemesis.heal").find(({ data }) => data.fault === fault);
+  const effects = effectsOf(fault, typed(trace));
   const where = whereText(strike, outcome);
-  const planned = result.input.plan!.faults[Number(fault)]!;
+  const planned = result.input.plan!.faults[fault]!;
   if (planned.kind === "action") return `the action ${planned.name}${where} at ${ms(timeUs)}`;
   const { remarks, lasts } = variantOf(planned);
   const span =
     heal === undefined || lasts === "forever"
       ? `from ${ms(timeUs)} on`
       : `at ${ms(timeUs)} for ${ms(heal.timeUs - timeUs)}`;
-  const when =
-    lasts === "instant" ? `at ${ms(trace.find((each) => isOwn(each, "nemesis.effect"))?.timeUs ?? timeUs)}` : span;
-  const effects = trace.flatMap((record, at) => (isOwn(record, "nemesis.effect") ? [trace[shownAt(trace, at)]!] : []));
+  const when = lasts === "instant" ? `at ${ms(effects[0]?.timeUs ?? timeUs)}` : span;
   const quarantined = trace.filter((record) => record.action === "nemesis.quarantine" && record.timeUs === timeUs);
   const quarantine =
     quarantined.length === 0 ? "" : `; Seedbed quarantined ${listed(quarantined.map(({ host }) => host!))} for it`;
@@ -195,34 +210,36 @@ export function variantOf(fault: Fault): { readonly remarks: string; readonly la
   return { remarks: remarks.length === 0 ? "" : ` (${remarks.join("; ")})`, lasts };
 }
 
-function effectsText(effects: readonly TraceRecord[]): string {
+function effectsText(effects: Trace): string {
   if (effects.length === 0) return ", which had no observable effect before the failure";
   const count = (some: readonly unknown[], noun: string): string =>
     `${effects.length >= EFFECTS_TRACED_MAX ? "at least " : ""}${counted(some.length, noun)}`;
   const sortOf = ({ action }: TraceRecord): string => (/^(net\.(drop|reset)|disk\.|host\.)/.test(action) ? action : "");
   const texts = [...groupedBy(effects, sortOf)].flatMap(([action, all]) => {
-    const of = (field: string): string =>
-      listed(
-        all.flatMap(({ data }) => ((data?.[field] ?? null) === null ? [] : [String(data![field])])),
-        3,
-      );
-    // Without its reset, one end of a connection does not learn that the other is gone.
-    const resets = all.filter(({ data }) => data?.["segment"] === "rst");
-    const what = resets.length > 0 ? ` (${count(resets, "reset")} of a connection)` : of("type") && ` (${of("type")})`;
-    if (action === "net.drop")
-      return [
-        `dropped ${count(all, "packet")}${what} on ${listed(
-          all.map(({ host, data }) => `${host}→${data!["to"]}`),
-          3,
-        )}`,
-      ];
-    if (action === "net.reset") {
-      const ends = all.map(({ host, data }) => `${host} to ${data!["peer"]}`);
-      return [`ended ${count(all, "connection")} (${listed(ends, 3)})`];
+    const drops = recordsOf(all, "net.drop");
+    if (drops.length > 0) {
+      // Without its reset, one end of a connection does not learn that the other is gone.
+      const resets = drops.filter(({ data }) => data.segment === "rst");
+      const what =
+        resets.length > 0
+          ? `${count(resets, "reset")} of a connection`
+          : listed(
+              drops.flatMap(({ data }) => ownType(data) ?? []),
+              3,
+            );
+      const links = drops.map(({ host, data }) => `${host}→${data.to}`);
+      return [`dropped ${count(all, "packet")}${what && ` (${what})`} on ${listed(links, 3)}`];
     }
-    if (action === "disk.harm") return [`damaged ${of("path") || "the disk"}`];
-    if (action.startsWith("disk.") && of("path") !== "")
-      return [`hit ${count(all, action.slice("disk.".length))} of ${of("path")}`];
+    const ends = recordsOf(all, "net.reset").map(({ host, data }) => `${host} to ${data.peer}`);
+    if (ends.length > 0) return [`ended ${count(all, "connection")} (${listed(ends, 3)})`];
+    const paths = listed(
+      all.flatMap((each) =>
+        isOfFile(each) || isRecord(each, "disk.harm", "disk.interrupted") ? (each.data.path ?? []) : [],
+      ),
+      3,
+    );
+    if (action === "disk.harm") return [`damaged ${paths || "the disk"}`];
+    if (paths !== "") return [`hit ${count(all, action.slice("disk.".length))} of ${paths}`];
     // A crash or a pause is its own effect.
     const total = action === "" ? effects.filter((each) => !each.action.startsWith("host.")) : all;
     return action.startsWith("host.") ? [] : [`took effect ${count(total, "time")}`];

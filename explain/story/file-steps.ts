@@ -3,11 +3,14 @@ import type { FileChange } from "../reruns/file-changes.ts";
 import { kindsIn, type Recording } from "../reruns/recording.ts";
 import { counted } from "../../runtime/numbers.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
+import { type DataOf, recordsOf } from "../../sim/trace-records.ts";
 import { describeRecord } from "../trace/describe.ts";
 import { isDatabaseServer, lastLossIn, NOT_SYNCED } from "./lost-data.ts";
-import type { TracedLine } from "./sources.ts";
-import type { Focus } from "./traffic-focus.ts";
+import type { Focus } from "./focus.ts";
+import { type Line, lineAt, placeOf } from "./line.ts";
 import { listed } from "./words.ts";
+
+type FileLine = { readonly line: Line; readonly mark: string };
 
 /** A system with more kinds of observation is better explained by those than by its traffic and its files. */
 export const KINDS_MAX = 3;
@@ -38,16 +41,20 @@ function isCrash({ action }: TraceRecord): boolean {
   return action === "host.kill" || action === "host.power-loss";
 }
 
-/** Adds them to the steps of a story. `strikes`: those of the needed faults. */
-export function withFileSteps(
-  story: readonly TracedLine[],
+/** `strikes`: those of the needed faults. */
+export function fileLinesOf(
   { outcome, fileChanges = [], journal }: Recording,
   strikes: readonly TraceRecord[],
   { values, until }: Focus,
-): readonly TracedLine[] {
+): readonly FileLine[] {
   const trace = outcome.trace.slice(0, until);
-  const faults = (strikes.length > 0 ? strikes : lastLossIn(trace)).flatMap(({ data }) => data!["fault"] ?? []);
-  const events = new Set(trace.flatMap(({ event, data }) => (faults.includes(data?.["fault"] ?? -1) ? event : [])));
+  const faults = recordsOf(strikes.length > 0 ? strikes : lastLossIn(trace), "nemesis.strike").map(
+    ({ data }) => data.fault,
+  );
+  const ofFaults = recordsOf(trace, "nemesis.strike", "nemesis.effect").filter(({ data }) =>
+    faults.includes(data.fault),
+  );
+  const events = new Set(ofFaults.map(({ event }) => event));
   const isJournaled = isOfJournal(journal);
   const changes = fileChanges.filter((each) => each.verb !== "read" && !isJournaled(each));
   const added = trace
@@ -57,24 +64,7 @@ export function withFileSteps(
     .sort((x, y) => x.worth - y.worth)
     .slice(-CRASHES_MAX);
   if (added.length > 1 && added.flatMap((each) => each.lines).length > LINES_MAX) added.shift();
-  const lines = [...story];
-  for (const line of added.flatMap((each) => each.lines)) {
-    const { event } = line.step!;
-    // Sentences about a folder bring some of its operations already.
-    const deed = line.text.split(" ", 3).join(" ");
-    const same = lines.findIndex(({ at, text }) => at === line.at && text.split(" ")[1] === deed.split(" ")[1]);
-    if (story.includes(lines[same]!)) {
-      lines[same] = { ...lines[same]!, step: line.step };
-      continue;
-    }
-    if (story.some(({ step, text }) => step?.event === event && text.startsWith(deed))) continue;
-    // A step without a place in the trace sums up its event, so it comes last.
-    const isLater = ({ part, step, at = Infinity }: TracedLine): boolean =>
-      step === null ? part !== "fault" : step.event > event || (step.event === event && at > line.at!);
-    const next = lines.findIndex(isLater);
-    lines.splice(next < 0 ? lines.length : next, 0, line);
-  }
-  return lines;
+  return added.flatMap((each) => each.lines);
 }
 
 /** `worth`: a crash matters more if its host had written values of the violation, or lost data. */
@@ -83,22 +73,22 @@ function linesAround(
   crash: number,
   changes: readonly FileChange[],
   values: readonly string[],
-): { readonly lines: readonly TracedLine[]; readonly worth: number } | null {
+): { readonly lines: readonly FileLine[]; readonly worth: number } | null {
   const { host } = trace[crash]!;
-  const placesOf = (action: string): number[] =>
-    trace.flatMap((record, at) => (record.host === host && record.action === action ? at : []));
-  const boots = placesOf("host.boot");
+  const boots = recordsOf(trace, "host.boot").flatMap((each) => (each.host === host ? each.at : []));
   const [boot = 0, restart] = [boots.findLast((at) => at < crash), boots.find((at) => at > crash)];
   // The files of a host that stays down cannot matter.
   if (restart === undefined || !changes.some((each) => each.host === host)) return null;
   const between = (from: number, to: number): FileChange[] =>
     withPresentNames(changes.filter((each) => each.host === host && each.at > from && each.at <= to));
-  const inCrash = (action: string): number[] => placesOf(action).filter((at) => at > boot && at < restart);
+  const ofCrash = recordsOf(trace, "disk.power-loss", "disk.interrupted").filter(
+    (each) => each.host === host && each.at > boot && each.at < restart,
+  );
   // Periodic syncs of an unchanged file would crowd out the rest.
   const before = between(boot, restart).filter(
     ({ verb, path }, i, all) => verb !== "sync" || all[i - 1]?.verb !== verb || all[i - 1]!.path !== path,
   );
-  const unsynced = unsyncedOf(before, trace[inCrash("disk.power-loss")[0] ?? -1]?.data);
+  const unsynced = unsyncedOf(before, ofCrash.find((each) => each.action === "disk.power-loss")?.data);
   const counts = before.map((each) => valuesIn(each, values).length);
   const carrier = counts.lastIndexOf(counts.reduce((x, y) => Math.max(x, y), 1));
   const ofFile = before.slice(carrier + 1).filter(({ path }) => path === before[carrier]?.path);
@@ -117,15 +107,21 @@ function linesAround(
     (each) => discards(each) || overwrites(each, before[carrier]),
   );
   const lines = [...before.filter((each) => chosen.has(each)), ...recovery.slice(0, RECOVERY_MAX)].map((change) => {
-    const { at, event, timeUs, source, stack = [] } = change;
-    const step = { event, timeUs, mark: unsynced.includes(change) ? NOT_SYNCED : "", ...(source && { source }) };
-    return { part: "step", text: `${host} ${textOf(change, values)}`, step, at: at - 0.5, stack } as const;
+    const { source, stack = [] } = change;
+    const line = {
+      ...lineAt(trace, crash, "file", `${host} ${textOf(change, values)}`),
+      ...placeOf(change),
+      source,
+      stack,
+    };
+    return { line, mark: unsynced.includes(change) ? NOT_SYNCED : "" };
   });
-  const interrupted = inCrash("disk.interrupted").flatMap((at): TracedLine[] => {
-    const { event, timeUs, data } = trace[at]!;
+  const interrupted = ofCrash.flatMap((record) => {
+    const { at, action, data } = record;
+    if (action !== "disk.interrupted" || /read|size|list|close/.test(data.operation)) return [];
     // An interrupted operation that took effect is among the changes.
-    if (/read|size|list|close/.test(`${data!["operation"]}`) || before.some((each) => each.at === at + 1)) return [];
-    return [{ part: "step", text: `${host} ${describeRecord(trace[at]!)}`, step: { event, timeUs, mark: "" }, at }];
+    if (before.some((each) => each.at === at + 1)) return [];
+    return { line: lineAt(trace, at, "file", `${host} ${describeRecord(record)}`), mark: "" };
   });
   return { lines: [...lines, ...interrupted], worth: (counts[carrier] ?? 0) + Math.sign(unsynced.length) };
 }
@@ -154,16 +150,17 @@ export function withPresentNames(changes: readonly FileChange[]): FileChange[] {
 }
 
 /** The changes that no sync followed, if a power loss with this `fate` destroyed some of their sort. */
-function unsyncedOf(changes: readonly FileChange[], fate: TraceRecord["data"] = {}): FileChange[] {
+function unsyncedOf(changes: readonly FileChange[], fate?: DataOf<"disk.power-loss">): FileChange[] {
+  if (fate === undefined) return [];
   const lastSyncs = new Map<string | number, number>();
   for (const [i, change] of changes.entries())
     if (change.verb === "sync") lastSyncs.set(change.node, i);
     else if (change.verb === "syncDir") lastSyncs.set(change.path, i);
   return changes.filter((change, i) => {
     const folder = ("to" in change ? change.to : change.path).replace(/\/[^/]*$/, "") || "/";
-    const losses = "node" in change ? ["sectorsLost", "sectorsTorn", "lengthsLost"] : ["namesLost"];
+    const losses = "node" in change ? fate.sectorsLost + fate.sectorsTorn + fate.lengthsLost : fate.namesLost;
     const isSynced = (lastSyncs.get("node" in change ? change.node : folder) ?? -1) >= i;
-    return !isSynced && change.verb !== "syncDir" && losses.some((name) => Number(fate[name]) > 0);
+    return !isSynced && change.verb !== "syncDir" && losses > 0;
   });
 }
 

@@ -1,5 +1,6 @@
 /** Gives the steps of guests the few calls of their libraries that distinguish one step from another. */
 import { type LibraryCall, OWN } from "../../runtime/library-calls.ts";
+import { typed } from "../../sim/trace-records.ts";
 import type { Recording } from "../reruns/recording.ts";
 import { groupedBy } from "./habits.ts";
 import type { TracedLine } from "./sources.ts";
@@ -19,10 +20,11 @@ export function withLibraryCalls(
   return story.map(({ at = -1, stack, ...line }) => {
     const [all, choose] = stack === undefined ? [libraryCalls?.get(at), ofRecords] : [stack, ofFiles];
     if (line.step === null || all === undefined) return line;
-    const { action = "", data = {} } = outcome.trace[at] ?? {};
+    const record = typed(outcome.trace)[at];
     const added = all.filter(({ library }) => library !== OWN);
     // A command that the user's code has given to a driver speaks for itself.
-    const isDirect = "requests" in data && data["code"] !== undefined && new Set(added.map(libraryOf)).size === 1;
+    const isRequest = record?.action === "net.write" && record.data.requests && record.data.code !== undefined;
+    const isDirect = isRequest && new Set(added.map(libraryOf)).size === 1;
     // A step of a Node program names the user's line anyway.
     const own = all.filter((call) => call.library === OWN && isGo(call));
     const chosen = isDirect
@@ -31,7 +33,9 @@ export function withLibraryCalls(
         ? choose(added)
         : own.slice(0, CALLS_MAX);
     const calls = [...new Set(chosen.map((call) => call.text()))];
-    return calls.length === 0 ? line : { ...line, step: { ...line.step, calls, isSent: action.startsWith("net.") } };
+    return calls.length === 0
+      ? line
+      : { ...line, step: { ...line.step, calls, isSent: record?.action.startsWith("net.") === true } };
   });
 }
 

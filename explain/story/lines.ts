@@ -1,128 +1,136 @@
-/** The lines that an explanation in sentences chooses from. */
-import type { Report } from "../reruns/recording.ts";
-import type { Evidence } from "../../checkers/verdict.ts";
-import type { TraceRecord } from "../../sim/trace.ts";
-import type { Sentence } from "../../run/definition/sentences.ts";
+/** Everything that hosts did, as lines: sentences, observations, logs, messages, stored data and operations. */
+import { REPLY_OF, WITHOUT_DISK } from "../../runtime/undecided.ts";
+import { isOfClient, isRecord, type Trace, typed } from "../../sim/trace-records.ts";
+import type { Recording, Report } from "../reruns/recording.ts";
+import { reconnectionsIn } from "../trace/breaks.ts";
 import { describeRecord } from "../trace/describe.ts";
-import { notice } from "./facts.ts";
-import { type Candidate, isNamedIn } from "./objects.ts";
-import { noticeOf } from "./steps.ts";
-import { listed } from "./words.ts";
+import { brief } from "./brief.ts";
+import type { Fact } from "./facts.ts";
+import type { Focus } from "./focus.ts";
+import { habitsOf } from "./habits.ts";
+import { type Line, lineAt, placeOf, shapeOf } from "./line.ts";
+import { messageLines } from "./message-lines.ts";
+import { isChange, type Step, stepsOf } from "./steps.ts";
+import { storedLines } from "./stored-lines.ts";
+import { cut, ms, stepText, TEXT_MAX } from "./words.ts";
 
-export type Line = Candidate & {
-  /** Its place in the trace. A report comes before the record at its `at`. */
-  readonly at: number;
-  readonly event: number;
-  readonly timeUs: number;
-  readonly report: Report | null;
-  readonly sentence?: Sentence;
-  /** The hosts that did the same later. Its own host is listed once for each repetition. */
-  readonly others: string[];
-};
+type Named = Pick<Focus, "values"> & Partial<Pick<Focus, "orderedAt">>;
 
-const FILE_CHANGE = /^disk\.(write|append|sync|syncDir|truncate|rename|unlink)$/;
-/** Of a larger record, only the sentences about named objects count. */
-const BATCH_MAX = 6;
+/** An error, or an operation without a known outcome. A host that aborts its own connection has no trouble. */
+const TROUBLE = /\bE(?!CONNABORTED)[A-Z]{5,}\b|[Ee]rror|^client\.info/;
+const LOSSES: readonly (readonly [action: string, Line["loses"]])[] = [
+  ["disk.power-loss", "data"],
+  ["disk.harm", "data"],
+  ["host.wipe", "data"],
+  ["host.boot", "memory"],
+];
 
-/** In the order of the run: the sentences, what happened to machines, and the changes of files that are named or in `folders`. */
-export function linesOf(
-  trace: readonly TraceRecord[],
-  reports: readonly Report[],
-  { proof, lines }: Evidence,
-  leads: ReadonlyMap<number, number>,
-  rejected: Report | null,
-  folders: readonly string[],
-  values: readonly string[],
-): readonly Line[] {
-  const calls = proof.map(({ process, callUs, returnUs, isPending }) => ({
-    client: trace.find(({ action, data }) => action === "client.invoke" && data!["process"] === process)?.host,
-    callUs,
-    returnUs: isPending ? callUs : returnUs,
-  }));
-  const isOfCall = ({ host, timeUs, sentences }: Report): boolean =>
-    calls.some(
-      ({ client = null, callUs, returnUs }) =>
-        client !== null &&
-        timeUs >= callUs &&
-        timeUs <= returnUs &&
-        (client === host || sentences.some(({ about }) => about.includes(client))),
-    );
-  // What a host did just before it answered, in the same event, is what the answer rests on.
-  const ofCalls = new Set(
-    reports.flatMap((report, i) =>
-      isOfCall(report) ? [report, ...(reports[i - 1]?.event === report.event ? [reports[i - 1]] : [])] : [],
-    ),
+/** In the order of the run. With `isNarrated`, sentences take the place of traffic, stored data and observations. */
+export function linesOf(recording: Recording, focus: Named, isNarrated = false): Line[] {
+  const { outcome, reports } = recording;
+  const worded = new Set(reports.flatMap(({ kind, sentences }) => (sentences.length > 0 ? kind : [])));
+  const isPlain = ({ kind }: Report): boolean =>
+    !isNarrated && !worded.has(kind) && kind !== WITHOUT_DISK && !kind.endsWith(".journal-replaced");
+  const plain = reports.filter(isPlain);
+  const { steps } = stepsOf({ outcome, reports: plain }, habitsOf(plain));
+  const own = [
+    ...sentenceLines(recording),
+    ...steps.flatMap((step) => stepLine(step, focus.values) ?? []),
+    ...(isNarrated ? [] : storedLines(recording, focus.values)),
+  ];
+  // What a server reports or stores says more about its state than the requests that it gets.
+  const reporting = new Set(own.map(({ changes }) => changes));
+  const messages = (isNarrated ? [] : messageLines(recording, focus)).map((line) =>
+    reporting.has(line.changes) ? { ...line, changes: undefined } : line,
   );
-  const sentences = reports.flatMap((report) =>
+  const others = clientLines(typed(outcome.trace), focus.values, worded.size > 0);
+  return [...own, ...others.filter(({ sort }) => !isNarrated || sort !== "connection"), ...messages].sort(
+    (x, y) => x.at - y.at,
+  );
+}
+
+/** If a host gives the values of its objects, only the sentences that change one are changes. */
+function sentenceLines({ reports }: Recording): Line[] {
+  const hosts = new Set(reports.map(({ host }) => host));
+  const valued = new Set(
+    reports.flatMap(({ host, sentences }) => (sentences.some(({ values }) => values) ? host : [])),
+  );
+  const held = new Map<string, string>();
+  return reports.flatMap((report) =>
     report.sentences.map((sentence): Line => {
-      const { text, about } = sentence;
-      const { at, event, timeUs, host, kind } = report;
-      const isOfProof =
-        (report === rejected || about.length > 0) &&
-        (report === rejected || ofCalls.has(report)) &&
-        (report.sentences.length <= BATCH_MAX ||
-          calls.some(({ client }) => client === host || about.includes(client!)));
-      const clauses = text.replace(/".*?"|[^\s;]*\d[^\s;]*/g, "").split(";");
-      const label = `${kind} ${clauses.map((clause) =>
-        clause
-          .match(/[a-z]+/gi)
-          ?.slice(0, 2)
-          .join(" "),
-      )}`;
-      const own = about.filter((name) => !calls.some(({ client }) => client === name));
-      const objects = [...own, ...values.filter((value) => isNamedIn(text, value) && !isNamedIn(`${own}`, value))];
-      const place = { at: at - 0.5, event, timeUs, host, lead: leads.get(event) ?? 0 };
-      return { ...sentence, ...place, about: objects, label, isOfProof, report, sentence, others: [] };
+      const { host } = report;
+      const { text, about, values = {} } = sentence;
+      const changed = Object.entries(values).filter(([object, value]) => held.get(`${host} ${object}`) !== value);
+      for (const [object, value] of changed) held.set(`${host} ${object}`, value);
+      return {
+        ...placeOf(report),
+        peers: about.filter((name) => name !== host && hosts.has(name)),
+        sort: "sentence",
+        words: () => cut(`${host} ${text}`, 2 * TEXT_MAX),
+        data: [text, ...about].join("\n"),
+        shape: shapeOf(text),
+        changes: changed.length > 0 || !valued.has(host) ? host : undefined,
+        sentence,
+        origin: { worded: report },
+      };
     }),
   );
-  const notices = trace.flatMap((record, at): Line[] => {
-    const { event, timeUs, host, action, data } = record;
-    const [isChange, path] = [FILE_CHANGE.test(action), String(data?.["path"])];
-    const within = isChange || action === "disk.open" ? folders.filter((each) => `${path}/`.startsWith(each)) : [];
-    const about = isChange && isNamedIn(lines[0]!, path) ? [path] : within;
-    const fact = noticeOf(trace, at) ?? (about.length === 0 ? null : notice(action, describeRecord(record)));
-    if (host === null || fact === null) return [];
-    return [
-      {
-        at,
-        event,
-        timeUs,
-        host,
-        text: fact.head,
-        about,
-        label: fact.label,
-        isOfProof: false,
-        lead: 0,
-        report: null,
-        others: [],
-      },
-    ];
-  });
-  return [...sentences, ...notices].sort((x, y) => x.at - y.at);
 }
 
-/** Replicas that report the same sentence share the line of the first, and so does a host that only repeats itself. */
-export function merged(lines: readonly Line[], required: ReadonlySet<Line>): readonly Line[] {
-  const firsts = new Map<string, Line>();
-  const latest = new Map<string, Line>();
-  return lines.filter((line) => {
-    const before = latest.get(line.host);
-    if (before?.text === line.text && (!required.has(line) || (required.has(before) && line.about.length === 0))) {
-      before.others.push(line.host);
-      return false;
+/** What a host observed or logged in one event, or what happened to its machine. */
+function stepLine(whole: Step, values: readonly string[]): Line | null {
+  // The checksum of a reply is there only to compare runs.
+  const facts = whole.facts.filter(
+    ({ record }) => !isRecord(record, "host.log") || !record.data.message.startsWith(REPLY_OF),
+  );
+  const { event, timeUs, host } = whole;
+  // What a program prints at its first start is the same in every run.
+  if (facts.length === 0 || (timeUs === 0 && facts.every(({ sort }) => sort === "notice"))) return null;
+  const isLog = ({ record }: Fact): boolean => isRecord(record, "host.log", "host.print");
+  const observed = facts.filter(({ report }) => report !== undefined);
+  const sort = facts.every(isLog) ? "log" : observed.length > 0 ? "observation" : "machine";
+  const step = { ...whole, facts, received: sort === "observation" ? whole.received : null };
+  const data = facts
+    .flatMap(({ head, details }) => [head, ...details.flatMap(({ name, value }) => [name, value])])
+    .join(" ");
+  return {
+    ...{ at: facts[0]!.at!, event, timeUs, host, peers: step.received === null ? [] : [step.received.from] },
+    sort,
+    words: () => brief(stepText(step, values), TEXT_MAX, values),
+    data,
+    shape: observed.length > 0 ? `${[...new Set(facts.map(({ label }) => label))]}` : shapeOf(data),
+    changes: isChange({ facts: observed.filter(({ isInput }) => !isInput) }) ? host : undefined,
+    loses: LOSSES.find(([action]) => facts.some(({ record }) => record?.action === action))?.[1],
+    isTrouble: TROUBLE.test(data),
+    origin: { named: observed.flatMap(({ report }) => report ?? []) },
+  };
+}
+
+/** Operations and connections. Sentences say what an operation did, but not that it failed. */
+function clientLines(trace: Trace, values: readonly string[], hasSentences: boolean): Line[] {
+  const closed = new Set<string>();
+  const reconnections = reconnectionsIn(trace);
+  return trace.flatMap((record, at): Line | [] => {
+    const { action, host, timeUs } = record;
+    const line = (sort: Line["sort"], parts: readonly unknown[], remark = ""): Line => {
+      const data = parts.map((part) => (typeof part === "object" ? JSON.stringify(part) : part)).join(" ");
+      const words = (): string => brief(`${host} ${describeRecord(record)}${remark}`, TEXT_MAX, values);
+      return { ...lineAt(trace, at, sort, "", {}), words, data, shape: shapeOf(data), isTrouble: TROUBLE.test(data) };
+    };
+    if (isOfClient(record)) {
+      const { f, key, value, result, error } = record.data;
+      return hasSentences && error === undefined ? [] : line("operation", [action, f, key, value, result, error]);
     }
-    const first = line.about.length === 0 ? undefined : firsts.get(line.text);
-    const isCopy = first !== undefined && !required.has(line) && ![first.host, ...first.others].includes(line.host);
-    if (isCopy) first.others.push(line.host);
-    else firsts.set(line.text, line);
-    if (isCopy) latest.delete(line.host);
-    else latest.set(line.host, line);
-    return !isCopy;
+    if (!isRecord(record, "net.open", "net.end", "net.refused", "net.close")) return [];
+    const { port, peer, peerPort, error } = record.data;
+    if (record.action === "net.open" && record.data.isAccepted) return [];
+    // A reset shows at both ends at once.
+    if (action === "net.close" && (error === undefined || closed.has(`${timeUs} ${peer}:${peerPort} ${host}:${port}`)))
+      return [];
+    if (action === "net.close") closed.add(`${timeUs} ${host}:${port} ${peer}:${peerPort}`);
+    const endedUs = reconnections.get(at);
+    if (endedUs === undefined) return { ...line("connection", [action, peer, error]), peers: [peer] };
+    const again = line("connection", [action, "again", peer], ` again (its connection had ended at ${ms(endedUs)})`);
+    return { ...again, peers: [peer], loses: "connection" };
   });
-}
-
-export function textOf({ host, text, others }: Line): string {
-  const peers = others.filter((other) => other !== host);
-  const times = peers.length === others.length ? "" : ` (${others.length - peers.length + 1} times)`;
-  return `${host} ${text}${times}${peers.length === 0 ? "" : ` (likewise ${listed(peers)})`}`;
 }

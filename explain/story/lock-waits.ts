@@ -1,6 +1,7 @@
 /** The statements of a trace that waited for a lock of a real server, and the transactions that blocked them. */
 import { LOCK_WAIT } from "../../runtime/undecided.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
+import { recordsOf } from "../../sim/trace-records.ts";
 import { allExchangesOf, type Exchange, isWrite } from "./exchanges.ts";
 
 /** `holder`: the statement of the blocking transaction that has most likely taken the lock. */
@@ -30,7 +31,7 @@ export function lockWaitMarks(
   const isKilled = (host: string | null, sinceUs: number): boolean =>
     trace.some((each) => each.host === host && each.timeUs > sinceUs && each.action === "host.boot");
   const isStuck = ({ waiter: { record, respondedUs }, sinceUs }: Wait): boolean =>
-    respondedUs > endUs && !isKilled(record.host, sinceUs) && !isKilled(String(record.data!["to"]), sinceUs);
+    respondedUs > endUs && !isKilled(record.host, sinceUs) && !isKilled(record.data.to, sinceUs);
   const told = [
     ...waits.filter(({ waiter }) => shown.some(({ at }) => at === waiter.at)).slice(-WAITS_MAX),
     ...waits.filter(({ waiter, holder }) => waiter === failed || isOfFailed(holder)).slice(-1),
@@ -59,13 +60,13 @@ export function lockWaitMarks(
 function waitsIn(trace: readonly TraceRecord[], all: readonly Exchange[]): Wait[] {
   const byClient = new Map<string, Exchange[]>();
   for (const each of all) {
-    const client = `${each.record.host}:${each.record.data!["port"]}`;
+    const client = `${each.record.host}:${each.record.data.port}`;
     if (!byClient.has(client)) byClient.set(client, []);
     byClient.get(client)!.push(each);
   }
-  return trace.flatMap(({ action, data, timeUs }, at): Wait[] => {
-    if (action !== "host.log" || data!["message"] !== LOCK_WAIT) return [];
-    const { client, holders } = data as { client: string; holders: readonly string[] };
+  return recordsOf(trace, "host.log").flatMap(({ at, data, timeUs }): Wait[] => {
+    if (data.message !== LOCK_WAIT) return [];
+    const { client, holders } = data as { message: string; client: string; holders: readonly string[] };
     const sentBy = (end: string | undefined): Exchange[] =>
       (byClient.get(end ?? "") ?? []).filter((each) => each.at < at);
     // A client may have sent more statements behind the one that waits.

@@ -3,7 +3,9 @@ import { lastLossIn, lostDataLines } from "./lost-data.ts";
 
 const disk = (action, path) => ({ timeUs: 1000, host: "api", action: `disk.${action}`, data: { path, result: "ok" } });
 const told = (...before) =>
-  lostDataLines([...before, disk("power-loss")], before.length).map(({ text, mark }) => `${text} <- ${mark}`);
+  lostDataLines([...before, { ...disk("power-loss"), data: { namesLost: 1 } }], before.length).map(
+    ({ text, mark }) => `${text} <- ${mark}`,
+  );
 const [WRITE, RENAME] = [disk("write", "/app/new"), disk("rename", "/app/new")];
 
 test("each change names the sync that it lacks", () => {

@@ -26,7 +26,7 @@ export function lostUpdateSteps(trace: readonly TraceRecord[], evidence: Evidenc
     places.flatMap(
       ({ host, port, timeUs }) =>
         all.find(
-          ({ record, respondedUs }) => record.host === host && record.data!["port"] === port && respondedUs >= timeUs,
+          ({ record, respondedUs }) => record.host === host && record.data.port === port && respondedUs >= timeUs,
         ) ?? [],
     );
   const { lost: first, overwriting: second } = evidence.details as LostUpdate;
@@ -55,7 +55,7 @@ export function lostUpdateSteps(trace: readonly TraceRecord[], evidence: Evidenc
 
 /** The last of the reads whose source line is closest above that of the write. */
 function nearestInSource(reads: readonly Exchange[], write: Exchange): Exchange | undefined {
-  const placeOf = ({ record }: Exchange): string[] => /^(.+?):(\d+)/.exec(String(record.data!["code"]))?.slice(1) ?? [];
+  const placeOf = ({ record }: Exchange): string[] => /^(.+?):(\d+)/.exec(record.data.code ?? "")?.slice(1) ?? [];
   const [file, line] = placeOf(write);
   const distanceOf = (read: Exchange): number => {
     const [ownFile, ownLine] = placeOf(read);

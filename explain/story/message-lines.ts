@@ -1,136 +1,167 @@
-import type { Recording } from "../reruns/recording.ts";
+/** The messages of a run as lines. A request shares its line with its reply, and a message with its copies for other hosts. */
 import { shownOf } from "../../servers/decoders.ts";
 import { mayWrite } from "../../servers/kit/statement.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
+import { isRecord } from "../../sim/trace-records.ts";
+import type { Recording } from "../reruns/recording.ts";
 import { lossReasons } from "../trace/breaks.ts";
 import { type Message, messagesOf } from "../trace/messages.ts";
 import { RPC_HELLO, withRpcCalls } from "../trace/rpc-calls.ts";
 import { brief } from "./brief.ts";
+import { changesNothing } from "./exchanges.ts";
+import type { Focus } from "./focus.ts";
 import { groupedBy } from "./habits.ts";
-import { listed, ms } from "./words.ts";
-import type { Line } from "./traffic-lines.ts";
+import { type Line, lineAt, shapeOf } from "./line.ts";
+import { listed, ms, TEXT_MAX } from "./words.ts";
 
-const REQUEST_MAX = 200;
+/** What became of the messages of a run. */
+type Fates = {
+  readonly of: (message: Message) => "lost" | "late" | null;
+  /** " (never arrives: partition)", or "" for a message that was on time. */
+  readonly text: (message: Message, subject?: string) => string;
+  readonly isLate: (message: Message, arrival: number) => boolean;
+};
+
 const HEAD_MAX = 60;
 const REPLY_MAX = 110;
 /** A message is late if it took this much longer than is usual between its hosts. */
 const LATE_US = 100_000;
 
-/** A request shares its line with its reply, and a message with its copies for other hosts. */
-export function messageLines({ outcome: { trace }, contents }: Recording, values: readonly string[]): Line[] {
+export function messageLines(
+  { outcome: { trace }, contents }: Recording,
+  { values, orderedAt }: Pick<Focus, "values"> & Partial<Focus>,
+): Line[] {
   const sent = messagesOf(trace).flatMap((message) => {
     // A `Host` program's datagram is an object, of which a long run has only the type.
-    const { content, type } = trace[message.at]!.data!;
-    const text = message.text ?? contents?.get(message.at) ?? content ?? type;
+    const { action, data } = message.record;
+    const text =
+      message.text ?? (action === "net.send" ? (contents?.get(message.at) ?? data.content ?? data.type) : null);
     return typeof text === "string" ? { ...message, text } : [];
   });
-  const tookUs = ({ at, arrivals }: Message): number => trace[arrivals[0] ?? at]!.timeUs - trace[at]!.timeUs;
-  const usualUs = new Map(
-    [...groupedBy(sent, ({ from, to }) => `${from} ${to}`)].map(([link, own]) => [link, medianOf(own.map(tookUs))]),
-  );
-  const lateUsOf = (from: string, to: string): number => LATE_US + 2 * usualUs.get(`${from} ${to}`)!;
-  const fateOf = (message: Message): "lost" | "late" | null => {
-    const { at, arrivals, from, to } = message;
-    const lateUs = lateUsOf(from, to);
-    // At the end of the run, it may only be on its way.
-    if (arrivals.length === 0) return trace.at(-1)!.timeUs - trace[at]!.timeUs > lateUs ? "lost" : null;
-    return arrivals.length > 1 || tookUs(message) > lateUs ? "late" : null;
-  };
-  const whyLost = lossReasons(trace);
-  const fateText = (message: Message, subject = ""): string => {
-    if (fateOf(message) === null) return "";
-    const times = listed(message.arrivals.map((each) => ms(trace[each]!.timeUs)));
-    return ` (${subject}${times === "" ? whyLost(message) : `arrives at ${times}`})`;
-  };
+  const fates = fatesOf(trace, sent);
   const shown = withRpcCalls(sent).filter(
-    (message) => !message.isReply && !isCeremony(trace, message, fateOf(message) === null),
+    (message) => !message.isReply && !isCeremony(message, fates.of(message) === null),
   );
   let requests = 0;
-  const copies = groupedBy(withTransactions(trace, shown), ({ at, from, text, isRequest }) =>
-    isRequest ? `${requests++}` : `${trace[at]!.timeUs} ${from} ${text}`,
+  const copies = groupedBy(withTransactions(shown), ({ record, from, text, isRequest }) =>
+    isRequest ? `${requests++}` : `${record.timeUs} ${from} ${text}`,
   );
   const latest = new Map<string, string>();
-  const briefly = (text: string, length: number, kind: string): string => {
-    const short = brief(text, length, values, latest.get(kind));
+  const briefly = (text: string, length: number, kind: string): (() => string) => {
+    const earlier = latest.get(kind);
     latest.set(kind, text);
-    return short;
+    return () => brief(text, length, values, earlier);
   };
-  // A late datagram acts long after the line of its sending.
-  const receipts = shown.flatMap(({ at: sentAt, from, to, text, arrivals }) =>
-    arrivals.flatMap((at, i): Line[] => {
-      const [{ event, timeUs, action }, sentUs] = [trace[at]!, trace[sentAt]!.timeUs];
-      if (action !== "net.deliver" || (i === 0 && timeUs - sentUs <= lateUsOf(from, to))) return [];
-      const words = `${to} receives ${brief(text!, REQUEST_MAX, values)}${i > 0 ? " again" : ""}, which ${from} sent at ${ms(sentUs)}`;
-      const facts = { data: text!, shape: `late ${shapeOf(text!)}`, isTrouble: true };
-      return [{ at, event, timeUs, hosts: [to, from], sort: "receipt", text: words, ...facts }];
+  // A late datagram acts long after the line of its sending. If the violation is one of order, every arrival matters.
+  const receipts = shown.flatMap((message) =>
+    message.arrivals.flatMap((at, i): Line | [] => {
+      const { from, to, text, record } = message;
+      const isTrouble = record.action === "net.send" && (i > 0 || fates.isLate(message, at));
+      if (!isTrouble && !orderedAt?.has(to)) return [];
+      const words = (): string =>
+        `${to} receives ${brief(text!, TEXT_MAX, values)}${i > 0 ? " again" : ""}, which ${from} sent at ${ms(record.timeUs)}`;
+      const facts = {
+        peers: [from],
+        data: text!,
+        shape: `late ${shapeOf(text!)}`,
+        changes: orderedAt?.has(to) ? to : undefined,
+      };
+      return { ...lineAt(trace, at, "receipt", ""), ...facts, words, isTrouble };
     }),
   );
-  const sendings = [...copies.values()].map((group): Line => {
-    const { at, from, text, isRequest, reply } = group[0]!;
-    const { event, timeUs, data } = trace[at]!;
-    const callers = data!["content"] === undefined ? undefined : (data!["code"] as string | undefined)?.split(" < ");
-    const sender = data!["code"] === undefined || callers ? from : `${from} (${data!["code"]})`;
-    const fates = [...group, ...(reply === null ? [] : [reply])].flatMap((each) => fateOf(each) ?? []);
-    const receivers = listed(group.map((each) => `${each.to}${group.length > 1 ? fateText(each) : ""}`));
-    const kind = shapeOf(text!.slice(0, HEAD_MAX / 2));
-    const said = briefly(text!, REQUEST_MAX, kind);
-    const answer = reply?.text?.replace(/^\S+ reply /, "");
-    const waitedUs = reply === null ? 0 : trace[reply.at]!.timeUs - trace[group[0]!.arrivals[0] ?? at]!.timeUs;
-    const replied =
-      reply === null
-        ? `${fates.length === 0 && trace.at(-1)!.timeUs - timeUs > LATE_US ? " -> no reply" : ""}`
-        : ` -> ${briefly(answer!, REPLY_MAX, `${kind} ->`)}${waitedUs > (data!["type"] === RPC_HELLO ? LATE_US / 10 : LATE_US) ? ` (the reply is sent at ${ms(trace[reply.at]!.timeUs)})` : ""}${fateText(reply, "the reply ")}`;
-    const words = isRequest
-      ? `${sender} to ${receivers}: ${said}${fateText(group[0]!)}${replied}`
-      : `${sender} sends ${said} to ${receivers}${group.length > 1 ? "" : fateText(group[0]!)}`;
-    const arrivals = [...group, reply].flatMap((each) => each?.arrivals ?? []);
-    // Scripts and commands report success and failure as 1 and 0.
-    const outcome = isRequest ? ` -> ${answer === "0" || answer === undefined ? answer : shapeOf(answer)}` : "";
-    // For bytes that are sent as a list of numbers, only the size distinguishes an empty message from a full one.
-    const sizes = text!.match(/\[(?:\d+,)+/g)?.map((list) => Math.round(Math.log2(list.split(",").length))) ?? "";
-    const exchange = `${shapeOf(text!)}${sizes}${outcome}`;
-    const isTrouble =
-      (fates.length > 0 && group.every(({ arrivals }) => arrivals.length < 2)) ||
-      (isRequest ? isError(answer ?? "") : /\berror\b/i.test(text!));
-    return {
-      at,
-      event,
-      timeUs,
-      hosts: [from, ...group.map(({ to }) => to)],
-      sort: "message",
-      text: words,
-      data: `${text} ${answer ?? ""}`,
-      // A decoded request names its sender's line if that is known. Other lines of its event sent other things.
-      ...((callers || (!isRequest && sender === from)) && { origin: { callers } }),
-      shape: `${exchange} ${[...new Set(fates)]}`,
-      exchange,
-      isChange:
-        isRequest && typeof data!["protocol"] === "string" && mayWrite(shownOf(data!["protocol"]).statement(text!)),
-      reply: answer,
-      request: {
-        head: brief(text!, HEAD_MAX, []),
-        shape: shapeOf(text!),
-        events: arrivals.map((each) => trace[each]!.event),
-      },
-      isTrouble,
-      fates,
-    };
-  });
-  return [...sendings, ...receipts];
+  return [...[...copies.values()].map((group) => sendingLine(trace, group, fates, briefly)), ...receipts];
+}
+
+function fatesOf(trace: readonly TraceRecord[], sent: readonly Message[]): Fates {
+  const usualUs = new Map<string, number>();
+  for (const [link, own] of groupedBy(sent, ({ from, to }) => `${from} ${to}`)) {
+    const timesUs = own.map(({ at, arrivals, record }) => trace[arrivals[0] ?? at]!.timeUs - record.timeUs);
+    usualUs.set(link, timesUs.sort((x, y) => x - y)[own.length >> 1]!);
+  }
+  const isLate = ({ record, from, to }: Message, arrival: number): boolean =>
+    trace[arrival]!.timeUs - record.timeUs > LATE_US + 2 * usualUs.get(`${from} ${to}`)!;
+  const of: Fates["of"] = (message) => {
+    const [first, second] = message.arrivals;
+    // At the end of the run, it may only be on its way.
+    if (first === undefined) return isLate(message, trace.length - 1) ? "lost" : null;
+    return second !== undefined || isLate(message, first) ? "late" : null;
+  };
+  const whyLost = lossReasons(trace);
+  const text: Fates["text"] = (message, subject = "") => {
+    const times = listed(message.arrivals.map((each) => ms(trace[each]!.timeUs)));
+    return of(message) === null ? "" : ` (${subject}${times === "" ? whyLost(message) : `arrives at ${times}`})`;
+  };
+  return { of, text, isLate };
+}
+
+/** `group`: a message and its copies. `briefly` cuts a text where it is like the last one of its kind. */
+function sendingLine(
+  trace: readonly TraceRecord[],
+  group: readonly Message[],
+  fatesOfRun: Fates,
+  briefly: (text: string, length: number, kind: string) => () => string,
+): Line {
+  const first = group[0]!;
+  const { at, from, to, isRequest, reply, record } = first;
+  const text = first.text!;
+  const { code } = record.data;
+  const callers = record.action === "net.send" && record.data.content !== undefined ? code?.split(" < ") : undefined;
+  const sender = code === undefined || callers ? from : `${from} (${code})`;
+  const all = reply === null ? group : [...group, reply];
+  const fates = all.flatMap((each) => fatesOfRun.of(each) ?? []);
+  const kind = shapeOf(text.slice(0, HEAD_MAX / 2));
+  const said = briefly(text, TEXT_MAX, kind);
+  const answer = reply?.text?.replace(/^\S+ reply /, "");
+  const answered = briefly(answer ?? "", REPLY_MAX, `${kind} ->`);
+  const replyText = (): string => {
+    if (reply === null)
+      return fates.length === 0 && trace.at(-1)!.timeUs - record.timeUs > LATE_US ? " -> no reply" : "";
+    const waitedUs = reply.record.timeUs - trace[first.arrivals[0] ?? at]!.timeUs;
+    const isSlow = waitedUs > (record.action === "net.send" && record.data.type === RPC_HELLO ? LATE_US / 10 : LATE_US);
+    return ` -> ${answered()}${isSlow ? ` (the reply is sent at ${ms(reply.record.timeUs)})` : ""}${fatesOfRun.text(reply, "the reply ")}`;
+  };
+  const words = (): string =>
+    isRequest
+      ? `${sender} to ${to}: ${said()}${fatesOfRun.text(first)}${replyText()}`
+      : `${sender} sends ${said()} to ${listed(group.map((each) => each.to + fatesOfRun.text(each)))}`;
+  const shape = shapeOf(text);
+  // Scripts and commands report success and failure as 1 and 0.
+  const outcome = isRequest ? ` -> ${answer === "0" || answer === undefined ? answer : shapeOf(answer)}` : "";
+  // For bytes that are sent as a list of numbers, only the size distinguishes an empty message from a full one.
+  const sizes = text.match(/\[(?:\d+,)+/g)?.map((list) => Math.round(Math.log2(list.split(",").length))) ?? "";
+  const protocol = protocolOf(first);
+  const isWrite = isRequest && protocol !== undefined && mayWrite(shownOf(protocol).statement(text));
+  const arrivals = all.flatMap((each) => each.arrivals.map((arrival) => trace[arrival]!.event));
+  return {
+    // A decoded request names its sender's line if that is known. Other lines of its event sent other things.
+    ...lineAt(trace, at, "message", "", callers || (!isRequest && sender === from) ? { callers } : undefined),
+    peers: group.map((each) => each.to),
+    words,
+    data: `${text} ${answer ?? ""}`,
+    shape: `${shape}${sizes}${outcome} ${[...new Set(fates)]}`,
+    changes: isWrite && first.arrivals.length > 0 && !changesNothing(protocol, answer ?? "") ? to : undefined,
+    isTrouble:
+      (fates.length > 0 && group.every((each) => each.arrivals.length < 2)) ||
+      (isRequest ? isError(answer ?? "") : /\berror\b/i.test(text)),
+    message: { head: () => brief(text, HEAD_MAX, []), shape, arrivals, fates, isRequest, repliedAt: reply?.at },
+  };
+}
+
+function protocolOf({ record }: Message): string | undefined {
+  return isRecord(record, "net.write") ? record.data.protocol : undefined;
 }
 
 /** The commands that Redis queues from MULTI to EXEC are one request, with the reply to EXEC. */
-function withTransactions(trace: readonly TraceRecord[], messages: readonly Message[]): Message[] {
+function withTransactions(messages: readonly Message[]): Message[] {
   const joined: Message[] = [];
   let open: Message | null = null;
+  const writeOf = ({ from, record }: Message): string => `${record.event} ${from}:${record.data.port}`;
   for (const message of messages) {
-    const { event, data } = trace[message.at]!;
-    const first = open === null ? undefined : trace[open.at]!;
-    if (first?.event === event && first.data!["connection"] === data!["connection"])
-      Object.assign(open!, message, { at: open!.at, text: `${open!.text}; ${message.text}` });
+    if (open !== null && writeOf(open) === writeOf(message))
+      Object.assign(open, message, { at: open.at, text: `${open.text}; ${message.text}` });
     else {
       joined.push({ ...message });
-      open = data!["protocol"] === "redis" && message.text === "MULTI" ? joined.at(-1)! : null;
+      open = protocolOf(message) === "redis" && message.text === "MULTI" ? joined.at(-1)! : null;
     }
     if (message.text === "EXEC" || message.text === "DISCARD") open = null;
   }
@@ -143,28 +174,11 @@ function isError(reply: string): boolean {
 }
 
 /** What a driver sends on each new connection, if it was answered. */
-function isCeremony(
-  trace: readonly TraceRecord[],
-  { at, text, isRequest, reply }: Message,
-  isOnTime: boolean,
-): boolean {
-  const { protocol } = trace[at]!.data!;
+function isCeremony(message: Message, isOnTime: boolean): boolean {
+  const { text, isRequest, reply } = message;
+  const protocol = protocolOf(message);
   if (/^\(pushed\) \[\w*subscribe,/.test(text!)) return true;
-  if (!isRequest || typeof protocol !== "string" || !isOnTime) return false;
+  if (!isRequest || protocol === undefined || !isOnTime) return false;
   if (reply?.text === "101") return true;
   return shownOf(protocol).statement(text!).role === "housekeeping" && reply !== null;
-}
-
-export function shapeOf(text: string): string {
-  const words = text.replace(/(?<=id\\?":)\\?"[^"]*"/gi, "").match(/[\w-]+/g);
-  return [...new Set(words?.filter((word) => !isId(word)))].slice(0, 24).join(" ");
-}
-
-/** A word with a digit, or with capitals where no name in camel case has them. */
-export function isId(word: string): boolean {
-  return /\d|[a-z][A-Z]{2,}[a-z].*[A-Z]|[A-Z][a-z][A-Z].*[A-Z]|^[a-z][A-Z].*[A-Z]/.test(word);
-}
-
-export function medianOf(numbers: readonly number[]): number {
-  return numbers.toSorted((x, y) => x - y)[numbers.length >> 1] ?? 0;
 }

@@ -1,10 +1,11 @@
 /**
- * The requests that the failure of a service rests on, for traffic.ts to show among its steps. The values in the violation
+ * The requests that the failure of a service rests on, which are always among its steps. The values in the violation
  * are followed back to the requests and writes that carry them, and from each write to what its host had asked just before.
  * Where no write carries them, they are writes that a fault left unfinished.
  */
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
+import { type RecordOf, recordsOf } from "../../sim/trace-records.ts";
 import { describeRecord } from "../trace/describe.ts";
 import {
   bestOf,
@@ -21,8 +22,7 @@ import { type Exchange, exchangesOf, exchangeText, idOf, isWrite, withCode } fro
 import { type Unfinished, unfinishedIn } from "./unfinished.ts";
 import { faultWindowsOf, lastCrash, nearestFault } from "./near-faults.ts";
 import { lockWaitMarks } from "./lock-waits.ts";
-import { lastLossIn, lostDataLines, mayLoseData, NOT_SYNCED } from "./lost-data.ts";
-import type { Origin } from "./sources.ts";
+import { type Finding, lastLossIn, lostDataLines, mayLoseData, NOT_SYNCED } from "./lost-data.ts";
 import { cut } from "./words.ts";
 
 export type ServiceFailure = {
@@ -32,10 +32,8 @@ export type ServiceFailure = {
   readonly end: number | null;
   readonly clients: readonly string[];
   /** The `nemesis.strike` records of the faults that the failure needs. */
-  readonly strikes: readonly TraceRecord[];
+  readonly strikes: readonly RecordOf<"nemesis.strike">[];
 };
-
-type Finding = { readonly at: number; readonly text: string; readonly mark: string; readonly origin?: Origin };
 
 export type Findings = {
   /** They are always shown. */
@@ -63,7 +61,7 @@ const LOG_LINES_MAX = 3;
 /** Null if the run has no decoded traffic. */
 export function serviceFindings(failure: ServiceFailure): Findings | null {
   const { trace, evidence, end, clients } = failure;
-  const isOfClient = ({ record }: Exchange): boolean => clients.includes(record.host!);
+  const isOfClient = ({ record }: Exchange): boolean => clients.includes(record.host);
   const isInTime = ({ at }: Exchange): boolean => at <= (end ?? trace.length);
   const all = exchangesOf(trace);
   if (!all.some(isInTime)) return null;
@@ -79,7 +77,7 @@ export function serviceFindings(failure: ServiceFailure): Findings | null {
   const writes = carriers.filter((each) => isWrite(each) && !isOfClient(each));
   const isTraced = writes.some((each) => scoreOf(each, tellingOf(weights)) > 0);
   const windows = faultWindowsOf(trace);
-  const faultNear = (each: Exchange): TraceRecord | undefined => nearestFault(windows, each);
+  const faultNear = (each: Exchange): ReturnType<typeof nearestFault> => nearestFault(windows, each);
   // The requests after the faults also show what is usual.
   const unfinished = unfinishedIn(
     served.filter((each) => !isOfClient(each)),
@@ -123,7 +121,7 @@ export function serviceFindings(failure: ServiceFailure): Findings | null {
     steps: [...requests, ...lossLines(failure, losses), ...logLines(failure, weights, chosen)].sort(
       (x, y) => x.at - y.at,
     ),
-    faults: [...new Set([...losses, ...near].map(({ data }) => Number(data!["fault"])))],
+    faults: [...new Set([...losses, ...near].map(({ data }) => data.fault))],
     values,
     bystanders: new Set(all.flatMap((each) => (eligible.has(each) ? [] : each.at))),
   };
@@ -134,14 +132,14 @@ function tellingOf(weights: Weights): Weights {
 }
 
 function unfinishedMark({ usual }: Unfinished): string {
-  const { code } = usual.record.data!;
+  const { code } = usual.record.data;
   return `${UNFINISHED} ${usual.request.split(" ")[0]!.toUpperCase()}${code === undefined ? "" : ` (${code})`}`;
 }
 
 /** The last request to the host of a write that did not succeed. */
 function requestOf(write: Exchange, requests: readonly Exchange[]): Exchange[] {
   const isOpen = (each: Exchange): boolean => isWrite(each) && !/^[23]/.test(each.response ?? "");
-  const earlier = requests.filter(({ at, record }) => at < write.at && record.data!["to"] === write.record.host);
+  const earlier = requests.filter(({ at, record }) => at < write.at && record.data.to === write.record.host);
   return earlier.filter((each) => isOpen(each) && !isOfOtherRequest(each, write)).slice(-1);
 }
 
@@ -186,37 +184,37 @@ function isOfOtherRequest(earlier: Exchange, write: Exchange): boolean {
 }
 
 /** What a power loss could take from the hosts of these faults. */
-function lossLines({ trace, strikes, end }: ServiceFailure, losses: readonly TraceRecord[]): Finding[] {
-  const struck = new Set([...strikes, ...losses].flatMap(({ data }) => data!["hosts"] ?? []));
-  return trace.slice(0, end ?? trace.length).flatMap((record, at): Finding[] => {
-    const { action, host, data = {} } = record;
+function lossLines({ trace, strikes, end }: ServiceFailure, losses: ServiceFailure["strikes"]): Finding[] {
+  const struck = new Set([...strikes, ...losses].flatMap(({ data }) => data.hosts ?? []));
+  return recordsOf(trace.slice(0, end ?? trace.length), "disk.power-loss", "disk.interrupted").flatMap((record) => {
+    const { at, action, host, data } = record;
     if (!struck.has(host)) return [];
     if (action === "disk.power-loss") return lostDataLines(trace, at);
-    const isCut = action === "disk.interrupted" && /^(?:write|append|sync)$/.test(`${data["operation"]}`);
-    return isCut && mayLoseData([record]) ? [{ at, text: `${host} ${describeRecord(record)}`, mark: NOT_SYNCED }] : [];
+    const isCut = /^(?:write|append|sync)$/.test(data.operation);
+    return isCut && mayLoseData([data]) ? [{ at, text: `${host} ${describeRecord(record)}`, mark: NOT_SYNCED }] : [];
   });
 }
 
-/** Log lines with a value of the violation, keys of the chosen requests that expired, and the last error messages. */
+/** Log lines with a value of the violation, those of Redis with a key of the chosen requests, and the last error messages. */
 function logLines({ trace, end }: ServiceFailure, weights: Weights, chosen: readonly Exchange[]): Finding[] {
   if (chosen.length === 0) return [];
   const from = Math.min(...chosen.map(({ at }) => at));
   const last = chosen.reduce((x, y) => (y.at > x.at ? y : x), chosen[0]!);
   const until = weights.size === 0 ? (end ?? trace.length) : last.at;
+  const prints = recordsOf(trace.slice(0, end ?? trace.length), "host.print").filter(({ at }) => at >= from);
   // How the program took it that its last request failed.
-  const isComplaint = ({ action, host }: TraceRecord, at: number): boolean =>
-    at > last.at && action === "host.print" && host === last.record.host;
-  const complaint = last.response === null ? trace.findIndex(isComplaint) : -1;
-  const keys = new Set(chosen.flatMap(({ request }) => request.split(" ")));
+  const complaint = last.response === null && prints.find(({ at, host }) => at > last.at && host === last.record.host);
+  const keys = chosen.flatMap(({ protocol, record, request }) =>
+    protocol === "redis" ? `${record.data.to} ${request.split(" ")[1]}` : [],
+  );
   const telling = [...tellingOf(weights).keys()];
-  const lines = trace.slice(0, end ?? trace.length).flatMap((record, at): Finding[] => {
-    if (record.action !== "host.print" || at < from) return [];
-    const text = String(record.data!["text"]);
+  const lines = prints.flatMap((record): Finding[] => {
+    const { at, host } = record;
+    const { text, stream } = record.data;
     const words = wordsIn(text);
-    const isExpiry = at <= until && keys.has(/^Key (.+) has expired\.$/.exec(text)?.[1] ?? "");
-    const isError =
-      (at <= until || at === complaint) && record.data!["stream"] === "stderr" && !/^\s|\] LOG: /.test(text);
-    return isExpiry || isError || telling.some((value) => words.has(value))
+    const isOfKey = at <= until && text.split(" ").some((word) => keys.includes(`${host} ${word}`));
+    const isError = (at <= until || record === complaint) && stream === "stderr" && !/^\s|\] LOG: /.test(text);
+    return isOfKey || isError || telling.some((value) => words.has(value))
       ? [{ at, text: cut(`${record.host} ${describeRecord(record)}`, 160), mark: "", origin: {} }]
       : [];
   });

@@ -64,7 +64,7 @@ export function waitingLines(
   const waiting = [...operations.values()].flatMap((own) => {
     const done = own.findLastIndex(({ operation }) => operation!.action === "client.ok");
     const { host, operation } = own.at(-1)!;
-    const { f, key } = operation!.data!;
+    const { f, key } = operation!.data;
     return done === own.length - 1 ? [] : [{ host, what: key === undefined ? `${f}` : `${f} ${key}` }];
   });
   return [

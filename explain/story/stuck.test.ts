@@ -9,7 +9,7 @@ const OWN_CLOSE = ["db", "net.segment", { from: "c1", segment: "fin", fromPort: 
 function told(...records) {
   const trace = records.map(([host, action, data], event) => ({ host, action, data, event, timeUs: 1000 * event }));
   const outcome = { trace: [...trace, { host: null, action: "end", timeUs: 1e6 }] };
-  return stuckLines({ outcome }, new Set(["c1"])).map(({ text }) => text);
+  return stuckLines({ outcome }, new Set(["c1"]));
 }
 
 test("a host waits for a reply only while its connection is open, and has given up only if it does not connect again", () => {
@@ -24,7 +24,7 @@ test("the goroutines of all hosts are ranked together, the unusual ones first", 
   const idle = { count: 1, state: "select", calls: ["run"] };
   const waiting = new Map(Object.entries({ n1: [idle], n2: [idle], n3: [idle, { ...idle, calls: ["apply"] }] }));
   const recording = { outcome: { trace: [{ action: "end", timeUs: 1 }] }, waiting };
-  expect(stuckLines(recording, new Set(["n1"])).map(({ text }) => text)).toEqual([
+  expect(stuckLines(recording, new Set(["n1"]))).toEqual([
     "n3 has 1 goroutine in select: apply",
     "n1, n2, n3 have 3 goroutines in select: run",
   ]);

@@ -2,7 +2,7 @@
 import type { Waiting } from "../../runtime/library-calls.ts";
 import { counted } from "../../runtime/numbers.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
-import type { StoryLine } from "../reruns/explain.ts";
+import { recordsOf } from "../../sim/trace-records.ts";
 import type { Recording } from "../reruns/recording.ts";
 import { type Message, messagesOf } from "../trace/messages.ts";
 import { groupedBy } from "./habits.ts";
@@ -19,33 +19,41 @@ const IDLE = /^(?:select|IO wait|sleep|chan receive)$/;
 export function stuckLines(
   { outcome: { trace }, waiting = new Map() }: Recording,
   named: ReadonlySet<string>,
-): StoryLine[] {
+): string[] {
   const messages = messagesOf(trace);
-  const texts = [
+  return [
     ...[...named].slice(0, HOSTS_MAX).flatMap((host) => connectionTexts(host, trace, messages)),
     ...goroutineTexts(waiting, named),
   ];
-  return texts.map((text) => ({ part: "end", text, step: null }));
 }
 
 function connectionTexts(host: string, trace: readonly TraceRecord[], messages: readonly Message[]): string[] {
   const booted = trace.findLastIndex((record) => record.host === host && record.action === "host.boot");
   const oldUs = trace.at(-1)!.timeUs * (1 - RECENT_SHARE);
-  const own = trace.slice(Math.max(0, booted)).filter((record) => record.host === host);
-  const dialed = own.filter(
-    ({ action, data }) => action === "net.refused" || (action === "net.open" && !data!["isAccepted"]),
+  const records = recordsOf(
+    trace.slice(Math.max(0, booted)),
+    "net.refused",
+    "net.open",
+    "net.end",
+    "net.close",
+    "net.segment",
+    "net.drop",
   );
+  const dialed = records
+    .filter((each) => each.action === "net.refused" || each.action === "net.open")
+    .filter((each) => each.host === host && !(each.action === "net.open" && each.data.isAccepted));
   // The trace has a host's own close only as the segment that it sends.
-  const closings = trace.slice(Math.max(0, booted)).flatMap((record) => {
-    const { action, data = {} } = record;
-    if (/^net\.(end|close)$/.test(action)) return record.host === host ? { record, port: data["port"] } : [];
-    const isOwn = (action === "net.segment" ? data["from"] : record.host) === host;
-    return isOwn && /^(fin|rst)$/.test(String(data["segment"])) ? { record, port: data["fromPort"] } : [];
+  const closings = records.flatMap((record) => {
+    const { action, data } = record;
+    if (action === "net.end" || action === "net.close") return record.host === host ? { record, port: data.port } : [];
+    if (action !== "net.segment" && action !== "net.drop") return [];
+    const isOwn = (action === "net.segment" ? data.from : record.host) === host;
+    return isOwn && (data.segment === "fin" || data.segment === "rst") ? { record, port: data.fromPort } : [];
   });
   const endOf = (port: unknown, sinceUs: number): TraceRecord | undefined =>
     closings.find((each) => each.port === port && each.record.timeUs >= sinceUs)?.record;
-  const lost = [...groupedBy(dialed, ({ data }) => `${data!["peer"]}`)].flatMap(([peer, all]) => {
-    const ends = all.map((each) => (each.action === "net.refused" ? each : endOf(each.data!["port"], each.timeUs)));
+  const lost = [...groupedBy(dialed, ({ data }) => data.peer)].flatMap(([peer, all]) => {
+    const ends = all.map((each) => (each.action === "net.refused" ? each : endOf(each.data.port, each.timeUs)));
     const ended = ends.filter((each) => each !== undefined).sort((x, y) => x.timeUs - y.timeUs);
     const last = ended.at(-1);
     if (last === undefined || last.timeUs > oldUs || last.timeUs < all.at(-1)!.timeUs) return [];
@@ -54,13 +62,13 @@ function connectionTexts(host: string, trace: readonly TraceRecord[], messages: 
     const open = ends.length === ended.length ? "" : ` (${counted(ends.length - ended.length, "other")} still open)`;
     return `${host} ${what} at ${ms(last.timeUs)} (#${last.event}), and has not tried to connect again${open}`;
   });
-  const unanswered = messages.findLast(({ at, from, isRequest, reply }) => {
+  const unanswered = messages.findLast(({ at, record, from, isRequest, reply }) => {
     if (from !== host || at < booted || !isRequest || (reply?.arrivals.length ?? 0) > 0) return false;
-    return trace[at]!.timeUs <= oldUs && endOf(trace[at]!.data!["port"], trace[at]!.timeUs) === undefined;
+    return record.timeUs <= oldUs && endOf(record.data.port, record.timeUs) === undefined;
   });
   if (unanswered === undefined) return lost;
-  const { at, to, text } = unanswered;
-  const since = `${ms(trace[at]!.timeUs)} (#${trace[at]!.event})`;
+  const { record, to, text } = unanswered;
+  const since = `${ms(record.timeUs)} (#${record.event})`;
   return [...lost, `${host} has waited since ${since} for the reply of ${to} to ${cut(text!, REQUEST_MAX)}`];
 }
 

@@ -1,18 +1,19 @@
-/** The values that sentences give to objects: when each last changed, and what it is at the end. */
-import type { Sentence } from "../../run/definition/sentences.ts";
+/** The values that sentences have given to the objects of a violation by the end of the run. */
+import type { Evidence } from "../../checkers/verdict.ts";
+import type { TraceRecord } from "../../sim/trace.ts";
+import { recordsOf } from "../../sim/trace-records.ts";
+import type { Focus } from "./focus.ts";
 import { groupedBy } from "./habits.ts";
+import type { Line } from "./line.ts";
 import { cut, listed, ms } from "./words.ts";
 
-export type Valued = Sentence & { readonly host: string; readonly timeUs: number; readonly label: string };
-
-/** The values of one object at one host. */
-export type Track<T> = {
+/** `isStale`: the host has stopped since it got this value. */
+type Held = {
   readonly object: string;
   readonly host: string;
-  /** The sentences that changed the value, in order. */
-  readonly changes: T[];
-  /** The host has stopped since the last of them. */
-  isStale: boolean;
+  readonly value: string;
+  readonly timeUs: number;
+  readonly isStale: boolean;
 };
 
 const OBJECTS_MAX = 6;
@@ -20,57 +21,50 @@ const GROUPS_MAX = 5;
 const LINES_MAX = 12;
 const VALUE_MAX = 260;
 
-/** `lines` are in the order of the run. */
-export function tracksOf<T extends Valued>(lines: readonly T[]): readonly Track<T>[] {
-  const tracks = new Map<string, Track<T>>();
-  for (const line of lines) {
-    const { host, label, values = {} } = line;
-    if (/^host\.(kill|power-loss)$/.test(label))
-      for (const track of tracks.values()) track.isStale ||= track.host === host;
-    for (const [object, value] of Object.entries(values)) {
-      const track = tracks.get(`${host} ${object}`) ?? { object, host, changes: [], isStale: false };
-      tracks.set(`${host} ${object}`, track);
-      if (track.isStale || finalValue(track) !== value) track.changes.push(line);
-      track.isStale = false;
-    }
-  }
-  return [...tracks.values()];
-}
-
-/**
- * The tracks of these objects, in their order. "breaker of b1" belongs to "b1". Unless the names are complete and one has
- * a value, the objects of which a host has only one follow: those without a number or a quoted name.
- */
-export function tracksAbout<T>(
-  tracks: readonly Track<T>[],
-  names: readonly string[],
-  isComplete: boolean,
-): readonly Track<T>[] {
-  const objects = [...new Set(tracks.map(({ object }) => object))];
-  const named = names.flatMap((name) => objects.filter((object) => object === name || object.endsWith(` of ${name}`)));
-  const chosen = new Set([
-    ...named,
-    ...(isComplete && named.length > 0 ? [] : objects.filter((object) => !/[\d"]/.test(object))),
-  ]);
-  return [...chosen].slice(0, OBJECTS_MAX).flatMap((name) => tracks.filter(({ object }) => object === name));
-}
-
 /** "log at n1, n2: entries 1-5 (since 12.000 ms)". Hosts with the same value share a line. */
-export function finalLines(tracks: readonly Track<Valued>[]): readonly string[] {
-  return [...groupedBy(tracks, ({ object }) => object)]
-    .flatMap(([object, all]) =>
-      [...groupedBy(all, (track) => `${track.isStale} ${finalValue(track)}`).values()]
-        .slice(0, GROUPS_MAX)
-        .map((same) => {
-          const since = `since ${ms(Math.max(...same.map(({ changes }) => changes.at(-1)!.timeUs)))}`;
-          const when = same[0]!.isStale ? `${since}, until it stopped` : since;
-          const hosts = listed(same.map(({ host }) => host));
-          return `${object} at ${hosts}: ${cut(finalValue(same[0]!)!, VALUE_MAX)} (${when})`;
-        }),
-    )
+export function finalLines(
+  trace: readonly TraceRecord[],
+  lines: readonly Line[],
+  { values, hosts, until }: Focus,
+  { about, proof }: Evidence,
+  answerers: ReadonlySet<string>,
+): readonly string[] {
+  const isStalled = until === trace.length;
+  const all = heldAfter(trace.slice(0, until), lines).filter(
+    ({ host }) => isStalled || answerers.has(host) || hosts.has(host),
+  );
+  const objects = [...new Set(all.map(({ object }) => object))];
+  // "breaker of b1" belongs to "b1".
+  const named = [...(about ?? []), ...values].flatMap((name) =>
+    objects.filter((object) => object === name || object.endsWith(` of ${name}`)),
+  );
+  // A host has only one of each object without a number or a quoted name, so that may be meant too.
+  const isComplete = about !== undefined && proof.length === 0 && named.length > 0;
+  const chosen = new Set([...named, ...(isComplete ? [] : objects.filter((object) => !/[\d"]/.test(object)))]);
+  return [...chosen]
+    .slice(0, OBJECTS_MAX)
+    .flatMap((name) => {
+      const groups = groupedBy(
+        all.filter(({ object }) => object === name),
+        ({ isStale, value }) => `${isStale} ${value}`,
+      );
+      return [...groups.values()].slice(0, GROUPS_MAX).map((same) => {
+        const since = `since ${ms(Math.max(...same.map(({ timeUs }) => timeUs)))}${same[0]!.isStale ? ", until it stopped" : ""}`;
+        return `${name} at ${listed(same.map(({ host }) => host))}: ${cut(same[0]!.value, VALUE_MAX)} (${since})`;
+      });
+    })
     .slice(0, LINES_MAX);
 }
 
-function finalValue({ object, changes }: Track<Valued>): string | undefined {
-  return changes.at(-1)?.values?.[object];
+function heldAfter(trace: readonly TraceRecord[], lines: readonly Line[]): Held[] {
+  const stops = recordsOf(trace, "host.kill", "host.power-loss");
+  const held = new Map<string, Held>();
+  for (const { at, host, timeUs, sentence } of lines.filter((line) => line.at < trace.length))
+    for (const [object, value] of Object.entries(sentence?.values ?? {})) {
+      const before = held.get(`${host} ${object}`);
+      const isStale = stops.some((stop) => stop.host === host && stop.at > at);
+      if (before?.value !== value || before.isStale !== isStale)
+        held.set(`${host} ${object}`, { object, host, value, timeUs, isStale });
+    }
+  return [...held.values()];
 }

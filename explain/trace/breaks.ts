@@ -1,6 +1,7 @@
 /** Why a message never arrived, and which connections replace one that ended. */
 import type { DropReason } from "../../sim/net/wire.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
+import { type DataOf, recordsOf } from "../../sim/trace-records.ts";
 import type { Message } from "./messages.ts";
 
 const DROPS: { readonly [reason in DropReason]: string } = {
@@ -16,47 +17,59 @@ const DROPS: { readonly [reason in DropReason]: string } = {
   choice: "message fault",
   broken: "broken connection",
 };
-const CRASH = /^host\.(kill|power-loss)$/;
 /** A host that ends more connections with a peer, and writes little on each, opens one for each request. */
 const PER_REQUEST = { endsMin: 3, writesMax: 3 } as const;
 
 /** Returns the function that words the reason. A connection resends what is dropped, so there it also names its end. */
 export function lossReasons(trace: readonly TraceRecord[]): (message: Message) => string {
-  const breaks = trace.flatMap((record, at) =>
-    /^net\.(drop|close|blackhole|segment)$/.test(record.action) || CRASH.test(record.action) ? { ...record, at } : [],
+  const breaks = recordsOf(
+    trace,
+    "net.drop",
+    "net.close",
+    "net.blackhole",
+    "net.segment",
+    "host.kill",
+    "host.power-loss",
   );
-  return ({ at, from, to }) => {
-    const { action, data: sent } = trace[at]!;
-    const isStream = action === "net.write";
+  return ({ at, record: sent, from, to, isBegun }) => {
+    if (sent.action === "net.send") {
+      const { ordinal } = sent.data;
+      const isOwn = (data: DataOf<"net.drop">): boolean => data.to === to && data.ordinal === ordinal && !data.segment;
+      const drop = breaks.find(
+        (each) => each.at > at && each.host === from && each.action === "net.drop" && isOwn(each.data),
+      );
+      return drop?.action === "net.drop" ? `never arrives: ${DROPS[drop.data.reason]}` : `is never read by ${to}`;
+    }
+    const { port, peerPort, position } = sent.data;
     const causes = new Set<string>();
     let isReceived = false;
-    for (const { at: place, action, host, data = {} } of breaks) {
+    for (const { at: place, action, host, data } of breaks) {
       if (host !== from && host !== to) continue;
-      const [own, other] = host === from ? ["port", "peerPort"] : ["peerPort", "port"];
-      const isOfConnection = isStream && data[own] === sent!["port"] && data[other] === sent!["peerPort"];
+      const isOfConnection =
+        (action === "net.close" || action === "net.blackhole") &&
+        `${data.port} ${data.peerPort}` === (host === from ? `${port} ${peerPort}` : `${peerPort} ${port}`);
       if (action === "net.blackhole" && isOfConnection) causes.add("blackhole");
       if (place < at) continue;
       if (action === "net.segment") {
         // The first sequence number is that of the SYN.
-        const isOwn = host === from && data["port"] === sent!["port"] && data["fromPort"] === sent!["peerPort"];
-        if (isStream && isOwn && !isReceived && Number(data["ack"]) > Number(sent!["position"])) {
-          isReceived = true;
-          causes.clear();
-        }
+        if (isReceived || host !== from || data.port !== port || data.fromPort !== peerPort || data.ack <= position)
+          continue;
+        isReceived = true;
+        causes.clear();
       } else if (action === "net.drop") {
-        const isOwn = isStream ? data["fromPort"] === sent!["port"] : data["ordinal"] === sent!["ordinal"];
-        if (host !== from || data["to"] !== to || "segment" in data !== isStream || !isOwn || isReceived) continue;
-        if (data["reason"] !== "broken") causes.add(DROPS[data["reason"] as DropReason]);
-        if (!isStream) break;
-      } else if (isStream && (CRASH.test(action) || (action === "net.close" && isOfConnection))) {
-        const how = data["error"] === "ECONNRESET" ? "is reset" : "ends";
-        if (!causes.has("blackhole")) causes.add(CRASH.test(action) ? `${host} crashes` : `its connection ${how}`);
+        const isOwn = host === from && data.to === to && data.fromPort === port;
+        if (isOwn && !isReceived && data.reason !== "broken") causes.add(DROPS[data.reason]);
+      } else if (action !== "net.blackhole" && (action !== "net.close" || isOfConnection)) {
+        const end = `its connection ${data.error === "ECONNRESET" ? "is reset" : "ends"}`;
+        if (!causes.has("blackhole")) causes.add(action === "net.close" ? end : `${host} crashes`);
         break;
       }
     }
-    const why = [...causes].slice(-2).join(", then ");
-    if (why === "") return `is never read by ${to}`;
-    return isReceived ? `arrives, but is never read by ${to}: ${why}` : `never arrives: ${why}`;
+    const why = causes.size === 0 ? "" : `: ${[...causes].slice(-2).join(", then ")}`;
+    if (isReceived && (isBegun || why !== ""))
+      return `arrives, but is ${isBegun ? "only partly" : "never"} read by ${to}${why}`;
+    if (isBegun) return `arrives only in part${why}`;
+    return why === "" ? `is never read by ${to}` : `never arrives${why}`;
   };
 }
 
@@ -64,14 +77,19 @@ export function lossReasons(trace: readonly TraceRecord[]): (message: Message) =
 export function reconnectionsIn(trace: readonly TraceRecord[]): ReadonlyMap<number, number> {
   const found = new Map<number, number>();
   type Link = { readonly open: Set<unknown>; readonly endsUs: number[]; readonly again: number[]; writes: number };
-  const [current, all] = [new Map<string, Link>(), new Set<Link>()];
-  for (const [at, { action, host, timeUs, data = {} }] of trace.entries()) {
-    if (action === "host.boot") for (const key of current.keys()) if (key.startsWith(`${host} `)) current.delete(key);
-    const key = `${host} ${data["peer"] ?? data["to"]}:${data["peerPort"]}`;
-    if (action === "net.open" && data["isAccepted"] !== true) {
+  const current = new Map<string, Link>();
+  const all = new Set<Link>();
+  const records = recordsOf(trace, "host.boot", "net.open", "net.write", "net.end", "net.close");
+  for (const { at, action, host, timeUs, data } of records) {
+    if (action === "host.boot") {
+      for (const key of current.keys()) if (key.startsWith(`${host} `)) current.delete(key);
+      continue;
+    }
+    const key = `${host} ${action === "net.write" ? data.to : data.peer}:${data.peerPort}`;
+    if (action === "net.open" && !data.isAccepted) {
       const link = current.get(key) ?? { open: new Set(), endsUs: [], again: [], writes: 0 };
       all.add(current.set(key, link).get(key)!);
-      link.open.add(data["port"]);
+      link.open.add(data.port);
       if (link.endsUs.length === 0) continue;
       link.again.push(at);
       found.set(at, link.endsUs.pop()!);
@@ -79,7 +97,7 @@ export function reconnectionsIn(trace: readonly TraceRecord[]): ReadonlyMap<numb
     const link = current.get(key);
     if (link === undefined) continue;
     if (action === "net.write") link.writes++;
-    if (/^net\.(end|close)$/.test(action) && link.open.delete(data["port"])) link.endsUs.push(timeUs);
+    else if (action !== "net.open" && link.open.delete(data.port)) link.endsUs.push(timeUs);
   }
   for (const { again, writes } of all)
     if (again.length >= PER_REQUEST.endsMin && writes <= PER_REQUEST.writesMax * (again.length + 1))

@@ -1,5 +1,6 @@
 /** Which of the calls that a client began together sent a message. They share their events, so causes cannot show it. */
 import type { TraceRecord } from "../../sim/trace.ts";
+import { typed } from "../../sim/trace-records.ts";
 
 /** `owners`: by word, the index of the only call whose key or value has it; -1 if several have it. */
 type Group = { readonly event: number; readonly owners: Map<string, number>; size: number };
@@ -11,25 +12,28 @@ type Group = { readonly event: number; readonly owners: Map<string, number>; siz
 export function concurrentSendsOf(trace: readonly TraceRecord[]): ReadonlyMap<number, number> {
   const found = new Map<number, number>();
   const groups = new Map<string | null, Group>();
-  const argumentsOf = (at: number): string[] => wordsOf([trace[at]!.data!["key"], trace[at]!.data!["value"]]);
-  let [latest, sends]: [number, number[]] = [-1, []];
-  for (const [at, { action, host, event, data }] of trace.entries()) {
+  const argumentsOf = new Map<number, string[]>();
+  let latest = -1;
+  let sends: number[] = [];
+  for (const [at, { action, host, event, data }] of typed(trace).entries()) {
     if (action === "client.invoke") {
       if (groups.get(host)?.event === event) for (const send of sends) found.set(send, latest);
       else groups.set(host, { event, owners: new Map(), size: 0 });
       const group = groups.get(host)!;
       group.size++;
-      for (const word of argumentsOf(at)) group.owners.set(word, group.owners.has(word) ? -1 : at);
-      [latest, sends] = [at, []];
+      argumentsOf.set(at, wordsOf([data.key, data.value]));
+      for (const word of argumentsOf.get(at)!) group.owners.set(word, group.owners.has(word) ? -1 : at);
+      latest = at;
+      sends = [];
     } else if (action === "net.send" || action === "net.write") {
       sends.push(at);
       const group = groups.get(host);
       if (group === undefined || group.size === 1) continue;
-      const words = wordsOf([data!["content"], data!["messages"], data!["requests"]]);
+      const words = wordsOf([data.messages, action === "net.send" ? data.content : data.requests]);
       // A bare number may as well be a counter of the protocol.
       const owners = words.filter((word) => /\D/.test(word)).map((word) => group.owners.get(word) ?? -1);
       const [call = -1, other] = new Set(owners.filter((owner) => owner >= 0));
-      const isCertain = call >= 0 && other === undefined && argumentsOf(call).every((word) => words.includes(word));
+      const isCertain = other === undefined && argumentsOf.get(call)?.every((word) => words.includes(word));
       found.set(at, isCertain ? call : -1);
     }
   }

@@ -2,20 +2,20 @@
 import { show } from "../../checkers/history.ts";
 import { STALL, SQLITE } from "../../runtime/undecided.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
+import type { Action, DataOf } from "../../sim/trace-records.ts";
 import { counted } from "../../runtime/numbers.ts";
 
 type Data = { readonly [key: string]: unknown };
 
 const DROP_REASONS: { readonly [reason: string]: string } = { choice: "message fault", broken: "broken connection" };
 
-const WORDS: { readonly [action: string]: (data: Data, host: string | null) => string } = {
+const WORDS: { readonly [A in Action]?: (data: DataOf<A>, host: string | null) => string } = {
   "net.send": ({ type, to, content, messages }) =>
     messages !== undefined
       ? `sends ${messages} to ${to}`
-      : `sends ${type} to ${to}${content === undefined ? "" : ` ${shortened(String(content))}`}`,
+      : `sends ${type} to ${to}${content === undefined ? "" : ` ${shortened(content)}`}`,
   "net.deliver": ({ type, from, isCopy }) => `receives ${type} from ${from}${isCopy === true ? " (duplicate)" : ""}`,
-  "net.drop": ({ type, to, reason }) =>
-    `loses ${message(type)} to ${to}${because(DROP_REASONS[String(reason)] ?? reason)}`,
+  "net.drop": ({ type, to, reason }) => `loses ${message(type)} to ${to}${because(DROP_REASONS[reason] ?? reason)}`,
   "net.reset": ({ peer }) => `has its connection to ${peer} reset`,
   "net.blackhole": ({ peer }) => `loses its connection to ${peer} without notice`,
   "net.segment": ({ segment, from, length }) =>
@@ -32,15 +32,15 @@ const WORDS: { readonly [action: string]: (data: Data, host: string | null) => s
         ? `aborts its connection with ${peer}`
         : `loses its connection with ${peer} (${error})`,
   "net.write": ({ to, length, requests, responses, messages, code }) => {
-    const texts = (requests ?? responses) as readonly string[] | undefined;
-    const others = (messages as readonly string[] | undefined)?.join("; ");
+    const texts = requests ?? responses;
+    const others = messages?.join("; ");
     if (texts === undefined) return `sends ${others ?? `${length} bytes`} to ${to}`;
     const from = requests === undefined || code === undefined ? "" : ` (${code})`;
     return `${requests === undefined ? "answers" : "asks"} ${to}${from}: ${texts.join("; ")}${others === undefined ? "" : `; ${others}`}`;
   },
-  "net.late": ({ type, to, afterUs }) => `has ${message(type)} to ${to} delayed for ${Number(afterUs) / 1000} ms`,
+  "net.late": ({ type, to, afterUs }) => `has ${message(type)} to ${to} delayed for ${afterUs / 1000} ms`,
   "net.hold": ({ to }) => `has a packet to ${to} queued`,
-  "disk.write": (data) => `writes ${data["length"]} bytes to ${fileIn(data)}`,
+  "disk.write": (data) => `writes ${data.length} bytes to ${fileIn(data)}`,
   "disk.sync": (data) => `syncs ${fileIn(data)}`,
   "disk.syncDir": (data) => `syncs the directory ${fileIn(data)}`,
   "disk.open": (data) => `opens ${fileIn(data)}`,
@@ -51,7 +51,7 @@ const WORDS: { readonly [action: string]: (data: Data, host: string | null) => s
   "disk.harm": ({ kind, what }) => `has disk fault ${kind}: ${what}`,
   "client.invoke": (data) => `invokes ${operation(data)}`,
   "client.ok": (data) =>
-    `completes ${operation(data)}${data["value"] === null && data["result"] === undefined ? " -> null" : ""}`,
+    `completes ${operation(data)}${data.value === null && data.result === undefined ? " -> null" : ""}`,
   "client.fail": (data) => `fails ${operation(data)}`,
   "client.info": (data) => `has no known outcome for ${operation(data)}`,
   "host.boot": ({ incarnation, version }) => {
@@ -62,7 +62,7 @@ const WORDS: { readonly [action: string]: (data: Data, host: string | null) => s
   "host.kill": ({ reason, error }) => `is killed${because(error === undefined ? reason : `uncaught ${error}`)}`,
   "host.power-loss": ({ reason }) => `loses power${because(reason)}`,
   "host.pause": () => "is paused",
-  "host.resume": ({ waited }) => `resumes (${counted(Number(waited), "queued event")})`,
+  "host.resume": ({ waited }) => `resumes (${counted(waited, "queued event")})`,
   "host.wipe": () => "has its disk wiped",
   "host.log": ({ message, ...details }) => {
     const { protocol, to, requests, responses, code } = details;
@@ -75,7 +75,7 @@ const WORDS: { readonly [action: string]: (data: Data, host: string | null) => s
   "host.print": ({ text }) => `prints: ${text}`,
   "host.observe": ({ observed, ...fields }) => `reports ${observed}${rest(fields)}`,
   "nemesis.strike": ({ kind, hosts, links }) => `injects ${kind}${targets(hosts, links)}`,
-  "nemesis.heal": ({ kind, effects }) => `ends ${kind} (${counted(Number(effects), "effect")})`,
+  "nemesis.heal": ({ kind, effects }) => `ends ${kind} (${counted(effects, "effect")})`,
   "nemesis.effect": ({ kind }, host) => (host === null ? `applies ${kind}` : `is affected by ${kind}`),
   "property.violated": ({ property }) => `violates ${property ?? "the property"}`,
   "nemesis.quarantine": () => "is quarantined: nothing that it sends arrives",
@@ -88,7 +88,7 @@ const WORDS: { readonly [action: string]: (data: Data, host: string | null) => s
 
 export function describeRecord(record: TraceRecord): string {
   const data: Data = record.data ?? {};
-  const words = WORDS[record.action];
+  const words = WORDS[record.action as Action] as ((data: Data, host: string | null) => string) | undefined;
   if (words !== undefined) return words(data, record.host);
   const { path, result, ...others } = data;
   const outcome = result === undefined || result === "ok" ? "" : ` -> ${result}`;

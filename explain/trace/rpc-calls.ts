@@ -4,6 +4,13 @@ import type { Message } from "./messages.ts";
 /** The type of the first datagram of a call, which is sent from the caller's own stack. */
 export const RPC_HELLO = "rpc-hello";
 
+const HANDSHAKE: readonly unknown[] = [RPC_HELLO, "rpc-ticket"];
+
+/** The type of a datagram, or null if it has none of the program's choosing. */
+export function ownType({ type = null }: { readonly type?: string | null }): string | null {
+  return HANDSHAKE.includes(type) ? null : type;
+}
+
 /** A long datagram has lost its middle, so this is not parsed as JSON. */
 const DATAGRAM = /^\{"type":"([^"]*)",(?:"(args|value|error)":(.*),)?"id":"([\d.]+)"(?:,"ticket":\[[\d,]*\])?\}$/s;
 
@@ -18,7 +25,7 @@ export function withRpcCalls(messages: readonly Message[]): Message[] {
     // The name of a call is sent only once its handshake has succeeded.
     if (call === undefined && type === RPC_HELLO)
       return calls.set(key, { ...message, text: "a call", arrivals: [], isRequest: true }).get(key)!;
-    if (/^rpc-(hello|ticket)$/.test(type ?? message.text!)) return [];
+    if (HANDSHAKE.includes(type ?? message.text)) return [];
     if (call === undefined) return message;
     const text = field === "error" ? `error ${json.replace(/,"code":"\w+"$/, "")}` : json;
     if (field === "args") Object.assign(call, { text: `${type}(${json.slice(1, -1)})` });

@@ -34,7 +34,10 @@ export function demandInput(scenario: Scenario, input: RunInput, places: InputPl
 /** Errors of settings, plans and workloads become errors of usage that name their place; others stay as they are. */
 export function asUsageError(error: unknown, places: InputPlaces): unknown {
   if (error instanceof SettingError) return new UsageError(`${places.settings}: ${error.message}`);
-  if (error instanceof PlanError) return new UsageError(error.message.replace(/^plan\.json/, () => places.plan));
+  if (error instanceof PlanError) {
+    const source = error.source === "plan.json" ? places.plan : error.source;
+    return new UsageError([source, error.path, error.problem].filter(Boolean).join(": "));
+  }
   if (error instanceof WorkloadError && places.workload !== undefined)
     return new UsageError(error.message.replace(/^workload/, () => places.workload!));
   return error;

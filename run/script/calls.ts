@@ -77,7 +77,7 @@ export function callsOf(run: Run, steps: Steps, boots: ReadonlyMap<string, Boot>
     },
     sleep(delayUs) {
       requireTime(delayUs);
-      return steps.wait(`sleep ${delayUs / 1000} ms`, () => steps.sleep(delayUs), { withinUs: delayUs });
+      return steps.wait(`sleep ${delayUs / 1000} ms`, () => steps.sleep(delayUs), { withinUs: delayUs, isSleep: true });
     },
     until(what, probe, withinUs) {
       if (typeof probe !== "function") steps.refuse('expected t.until("what it waits for", () => …)');

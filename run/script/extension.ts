@@ -59,7 +59,7 @@ async function play(run: Run, steps: Steps, body: () => Promise<void>): Promise<
 
 function finish({ scenario, watch, control, warnings }: Run, steps: Steps): void {
   const open = steps.all.find(
-    (step) => step.waits?.length === 0 || (step.isPending && !/^sleep/.test(step.text) && !steps.isInRace(step)),
+    (step) => step.waits?.length === 0 || (step.isPending && !step.isSleep && !steps.isInRace(step)),
   );
   const race = open?.waits?.length ? ", or give the step itself to Promise.race if it is meant to lose one" : "";
   if (open !== undefined) steps.fail(`the script ended without waiting for "${open.text}": add await${race}`, open);

@@ -1,6 +1,6 @@
 /** The steps with which a script injects faults. They go through the nemesis, so results list them like any other. */
 import type { Injected } from "../../nemesis/execute/nemesis.ts";
-import { parsePlan } from "../../nemesis/parse-plan.ts";
+import { PlanError, parsePlan } from "../../nemesis/parse-plan.ts";
 import { shared } from "../../nemesis/kinds/fields.ts";
 import type { StartFault } from "../../nemesis/execute/stage.ts";
 import type { HeldMessage, NetworkMessage } from "../../sim/net/held.ts";
@@ -31,7 +31,8 @@ export function faultsOf(run: Run, steps: Steps): FaultVerbs {
       active.add(injected);
       return injected;
     } catch (error) {
-      return steps.refuse((error as Error).message.replace(/^.*?faults\[0\][.:] ?/, ""));
+      if (!(error instanceof PlanError)) return steps.refuse((error as Error).message);
+      return steps.refuse([error.path.replace(/^faults\[0\]\.?/, ""), error.problem].filter(Boolean).join(": "));
     }
   };
   const end = (fault: Injected): void => void (active.delete(fault) && fault.end());

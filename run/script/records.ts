@@ -6,7 +6,7 @@ export const SCRIPT_PROPERTY = "script";
 export const SCRIPT_RECORD = "nemesis.script";
 
 /** Without one of its faults, a script often fails at another line, which says nothing about the original failure. */
-export function failsLike(original: PropertyResult, { name, verdict, reason }: PropertyResult): boolean {
-  const isSameLine = name !== SCRIPT_PROPERTY || reason.split(": ")[0] === original.reason.split(": ")[0];
+export function failsLike(original: PropertyResult, { name, verdict, place }: PropertyResult): boolean {
+  const isSameLine = name !== SCRIPT_PROPERTY || place === original.place;
   return verdict === "invalid" && name === original.name && isSameLine;
 }

@@ -11,9 +11,14 @@ import { SCRIPT_PROPERTY, SCRIPT_RECORD } from "./records.ts";
 import { statementAt } from "./statements.ts";
 
 /** `waits` has the stack of each place that has waited for the step. */
-type Step = { readonly text: string; readonly site: Error; waits?: Error[]; isPending: boolean };
+type Step = { readonly text: string; readonly site: Error; waits?: Error[]; isPending: boolean; isSleep?: boolean };
 /** `why` adds to the message of a timeout. The trace has the result of a call. */
-type Waiting = { readonly withinUs?: number | undefined; readonly why?: () => string; readonly isCall?: boolean };
+type Waiting = {
+  readonly withinUs?: number | undefined;
+  readonly why?: () => string;
+  readonly isCall?: boolean;
+  readonly isSleep?: boolean;
+};
 
 const STEPS_MAX = 100_000;
 const STEPS_SHOWN = 5;
@@ -51,11 +56,11 @@ export class Steps {
   }
 
   /** A step that takes time. It settles in an event of its own, so that the script never goes on inside a host. */
-  wait<R>(text: string, work: () => Promise<R>, { withinUs, why, isCall }: Waiting): Promise<R> {
+  wait<R>(text: string, work: () => Promise<R>, { withinUs, why, isCall, isSleep = false }: Waiting): Promise<R> {
     const { control, scenario } = this.#run;
     const limitUs = withinUs ?? scenario.script!.withinUs;
     const [waits, startUs]: [Error[], number] = [[], control.nowUs];
-    const step: Step = Object.assign(this.note(text), { waits, isPending: true });
+    const step: Step = Object.assign(this.note(text), { waits, isPending: true, isSleep });
     const expire = (): void => {
       if (this.activeUs > startUs && this.isInRace(step)) step.isPending = false;
       else this.fail(`"${text}" did not end within ${limitUs / 1000} ms (withinUs)${why?.() ?? ""}`, step);
@@ -117,8 +122,9 @@ export class Steps {
     const site = line === own ? error : step?.site;
     const callers = site instanceof Error ? runAs(null, () => callersOf(site)) : [];
     const { cause } = Object(error) as Error;
+    const place = line ?? "the script";
     const lines = [
-      `${line ?? "the script"}: ${message}`,
+      `${place}: ${message}`,
       ...details,
       ...(cause === undefined ? [] : [`cause: ${messageOf(cause)}`]),
       ...(callers.length === 0 ? [] : [`called from ${callers.join(", ")}`]),
@@ -129,7 +135,7 @@ export class Steps {
     const path = runAs(null, () => pathTo(error, step?.site) || pathTo(null, this.all.at(-1)?.site));
     const kinds = path === "" ? [] : [sort === "AssertionError" ? `at ${path}` : `${sort} at ${path}`];
     const [formerKind = ""] = codeAt(line).map((code) => (sort === "AssertionError" ? code : `${sort} in ${code}`));
-    const evidence = { property: SCRIPT_PROPERTY, lines, proof: [], timeUs: world.nowUs, kinds, formerKind };
+    const evidence = { property: SCRIPT_PROPERTY, lines, proof: [], timeUs: world.nowUs, kinds, formerKind, place };
     this.verdict = { kind: "invalid", checker: SCRIPT_PROPERTY, operations: 1, evidence };
     world.trace(SCRIPT_RECORD, null, { text: "fails", line, isFailure: true });
     this.#run.stopEarly();

@@ -26,12 +26,11 @@ const STACKS_MAX = 20;
 const FRAMES = { taken: 100, shown: 5 };
 /** How much of the event stays in the trace. */
 const RECORDS_MAX = 20;
-const HEADLINE = "an event never ends";
 
 /** For further executions of a run that hung, and of its variants, so that not each of them takes a minute. */
 export function knownLoopOf({ properties }: Pick<RunResult, "properties">): { readonly knownLoop?: string } {
-  const hang = properties.find(({ name, reason }) => name === ENDLESS_LOOP_PROPERTY && reason.startsWith(HEADLINE));
-  return hang === undefined ? {} : { knownLoop: functionOf(/^ +in (.*)/m.exec(hang.reason)?.[1] ?? "") };
+  const hang = properties.find(({ name }) => name === ENDLESS_LOOP_PROPERTY);
+  return hang?.place === undefined ? {} : { knownLoop: hang.place };
 }
 
 export function hasHung(result: Pick<RunResult, "properties">): boolean {
@@ -113,13 +112,13 @@ function fail(run: Run, host: string, why: string, stacks: readonly Error[]): vo
   const fault = faultBefore(run.control, host, nowUs);
   const calls = loopIn(stacks.map(callsOf));
   const lines = [
-    HEADLINE,
+    "an event never ends",
     `${host} began it at ${milliseconds(nowUs)} (event ${eventCount})${fault === null ? "" : `, after ${fault}`}. It was stopped when it had ${why}.`,
     ...calls.slice(0, FRAMES.shown).map((call) => `    in ${call}`),
   ];
   traceRecords.splice(traceRecords.findLastIndex(({ event }) => event < eventCount) + 1 + RECORDS_MAX);
   run.control.world.trace("host.log", host, { message: `a loop never waits, in ${calls[0] ?? "a callback"}` });
-  run.error = { property: ENDLESS_LOOP_PROPERTY, lines, isOfSeed: false };
+  run.error = { property: ENDLESS_LOOP_PROPERTY, lines, place: functionOf(calls[0] ?? ""), isOfSeed: false };
   run.stopEarly();
 }
 

@@ -34,7 +34,9 @@ export function claims(properties: Properties, scenario: Scenario): NamedVerdict
     const where = `${uncaught.host} at ${(uncaught.timeUs / 1000).toFixed(3)} ms (event ${uncaught.eventIndex})`;
     const origin = uncaughtOrigins.get(bootKey(uncaught.host, uncaught.incarnation)) ?? [];
     const lines = [`${where} did not catch an error.`, ...uncaught.error.split("\n").slice(0, 3), ...origin];
-    const verdict = withErrors(invalidVerdict("no-uncaught-error", 0, lines), [summarizeStack(uncaught.error)]);
+    const evidence = { property: "no-uncaught-error", lines, proof: [], ...(origin.length > 0 && { origin }) };
+    const invalid = { kind: "invalid", checker: evidence.property, operations: 0, evidence } as const;
+    const verdict = withErrors(invalid, [summarizeStack(uncaught.error)]);
     named.push({ name: "no-uncaught-error", verdict, monitor: true });
   }
   return named;

@@ -155,6 +155,7 @@ function judgedBy(named: readonly NamedVerdict[]): Omit<Judgement, "counts" | "s
       verdict: verdict.kind,
       reason: reasonOf(verdict),
       monitor,
+      ...(verdict.kind === "invalid" && verdict.evidence.place !== undefined && { place: verdict.evidence.place }),
     })),
     verdicts: named.map(({ name, verdict }) => ({ name, verdict })),
   };
@@ -177,8 +178,10 @@ function catching<T>(runErrors: RunError[], ask: () => T): T | null {
   }
 }
 
-function verdictOfError({ property, lines }: RunError): NamedVerdict {
-  return { name: property, verdict: withErrors(invalidVerdict(property, 0, lines), lines.slice(0, 1)), monitor: false };
+function verdictOfError({ property, lines, place }: RunError): NamedVerdict {
+  const evidence = { property, lines, proof: [], ...(place !== undefined && { place }) };
+  const verdict = withErrors({ kind: "invalid", checker: property, operations: 0, evidence }, lines.slice(0, 1));
+  return { name: property, verdict, monitor: false };
 }
 
 /** What makes a pass vacuous: no property at all, no successful write, a plan without effect, or an unused extension. */

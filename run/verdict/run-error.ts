@@ -18,6 +18,8 @@ export const SYSTEM_PROPERTY = "system-error";
 export type RunError = {
   readonly property: typeof SCENARIO_PROPERTY | typeof SYSTEM_PROPERTY | typeof ENDLESS_LOOP_PROPERTY;
   readonly lines: readonly string[];
+  /** The function of a loop that never ends. */
+  readonly place?: string;
   /** False: the digest at this point says nothing, because what happened was not decided by the seed alone. */
   readonly isOfSeed: boolean;
 };

@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import { expect, test } from "vitest";
 import { record } from "../../explain/reruns/recording.ts";
 import { withLibraryCalls } from "../../explain/story/library-calls.ts";
-import { trafficLines } from "../../explain/story/traffic-lines.ts";
+import { linesOf } from "../../explain/story/lines.ts";
 import { execute } from "../../run/execute.ts";
 import { go } from "../../runtime/guests/go/go.ts";
 import { projects } from "../../runtime/guests/project.fixture.ts";
@@ -68,9 +68,9 @@ test("a read of a file and a connection have their callers, and an open response
       exports.open = () => load().then(() => new Promise(dial));`,
   });
   const recording = await recorded(embedded(participant));
-  const lines = trafficLines(recording, new Map(), []);
+  const lines = linesOf(recording, { values: [] }).map((line) => ({ ...line, text: line.words() }));
   const find = (words) => lines.find(({ text }) => text.includes(words));
-  expect(callsOf(find("finds no file /app/data").caller, recording)).toContain("load");
+  expect(callsOf(find("finds no file /app/data"), recording)).toContain("load");
   expect(callsOf(find("connects to n1:80"), recording)).toContain("dial");
   expect(find("GET /").text).toContain("-> 200 (the response is still open)");
   expect(find("hello").text).toContain("sends hello to n1");

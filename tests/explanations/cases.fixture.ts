@@ -116,11 +116,11 @@ export const CASES: { readonly [name: string]: Case } = {
   },
   "lesson-stale-read": {
     subject: lesson("lesson-stale-read"),
-    cause: ["n1 loses its copy message to n2", "n1 sends written", "n2 gets read from c1"],
+    cause: ["n1 loses its copy message to n2", /n1 sends .*written/, /n2 sends .*"value":null.* to c1/],
   },
   "lesson-two-readers": {
     subject: lesson("lesson-stale-read"),
-    cause: ["n1 loses its copy message to n2", "c2 invokes read", "n2 gets read from c2"],
+    cause: ["n1 loses its copy message to n2", "c2 invokes read", /n2 sends .*"value":null.* to c2/],
   },
   "rename-not-synced": {
     subject: subjects.journal,

@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { localLaboratory } from "../../campaign/shrink/local-laboratory.fixture.ts";
 import { explainIn } from "../../explain/explain-run.ts";
 import { debugLine, explanationLines } from "../../cli/report/explanation.ts";
-import { failedIn } from "../../explain/story/story.ts";
+import { failedIn } from "../../explain/story/violation.ts";
 import { CASES } from "./cases.fixture.ts";
 
 test.each(Object.keys(CASES))("the explanation of %s shows its cause, and is unchanged", async (name) => {

@@ -5,13 +5,13 @@ import { contextOf } from "../../../run/resolve.ts";
 import type { RunOutcome } from "../../../run/result.ts";
 import type { Scenario } from "../../../run/scenario.ts";
 import type { Settings } from "../../../run/settings.ts";
+import { recordsOf } from "../../../sim/trace-records.ts";
 import { HEADINGS } from "../explanation.ts";
 import { hasEffect } from "../../../explain/story/faults.ts";
-import { wrongRecord } from "../../../explain/story/leads.ts";
+import { failedIn, wrongRecord } from "../../../explain/story/violation.ts";
 import { lostUpdateSteps } from "../../../explain/story/lost-update.ts";
 import { serviceFindings } from "../../../explain/story/service.ts";
-import { trafficSteps } from "../../../explain/story/traffic.ts";
-import { failedIn } from "../../../explain/story/story.ts";
+import { stepsTo } from "../../../explain/story/pipeline.ts";
 import { DECISIVE } from "../../../explain/story/words.ts";
 import type { PageExplanation } from "./page-data.ts";
 
@@ -27,16 +27,15 @@ export function stepsPart(outcome: RunOutcome, scenario: Scenario): PageExplanat
   const ofLostUpdate = lostUpdateSteps(trace, evidence);
   if (ofLostUpdate !== null)
     return { lines: ofLostUpdate.map(({ text, step }) => ({ text, step })), curve: [], decisiveEvent: null };
-  const strikes = trace
-    .slice(0, end ?? trace.length)
-    .filter(({ action, data }) => action === "nemesis.strike" && hasEffect(Number(data!["fault"]), trace))
+  const strikes = recordsOf(trace.slice(0, end ?? trace.length), "nemesis.strike")
+    .filter(({ data }) => hasEffect(data.fault, trace))
     .slice(-FAULTS_MAX);
   const { clients } = contextOf(result.input.settings as Settings, scenario);
   const findings = serviceFindings({ trace, evidence, end, clients, strikes });
   if (findings === null) return null;
-  const suspects = strikes.map(({ data }) => [Number(data!["fault"])]);
+  const suspects = strikes.map(({ data }) => [data.fault]);
   const recording = { outcome, reports: [] };
-  const steps = trafficSteps({ recording, habits: new Map(), evidence, end, suspects, findings });
+  const steps = stepsTo({ recording, evidence, end, suspects, findings });
   const text = "Reruns took too long, so the last faults are shown, whether or not the failure needs them.";
   return {
     lines: [{ text, step: null }, ...steps.map(({ text, step }) => ({ text, step }))],

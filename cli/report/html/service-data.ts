@@ -42,7 +42,7 @@ export function serviceOf(
   };
   const rowOf = (exchange: Exchange): PageActivity => {
     const { record, at, request, response } = exchange;
-    const [peer, code] = [String(record.data!["to"]), String(record.data!["code"] ?? "")];
+    const [peer, code] = [record.data.to, record.data.code ?? ""];
     return { ...rowAt(at, request), kind: polling.has(exchange) ? "polling" : "request", peer, code, response };
   };
   // By the exchange or the record that a step describes.

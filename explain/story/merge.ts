@@ -1,0 +1,68 @@
+/** Lines with the same contents, as one line. */
+import { involves, type Line } from "./line.ts";
+
+/** Hosts that do the same within this time share a line. */
+const TOGETHER_US = 20_000;
+const ECHOED: readonly Line["sort"][] = ["message", "receipt", "stored", "sentence", "observation", "machine"];
+/** These only tell one message from the next: its own id or that of its request, a time, or a random number. */
+const SERIAL = /\b(?:id|msg_id|in_reply_to)\\?":\s*\\?"?[\w.-]+|[\d.]{10,}/g;
+
+function contentsOf({ data, sort, shape, message }: Line): string {
+  // The line of a late message has the time of its arrival.
+  const fate = message?.fates.includes("late") ? message.arrivals : message?.fates;
+  return `${shape} ${sort === "message" ? data.replace(SERIAL, "") : data} ${fate}`;
+}
+
+/** Replicas that do the same at about the same time share the line of the first. */
+export function withEchoes(lines: readonly Line[], isApart: (line: Line) => boolean): Line[] {
+  const firsts = new Map<string, Line & { echoes: Line[] }>();
+  return lines.flatMap((line) => {
+    if (isApart(line) || line.message?.isRequest || !ECHOED.includes(line.sort)) return line;
+    const key = `${line.peers} ${contentsOf(line)}`;
+    const first = firsts.get(key);
+    if (
+      !first ||
+      line.timeUs - first.timeUs > TOGETHER_US ||
+      [first, ...first.echoes].some(({ host }) => host === line.host)
+    )
+      return firsts.set(key, { ...line, echoes: [] }).get(key)!;
+    first.echoes.push(line);
+    return [];
+  });
+}
+
+/**
+ * A line stands for those that repeat it, until its hosts lose something or one of the `faults` begins or ends. Another
+ * change in between also ends the repeats of a change. With `isRoutine`, the same shape is enough for a repeat.
+ */
+export function withRepeats(
+  lines: readonly Line[],
+  faults: readonly number[],
+  isApart: (line: Line) => boolean,
+  isRoutine = false,
+): Line[] {
+  const losses = lines.filter(({ loses }) => loses !== undefined);
+  const open = new Map<string, { readonly contents: string; readonly first: Line & { repeats: Line[] } }>();
+  return lines.flatMap((line) => {
+    const { host, peers, shape, sort, echoes = [] } = line;
+    const changed = isRoutine ? undefined : sort === "sentence" ? host : line.changes;
+    const key = changed ?? `${host} ${peers} ${shape}`;
+    const contents = isRoutine ? "" : `${host} ${peers} ${echoes.map((each) => each.host)} ${contentsOf(line)}`;
+    const before = open.get(key);
+    open.delete(key);
+    if (isApart(line)) return line;
+    const isBetween = (at: number): boolean => at > before!.first.at && at <= line.at;
+    const isRepeat =
+      before?.contents === contents &&
+      !faults.some(isBetween) &&
+      !losses.some((each) => isBetween(each.at) && involves(line, each.host));
+    open.set(key, isRepeat ? before : { contents, first: { ...line, repeats: [] } });
+    if (isRepeat) before.first.repeats.push(line);
+    return isRepeat ? [] : open.get(key)!.first;
+  });
+}
+
+/** A line with all those that it stands for. */
+export function membersOf(line: Line): Line[] {
+  return [line, ...(line.repeats ?? [])].flatMap((each) => [each, ...(each.echoes ?? [])]);
+}

@@ -1,0 +1,59 @@
+/** Whether a line is about the keys and values of a violation, about others, or about none. */
+import type { Focus } from "./focus.ts";
+import { isNumber } from "./habits.ts";
+import { hasName, type Line } from "./line.ts";
+
+export type Relevance = {
+  /** The keys and values of the violation that a line has, or else the ids under which they are stored. */
+  readonly valuesIn: (line: Line) => readonly string[];
+  readonly isNamed: (line: Line) => boolean;
+  /** It has none of them, but other keys, or other values of the same form. */
+  readonly isOfOtherKey: (line: Line) => boolean;
+};
+
+/** A field of JSON whose value is a number or an id. */
+const FIELD = /"\w+":(?:\d+|"[\w-]*\d[\w-]*")/g;
+/** A longer record, such as a snapshot, is about many keys. */
+const RECORD_MAX = 300;
+
+export function relevanceOf(lines: readonly Line[], { values, otherKeys }: Focus): Relevance {
+  const ids = [...new Set(values.flatMap((value) => idsOf(value, lines)))].filter(
+    (id) => !values.some((value) => hasName(id, value)),
+  );
+  const ofOtherValue = patternOf(
+    values,
+    otherKeys.map((key) => `"${key}"`),
+  );
+  const ofOtherId = patternOf(ids, []);
+  const named = new Map<Line, readonly string[]>();
+  const others = new Set<Line>();
+  for (const line of lines) {
+    const among = (names: readonly string[]): string[] => names.filter((name) => hasName(line.data, name));
+    if (among(values).length > 0) named.set(line, among(values));
+    else if (ofOtherValue.test(line.data)) others.add(line);
+    else if (among(ids).length > 0) named.set(line, among(ids));
+    else if (ofOtherId.test(line.data)) others.add(line);
+  }
+  return {
+    valuesIn: (line) => named.get(line) ?? [],
+    isNamed: (line) => named.has(line),
+    isOfOtherKey: (line) => others.has(line),
+  };
+}
+
+/** The fields that every stored record of a value has, such as its shard. What drops that shard names no key. */
+function idsOf(value: string, lines: readonly Line[]): readonly string[] {
+  const records = lines.filter(
+    ({ sort, changes, data }) => sort === "stored" && changes && data.length < RECORD_MAX && hasName(data, value),
+  );
+  return records[0]?.data.match(FIELD)?.filter((field) => records.every(({ data }) => hasName(data, field))) ?? [];
+}
+
+/** Matches the `names` with any other numbers in them, and the `words` as they are. */
+function patternOf(names: readonly string[], words: readonly string[]): RegExp {
+  const escaped = (text: string): string => text.replace(/\W/g, "\\$&");
+  const forms = names
+    .filter((name) => /\d/.test(name) && !isNumber(name))
+    .map((name) => escaped(name).replace(/\d+/g, "\\d+"));
+  return new RegExp(`(?<!\\w)(?:${[...forms, ...words.map(escaped)].join("|") || "(?!)"})(?!\\w)`);
+}

@@ -1,0 +1,192 @@
+/**
+ * The lines that are always shown: the violation with its event, the needed faults with the file operations around
+ * them, the steps that sentences call wrong with their causes, the findings of a service, and the marked events.
+ */
+import { isOfFile, isRecord, type Trace, type TypedRecord, typed } from "../../sim/trace-records.ts";
+import type { Report } from "../reruns/recording.ts";
+import { describeRecord } from "../trace/describe.ts";
+import { brief } from "./brief.ts";
+import type { FaultLine } from "./fault-lines.ts";
+import { strikesOf } from "./faults.ts";
+import { fileLinesOf } from "./file-steps.ts";
+import type { Focus } from "./focus.ts";
+import { hasName, type Line, lineAt } from "./line.ts";
+import { lastLossIn } from "./lost-data.ts";
+import type { Failure } from "./pipeline.ts";
+import { TEXT_MAX } from "./words.ts";
+
+export type Basis = {
+  /** All that may be shown, in the order of the run. */
+  readonly lines: readonly Line[];
+  /** Those that must be, each with its mark or with "". */
+  readonly required: ReadonlyMap<Line, string>;
+  /** With the objects of the sentence that a monitor rejected. */
+  readonly focus: Focus;
+  /** Sentences have named the wrong steps and their causes, so other lines would only distract. */
+  readonly isEnough: boolean;
+};
+
+export const FIRST_WRONG = "first wrong step";
+
+/** A first wrong step may have no effect before a second one. */
+const FLAWS_MAX = 2;
+/** The causes that are shown: of a rejected step, and of the wrong steps together. */
+const CAUSES_MAX = { rejected: 12, flaws: 18 } as const;
+const OBJECTS_MAX = 4;
+const LOSSES_MAX = 2;
+const OF_EVENT_MAX = 4;
+const FILE_CHANGES_MAX = 9;
+const FILE_CHANGE = /^disk\.(open|write|append|sync|syncDir|truncate|rename|unlink)$/;
+
+export function requiredIn(
+  all: readonly Line[],
+  faults: readonly FaultLine[],
+  stated: Focus,
+  failure: Failure,
+  isNarrated: boolean,
+): Basis {
+  const { recording, evidence, end, suspects, findings, marks = [] } = failure;
+  const trace = typed(recording.outcome.trace);
+  const last = end === null ? undefined : trace[end]!;
+  const before = linesBefore(all, faults, stated, failure);
+  const own = before.filter((line) => isInEventOf(last, line));
+  const rejected = isNarrated ? rejectedLine(own, stated, failure) : undefined;
+  const flaws = before.filter(({ sentence }) => sentence?.isWrong).slice(0, FLAWS_MAX);
+  const objects = (rejected?.sentence?.about ?? [])
+    .slice(0, OBJECTS_MAX)
+    .filter((name) => !all.some(({ host }) => host === name));
+  const focus = { ...stated, values: [...new Set([...stated.values, ...objects])] };
+
+  const required = new Map<Line, string>();
+  const add = (lines: readonly (Line | undefined)[], mark = ""): void => {
+    for (const line of lines) if (line) required.set(line, [required.get(line), mark].filter(Boolean).join(", "));
+  };
+  if (last !== undefined)
+    add([rejected ?? violationLine(trace, end!, evidence.sentence !== undefined, focus)], "violation");
+  add(
+    flaws.slice(0, 1).filter((line) => line !== rejected),
+    FIRST_WRONG,
+  );
+  add([...flaws, ...statedCauses(before, flaws, rejected)]);
+  add(before.filter((line) => line.sort === "log" && [last, ...flaws].some((step) => isInEventOf(step, line))));
+  for (const { host, at } of flaws)
+    add(
+      before
+        .filter((line) => line.sort === "machine" && line.loses && line.host === host && line.at < at)
+        .slice(-LOSSES_MAX),
+    );
+  if (flaws.length === 0) add([own[0], ...own.slice(-OF_EVENT_MAX)].filter((line) => line?.sort !== "operation"));
+  for (const { line, isNeeded } of faults) add([line], isNeeded ? "fault" : "");
+  for (const { at, text, mark, origin } of findings?.steps ?? [])
+    add([lineAt(trace, at, "finding", text, origin)], mark);
+  for (const { event, host, text } of flaws.length === 0 ? marks : [])
+    add([before.find((line) => line.event === event && (host ?? line.host) === line.host)], text);
+
+  const folders = (flaws[0]?.sentence ?? evidence).about?.filter((name) => name.endsWith("/")) ?? [];
+  const ofFolders = folderLines(
+    trace.slice(0, Math.ceil(flaws[0]?.at ?? focus.until)),
+    flaws[0]?.host ?? last?.host,
+    folders,
+  );
+  add(ofFolders);
+  // Sentences say what a host stored and loaded, but not what a power loss took from it.
+  const strikes = suspects.flatMap((each) => strikesOf(each, trace));
+  const hasLoss = lastLossIn(trace.slice(0, focus.until)).some((each) => strikes.includes(each));
+  const files = [...before.filter(({ sort }) => sort === "stored"), ...ofFolders];
+  for (const { line, mark } of findings || (isNarrated && !hasLoss) ? [] : fileLinesOf(recording, strikes, focus))
+    add([files.find(({ at }) => Math.ceil(at) === Math.ceil(line.at)) ?? line], mark);
+
+  const isLast = (line: Line): number => Number(line.at === end && required.get(line) === "violation");
+  const lines = [...new Set([...before, ...required.keys()])].sort((x, y) => isLast(x) - isLast(y) || x.at - y.at);
+  return { lines, required, focus, isEnough: flaws.length > 0 };
+}
+
+/** The lines up to the violation, without those that a fault or a finding says already. */
+function linesBefore(all: readonly Line[], faults: readonly FaultLine[], { until }: Focus, failure: Failure): Line[] {
+  const { recording, end, findings } = failure;
+  const last = end === null ? undefined : recording.outcome.trace[end]!;
+  const isOwn = (line: Line): boolean => line.sort === "sentence" && isInEventOf(last, line);
+  // A system may sum up an event in a record that follows the violation.
+  const isSummedUp = !all.some((line) => line.at < until && isOwn(line));
+  const told = new Set([last?.event, ...faults.map(({ line }) => line.event)]);
+  // What a power loss takes from a journal was never confirmed.
+  const hasFiles = findings === undefined && !recording.journal?.length;
+  const isTold = ({ sort, event, loses }: Line): boolean =>
+    sort === "machine" && told.has(event) && loses !== "memory" && !(hasFiles && loses === "data");
+  const taken = new Set([...(findings?.steps ?? []).map(({ at }) => at), ...(findings?.bystanders ?? [])]);
+  // The requests of a service stand for its operations and its connections.
+  const isImplied = ({ at, sort, isTrouble }: Line): boolean =>
+    findings !== undefined && (taken.has(at) || sort === "operation" || (sort === "connection" && !isTrouble));
+  return all.filter((line) => (line.at < until || (isSummedUp && isOwn(line))) && !isTold(line) && !isImplied(line));
+}
+
+function isInEventOf(step: { readonly event: number; readonly host: string | null } | undefined, line: Line): boolean {
+  return line.event === step?.event && line.host === step.host;
+}
+
+/** The observation at which a monitor found the violation. Only a monitor's evidence has a `sentence`. */
+export function rejectedIn({
+  recording,
+  evidence,
+  end,
+}: Pick<Failure, "recording" | "evidence" | "end">): Report | null {
+  const record = recording.outcome.trace[end ?? -1];
+  if (record?.action !== "property.violated" || evidence.sentence === undefined) return null;
+  // The simulator's own marks describe the effects of faults.
+  const last = recording.reports.findLast(({ at, kind }) => at <= end! && !/^(net|disk)\./.test(kind));
+  return last?.at === end && last.event === record.event ? last : null;
+}
+
+/** The first word of a kind names its layer: "raft" in "nested/raft.state". */
+export function layerOf({ kind }: Report): string {
+  return kind.replace(/^nested\//, "").split(/[.-]/)[0]!;
+}
+
+/** The sentence of the record that a monitor rejected. Without one, the monitor's own words are the step. */
+function rejectedLine(ofEvent: readonly Line[], { values, hosts }: Focus, failure: Failure): Line | undefined {
+  const { recording, evidence, end } = failure;
+  if (recording.outcome.trace[end ?? -1]?.action !== "property.violated" || evidence.sentence === undefined) return;
+  const rejected = rejectedIn(failure);
+  const sentences = ofEvent.filter(({ sort }) => sort === "sentence");
+  const ofRejected = sentences.filter(({ origin }) => origin?.worded === rejected);
+  // The only record of an event that has sentences stands for the event. The last of several does not.
+  const lines = new Set(sentences.map(({ origin }) => origin?.worded)).size === 1 ? sentences : ofRejected;
+  const named = ({ sentence }: Line): number =>
+    sentence!.about.filter((name) => hosts.has(name) || values.some((value) => hasName(name, value))).length;
+  const best = lines.filter(named).sort((x, y) => named(x) - named(y));
+  // A missed deadline is noticed at any record, which then has nothing to do with it.
+  const unnamed = evidence.about === undefined ? (ofRejected[0] ?? lines.at(-1)) : undefined;
+  return ofRejected.findLast(({ sentence }) => sentence!.causes !== undefined) ?? best.at(-1) ?? unnamed;
+}
+
+function violationLine(trace: Trace, end: number, isOfMonitor: boolean, { values }: Focus): Line {
+  const record: TypedRecord = trace[end]!;
+  const details = isRecord(record, "property.violated") ? (record.data.details ?? "") : "";
+  const more = details === "" ? "" : `: ${typeof details === "string" ? details : JSON.stringify(details)}`;
+  const text = brief(`${record.host} ${describeRecord(record)}${more}`, TEXT_MAX, values);
+  return lineAt(trace, end, "finding", text, isOfMonitor && more !== "" ? undefined : { isLast: true });
+}
+
+/** The causes that the flaws name, or else those of the rejected line. */
+function statedCauses(all: readonly Line[], flaws: readonly Line[], rejected: Line | undefined): readonly Line[] {
+  const lineOf = new Map(all.map((line) => [line.sentence, line]));
+  const of = (line: Line | undefined): Line[] =>
+    [...new Set(line?.sentence?.causes)].flatMap((cause) => lineOf.get(cause) ?? []);
+  if (flaws.length === 0) return of(rejected).slice(0, CAUSES_MAX.rejected);
+  return flaws.flatMap((line) => of(line).slice(0, CAUSES_MAX.flaws / flaws.length));
+}
+
+/** The last changes in these folders, and those before the host last stopped, which its recovery would push out. */
+function folderLines(trace: Trace, host: string | null | undefined, folders: readonly string[]): Line[] {
+  const stop = trace.findLastIndex(
+    (record) => record.host === host && isRecord(record, "host.kill", "host.power-loss"),
+  );
+  const lines = trace.flatMap((record, at) => {
+    if (record.host !== host || !isOfFile(record) || !FILE_CHANGE.test(record.action)) return [];
+    const isWithin = folders.some((each) => `${record.data.path}/`.startsWith(each));
+    return isWithin ? lineAt(trace, at, "file", `${host} ${describeRecord(record)}`) : [];
+  });
+  return [lines.filter(({ at }) => at < stop), lines.filter(({ at }) => at > stop)].flatMap((some) =>
+    some.slice(-FILE_CHANGES_MAX),
+  );
+}

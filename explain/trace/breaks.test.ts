@@ -1,0 +1,19 @@
+import { expect, test } from "vitest";
+import { lossReasons } from "./breaks.ts";
+import { messagesOf } from "./messages.ts";
+
+const ends = { port: 80, peerPort: 5 };
+const write = (position, length, more = {}) => ["n1", "net.write", { ...ends, to: "c1", position, length, ...more }];
+const read = (position) => ["c1", "net.data", { port: 5, peerPort: 80, peer: "n1", position }];
+const RESET = ["c1", "net.close", { port: 5, peerPort: 80, peer: "n1", error: "ECONNRESET" }];
+const REPLY = { responses: ["200 text"] };
+
+test.each([
+  ["never arrives", [write(400, 400, REPLY)]],
+  ["never arrives", [write(100, 100, REPLY), read(100), write(400, 300, REPLY)]],
+  ["arrives only in part", [write(400, 400, REPLY), read(300)]],
+  ["arrives only in part", [write(300, 300), read(300), write(400, 100, REPLY)]],
+])("a reply %s: %#", (fate, records) => {
+  const trace = [...records, RESET].map(([host, action, data], event) => ({ host, action, data, event }));
+  expect(lossReasons(trace)(messagesOf(trace).at(-1))).toBe(`${fate}: its connection is reset`);
+});
