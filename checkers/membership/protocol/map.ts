@@ -20,6 +20,7 @@ const SEEN_MAX = 1_000;
 
 export function mapRules(node: NodeModel, limits: MapLimits, values: MapValues): void {
   const rules = node.rules("membership-map");
+  const obligations = node.obligations("membership-map");
   const merge = rules.duties((name) => `merge the value of ${name}`);
   const store = rules.duties(() => "make its changes durable");
   const answer = rules.duties((command) => `answer the request ${command}`);
@@ -63,13 +64,15 @@ export function mapRules(node: NodeModel, limits: MapLimits, values: MapValues):
   };
 
   let current: Open | null = null;
-  let isRepeated = false;
+  /** Why the request that is being handled may change nothing. */
+  let obstacle = { rules, text: "" };
   node.onReceived("service", (request) => {
     const { command } = request;
-    isRepeated = seen.has(command);
-    if (isRepeated) return undefined;
+    obstacle = { rules, text: "had performed" };
+    if (seen.has(command)) return undefined;
     if (seen.add(command).size > SEEN_MAX) seen.delete(seen.values().next().value!); // it is not empty
     const flaw = request.type === "update" ? flawOf(request) : null;
+    obstacle = { rules: flaw === null ? rules : obligations, text: `had to refuse (${flaw ?? "overflow"})` };
     const isFull = unsynced >= limits.pendingMax;
     const refusals = [...(mayOverflow() ? ["overflow"] : []), ...(flaw === null || isFull ? [] : [flaw])];
     const one: Open = { request, refusals: request.type === "update" ? refusals : [] };
@@ -88,7 +91,7 @@ export function mapRules(node: NodeModel, limits: MapLimits, values: MapValues):
     store.oweAfterDisk();
     if (node.step?.layer === "service") {
       if (current?.request.type !== "update")
-        rules.fail(`changed ${key} for a request that it ${isRepeated ? "had performed" : "had to refuse"}`);
+        obstacle.rules.fail(`changed ${key} for a request that it ${obstacle.text}`);
       else {
         current.clock = values.apply(
           current.request.key,
