@@ -25,8 +25,10 @@ export type CostRow = {
 
 export type Pair = { readonly before: Sample; readonly after: Sample };
 
-/** With fewer seeds that differ, even all in one direction are too likely. */
+/** With fewer seeds, most changes would pass unnoticed. */
 export const SEEDS_MIN = 8;
+/** Fewer differences say too little about their spread. */
+const DIFFERENCES_MIN = 5;
 /** The accepted chance of reporting any change although there is none. */
 const ERROR_MAX = 0.02;
 /** In the test, one seed counts as at most this ratio, so that an outlier neither hides a change nor makes one. */
@@ -92,7 +94,7 @@ function pointOf({ before, after }: Pair, cost: string, kind: CostKind): Point |
 /** A two-sided t-test of the logarithms. The seeds without a difference are left out: a change may affect only some. */
 function chanceOf(points: readonly Point[]): number {
   const { length } = points;
-  if (length < SEEDS_MIN) return 1;
+  if (length < DIFFERENCES_MIN) return 1;
   const logs = points.map(({ log }) => Math.max(-LOG_RATIO_MAX, Math.min(LOG_RATIO_MAX, log)));
   const mean = meanOf(logs);
   const variance = (meanOf(logs.map((log) => (log - mean) * (log - mean))) * length) / (length - 1);
