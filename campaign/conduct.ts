@@ -30,7 +30,7 @@ import { campaignIn, linkLatest, outputFolder, Store } from "./store/store.ts";
 import { COVERAGE_FOLDER } from "./store/store-files.ts";
 import { type ReportFiles, storeReport } from "./store/store-report.ts";
 import type { StoredFlags } from "./store/stored-campaign.ts";
-import { comparisonMs, shrinkMs, shrinkReserveMs } from "./runs/time-limit.ts";
+import { comparisonEndMs, shrinkMs, shrinkReserveMs } from "./runs/time-limit.ts";
 import { savedFiles, withPinnedFiles } from "./workers/pinned-files.ts";
 
 export type CampaignRequest = {
@@ -208,7 +208,7 @@ async function runAndShrink(
   };
   const { report, exitCode } = await concludeCosts(completed, {
     ...{ ...request, ...request.costs, store, selected: chosen.selected, samples: campaign.aggregate.samples },
-    budgetMs: comparisonMs(running.timeLimitMs, performance.now() - startMs),
+    endMs: comparisonEndMs(startMs, running.timeLimitMs),
   });
   storeReport(store, report, request.reportFiles);
   await onStep?.({ type: "reported", folder, report });

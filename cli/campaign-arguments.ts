@@ -23,11 +23,14 @@ import {
   workerCount,
 } from "./arguments.ts";
 import { millisecondsOf, integerOf } from "../runtime/command/values.ts";
+import type { BaselineFlags } from "./complete-report.ts";
 import { isOnGithub } from "./github-report.ts";
 import { readJson } from "./input.ts";
 import type { ShrinkFlags } from "./shrink-flags.ts";
 
-export type CampaignArguments = ShrinkFlags & {
+type BudgetFlags = ShrinkFlags & BaselineFlags;
+
+export type CampaignArguments = BudgetFlags & {
   readonly scenarios: readonly string[];
   readonly seed: readonly string[];
   readonly seeds?: string | undefined;
@@ -35,9 +38,6 @@ export type CampaignArguments = ShrinkFlags & {
   readonly set: readonly string[];
   readonly timeLimit?: string | undefined;
   readonly corpusRuns?: string | undefined;
-  readonly baseline?: string | undefined;
-  readonly costLimit?: string | undefined;
-  readonly saveBaseline?: string | undefined;
   readonly runTimeout?: string | undefined;
   readonly workers?: string | undefined;
   readonly bail: boolean;

@@ -79,22 +79,20 @@ function linesOf(bytes: Uint8Array, hasContents: boolean): { readonly messages: 
   return messages.length === 0 ? null : { messages };
 }
 
-/** Names the requests that a client's bytes complete, such as "postgres SELECT". */
+/** Two names for each request that a client's bytes complete, such as "postgres" and "postgres SELECT". */
 export type RequestReader = (bytes: Uint8Array) => readonly string[];
 
 /** For a run's costs. Null unless these are the first bytes of a protocol that has only requests and responses. */
 export function requestReaderOf(first: Uint8Array): RequestReader | null {
   const start = Buffer.from(first.buffer, first.byteOffset, first.length);
-  const protocol = isHandshake(first) ? null : protocolOf(start);
+  const protocol = protocolOf(start);
   if (protocol === null || (protocol.name === "http" && /^upgrade:/im.test(start.toString("latin1")))) return null;
-  const reader = new Reader((bytes) => {
-    const found = protocol.request(bytes);
-    const text = typeof found?.value === "object" ? /[A-Za-z]+/.exec(found.value.text)?.[0] : undefined;
-    return found && { length: found.length, value: text === undefined ? undefined : { text } };
-  });
-  return (bytes) =>
-    isHandshake(bytes) ? [] : reader.read(bytes).map(({ text }) => `${protocol.name} ${text.toUpperCase()}`);
+  const reader = new Reader(protocol.request);
+  const namesOf = ({ text }: Message): string[] => [protocol.name, `${protocol.name} ${verbOf(text)}`];
+  return (bytes) => (isHandshake(bytes) ? [] : reader.read(bytes).flatMap(namesOf));
 }
+
+const verbOf = (request: string): string => /[A-Za-z]+/.exec(request)?.[0].toUpperCase() ?? "other";
 
 /** From the first bytes of a client. */
 export function protocolOf(bytes: Buffer): Protocol | null {

@@ -3,6 +3,7 @@
  * A harmless edit makes each run take another course, and then a ratio is as likely as its inverse.
  */
 import { type CostKind, costNamed } from "../../run/costs/kinds.ts";
+import type { Pair } from "./pairs.ts";
 import type { Sample } from "./samples.ts";
 
 /** One cost of one scenario. */
@@ -23,8 +24,6 @@ export type CostRow = {
   readonly change?: "more" | "less" | "new";
 };
 
-export type Pair = { readonly before: Sample; readonly after: Sample };
-
 /** With fewer seeds, most changes would pass unnoticed. */
 export const SEEDS_MIN = 8;
 /** Fewer differences say too little about their spread. */
@@ -34,23 +33,26 @@ const ERROR_MAX = 0.02;
 /** In the test, one seed counts as at most this ratio, so that an outlier neither hides a change nor makes one. */
 const LOG_RATIO_MAX = Math.log(4);
 /** A smaller change is not worth a line, however certain it is. */
-export const RATIO_MIN = 1.05;
+const RATIO_MIN = 1.05;
 
 /** The largest changes come first, and then the other costs. */
-export function compareCosts(pairsOf: ReadonlyMap<string, readonly Pair[]>, ratioMin: number = RATIO_MIN): CostRow[] {
+export function compareCosts(pairsOf: ReadonlyMap<string, readonly Pair[]>, limit: number = RATIO_MIN): CostRow[] {
   const all = [...pairsOf].flatMap(([scenario, pairs]) => {
-    const names = new Set(pairs.flatMap(({ before, after }) => Object.keys({ ...before.costs, ...after.costs })));
+    const names = new Set(pairs.flatMap(({ before, after }) => Object.keys({ ...before.costs, ...after?.costs })));
     return [...names].sort().flatMap((cost) => measure(scenario, cost, pairs) ?? []);
   });
   // Bonferroni's correction: each cost that is tested is another chance of a false report.
   const tests = all.filter(({ chance }) => chance < 1).length;
   const rows = all.map(({ row, chance, isNew }): CostRow => {
-    const isChanged = chance < 1 && chance * tests < ERROR_MAX && Math.max(row.ratio, 1 / row.ratio) >= ratioMin;
+    const isChanged = chance < 1 && chance * tests < ERROR_MAX && sizeOf(row) >= Math.min(RATIO_MIN, limit);
     return isChanged ? { ...row, change: isNew ? "new" : row.ratio > 1 ? "more" : "less" } : row;
   });
-  const sizeOf = ({ ratio, change }: CostRow): number => (change === undefined ? 0 : Math.max(ratio, 1 / ratio));
-  return rows.sort((x, y) => sizeOf(y) - sizeOf(x));
+  // Of two equal changes, the longer name is the more specific one.
+  const rankOf = (row: CostRow): number => (row.change === undefined ? 0 : sizeOf(row) + row.cost.length / 1e6);
+  return rows.sort((x, y) => rankOf(y) - rankOf(x));
 }
+
+const sizeOf = ({ ratio }: CostRow): number => Math.max(ratio, 1 / ratio);
 
 type Measured = { readonly row: CostRow; readonly chance: number; readonly isNew: boolean };
 
@@ -76,8 +78,8 @@ type Point = { seed: string; before: number; after: number; log: number; grain: 
 
 function pointOf({ before, after }: Pair, cost: string, kind: CostKind): Point | null {
   const x = before.costs[cost] ?? 0;
-  const y = after.costs[cost] ?? 0;
-  if (kind.isOptional ? x === 0 || y === 0 : x + y === 0) return null;
+  const y = after?.costs[cost] ?? 0;
+  if (after === undefined || (kind.isOptional ? x === 0 || y === 0 : x + y === 0)) return null;
   const isDivided = kind.isPerOperation && before.operations > 0 && after.operations > 0;
   const per = ({ operations }: Sample): number => (isDivided ? operations : 1);
   const floored = (value: number): number => Math.max(value, kind.floor);
@@ -119,6 +121,4 @@ function meanOf(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0) / values.length;
 }
 
-function rounded(value: number): number {
-  return Number(value.toPrecision(4));
-}
+const rounded = (value: number): number => Number(value.toPrecision(4));

@@ -1,14 +1,14 @@
 /** The last step of a campaign or a merge: compare its costs with a baseline, and write its own baseline. */
 import { EXIT, exitOfVerdict, worstExit } from "../../runtime/errors.ts";
-import { counted } from "../../runtime/numbers.ts";
+import type { Cataloged } from "../catalog.ts";
 import { type Store, withStoreError, writeWhole } from "../store/store.ts";
 import { CAMPAIGN_FILES } from "../store/store-files.ts";
 import type { StoredFlags } from "../store/stored-campaign.ts";
 import type { Baseline } from "../summary/baseline.ts";
 import type { CampaignReport } from "../summary/campaign-report.ts";
 import { type BaselineFile, formatBaselineFile, INPUT_FLAGS } from "./baseline-file.ts";
-import { type CostRow, compareCosts, RATIO_MIN, SEEDS_MIN } from "./compare.ts";
-import { type Paired, type Pairing, pairUp } from "./pairs.ts";
+import { type CostRow, compareCosts, SEEDS_MIN } from "./compare.ts";
+import { type Pair, type Pairing, pairUp } from "./pairs.ts";
 
 /** The comparison of costs with a baseline (docs/campaigns/costs.md). */
 export type CostReport = {
@@ -30,7 +30,7 @@ export type CostRequest = {
 };
 
 type Ended = { readonly report: CampaignReport; readonly exitCode: number };
-type Context = Pairing & CostRequest & { readonly store: Store; readonly flags: StoredFlags };
+type Context = Pairing & CostRequest & { store: Store; flags: StoredFlags; selected: readonly Cataloged[] };
 
 export function isOverLimit({ change, ratio }: CostRow, limit: number | undefined): boolean {
   return limit !== undefined && change === "more" && ratio > limit;
@@ -55,35 +55,28 @@ export async function concludeCosts(ended: Ended, context: Context): Promise<End
 }
 
 async function compare(report: CampaignReport, { folder, file }: Baseline, context: Context): Promise<CostReport> {
-  const { limit, selected } = context;
-  const saved = file?.scenarios.filter(({ seeds }) => seeds.length >= SEEDS_MIN) ?? [];
-  const found = await pairUp(saved, report.stopped === "failures" ? { ...context, budgetMs: 0 } : context);
-  const scenarios = selected.map(({ ref: { name } }) => {
-    const paired = found.get(name);
-    const total = file?.scenarios.find((each) => each.name === name)?.seeds.length ?? 0;
-    if (file === undefined) return { name, seeds: 0, omission: `the baseline has no ${CAMPAIGN_FILES.baseline}` };
-    if (paired === undefined)
-      return { name, seeds: 0, omission: `the baseline has ${counted(total, "seed")}, and needs ${SEEDS_MIN}` };
-    const { pairs, failed, otherInputs } = paired;
-    if (pairs.length === total) return { name, seeds: total };
-    // The seeds that are left would not stand for the test.
-    const isEnough = pairs.length >= SEEDS_MIN && 2 * (failed.length + otherInputs) <= total;
-    const omission = omissionOf(paired, total, () => differenceOf(file, report, context.flags));
-    return { name, seeds: isEnough ? pairs.length : 0, omission };
-  });
-  const compared = scenarios.flatMap(({ name, seeds }) => (seeds > 0 ? [[name, found.get(name)!.pairs] as const] : []));
-  const rows = compareCosts(new Map(compared), Math.min(RATIO_MIN, limit ?? RATIO_MIN));
-  return { baseline: folder, ...(limit !== undefined && { limit }), scenarios, rows };
-}
-
-function omissionOf({ pairs, failed, otherInputs }: Paired, total: number, difference: () => string): string {
-  const late = total - pairs.length - failed.length - otherInputs;
-  const share = (count: number): string => `${count} of ${total} seeds`;
-  return [
-    ...(otherInputs > 0 ? [`${share(otherInputs)} have other inputs, because ${difference()}`] : []),
-    ...(failed.length > 0 ? [`${share(failed.length)} no longer pass, such as ${JSON.stringify(failed[0])}`] : []),
-    ...(late > 0 ? [`the campaign ended before ${share(late)} ran`] : []),
-  ].join(", and ");
+  const { limit, selected, flags } = context;
+  const scenarios: CostReport["scenarios"][number][] = [];
+  const compared = new Map<string, Pair[]>();
+  for (const { ref } of selected) {
+    const { name } = ref;
+    const saved = file?.scenarios.find((each) => each.name === name && each.seeds.length >= SEEDS_MIN);
+    if (file === undefined || saved === undefined) {
+      const lack = file === undefined ? `no ${CAMPAIGN_FILES.baseline}` : `fewer than ${SEEDS_MIN} of its seeds`;
+      scenarios.push({ name, seeds: 0, omission: `the baseline has ${lack}` });
+      continue;
+    }
+    const pairs = await pairUp(ref, saved, report.stopped === "failures" ? { ...context, endMs: 0 } : context);
+    const open = pairs.filter(({ after }) => after === undefined);
+    const seeds = pairs.length - open.length;
+    // Otherwise the seeds that are left would not stand for the test.
+    if (seeds >= SEEDS_MIN && 2 * open.filter(({ lack }) => lack).length <= pairs.length) compared.set(name, pairs);
+    const reasons = { input: differenceOf(file, report, flags), failure: "runs fail", time: "the campaign had ended" };
+    const why = [...new Set(open.map(({ lack }) => reasons[lack ?? "time"]))].join(" and ");
+    const omission = `${open.length} of ${pairs.length} seeds, such as ${open[0]?.before.seed}, are missing, because ${why}`;
+    scenarios.push({ name, seeds: compared.has(name) ? seeds : 0, ...(open.length > 0 && { omission }) });
+  }
+  return { baseline: folder, ...(limit !== undefined && { limit }), scenarios, rows: compareCosts(compared, limit) };
 }
 
 /** Another version or flag matters only if it has changed the inputs. */

@@ -18,9 +18,9 @@ export function shrinkMs(timeLimitMs: number | undefined, budgetMs: number, used
   return Math.floor(Math.min(budgetMs, Math.max(leftMs, shrinkReserveMs(timeLimitMs, budgetMs), SHRINK_MS_MIN)));
 }
 
-/** The time for the runs that a comparison of costs adds. If the seeds have used up the limit, it adds up to half. */
-export function comparisonMs(timeLimitMs: number | undefined, usedMs: number): number | undefined {
-  return timeLimitMs === undefined ? undefined : Math.max(timeLimitMs - usedMs, timeLimitMs / 2);
+/** Until when a comparison of costs may start runs. If the seeds have used up the limit, it adds up to half. */
+export function comparisonEndMs(startMs: number, timeLimitMs: number = Number.POSITIVE_INFINITY): number {
+  return Math.max(startMs + timeLimitMs, performance.now() + timeLimitMs / 2);
 }
 
 export class TimeLimit {

@@ -4,19 +4,16 @@ import { campaignIn, writeWhole, withStoreError } from "../../campaign/store/sto
 import { UsageError } from "../../runtime/errors.ts";
 import { reporterNames } from "../campaign-arguments.ts";
 import { printEnd } from "../campaign-end.ts";
-import { costLimitOf } from "../complete-report.ts";
+import { type BaselineFlags, costLimitOf } from "../complete-report.ts";
 import { mergeShards } from "../library/merge.ts";
 import { noticePrinter } from "../print-notice.ts";
 import { type CampaignFlags, campaignTerminal } from "../repeat-run.ts";
 import { makeReporters } from "../report/reporters.ts";
 import { makeTerminal } from "../terminal.ts";
 
-export type MergeArguments = {
+export type MergeArguments = BaselineFlags & {
   readonly folders: readonly string[];
   readonly out?: string | undefined;
-  readonly baseline?: string | undefined;
-  readonly costLimit?: string | undefined;
-  readonly saveBaseline?: string | undefined;
   readonly reporter?: string | undefined;
   readonly partial: boolean;
   readonly json: boolean;

@@ -78,10 +78,11 @@ export async function mergeShards(folders: readonly string[], options: MergeOpti
     const conclusion = mergeInto(store, merging);
     const merged = conclude(conclusion);
     const { flags } = campaign;
-    const running = { workers: workerCount(undefined), hasMonitors: flags["monitors"] !== false };
+    const { hasMonitors = true, hasDesignRules = true } = conclusion;
+    const running = { workers: workerCount(undefined), hasMonitors, hasDesignRules };
     const { report, exitCode } = await concludeCosts(
       { ...merged, report: reportCompleter(flags, costs)({ ...merged.report, ...remarksOf(parts) }) },
-      { ...costs, store, flags, choice, running, selected: whole.selected, samples: conclusion.aggregate.samples },
+      { ...costs, ...whole, store, flags, choice, running, samples: conclusion.aggregate.samples, endMs: Infinity },
     );
     storeReport(store, report, REPORT_FILES);
     return { folder: store.folder, report, exitCode, scenarios: whole.selected.map(({ ref }) => ref) };

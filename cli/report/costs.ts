@@ -8,7 +8,6 @@ import { counted, grouped, table } from "./style.ts";
 type Report = { readonly costs?: CostReport | undefined };
 
 const CHANGES_MAX = 3;
-const OMISSIONS_MAX = 2;
 
 /** At most three lines: what rose, what fell, and what was not compared. */
 export function costLines({ costs }: Report): string[] {
@@ -20,7 +19,11 @@ export function costLines({ costs }: Report): string[] {
   const changes = [risen, fallen].filter(({ length }) => length > 0).map((some) => changesText(some, limit));
   const [first = `no change in ${counted(rows.length, "cost")}`, ...others] = changes;
   const compared = seeds === 0 ? [] : [`${first} (${counted(seeds, "seed")})`, ...others];
-  return [...compared, ...omissionsText(scenarios)].map((text) => `costs against ${baseline}: ${text}`);
+  const omissions = scenarios.flatMap(({ name, seeds, omission }) =>
+    omission === undefined ? [] : `${name} was ${seeds === 0 ? "not" : "partly"} compared: ${omission}`,
+  );
+  const texts = omissions.length === 0 ? compared : [...compared, listed(omissions.slice(0, 1), omissions)];
+  return texts.map((text) => `costs against ${baseline}: ${text.replace(/\s+/g, " ")}`);
 }
 
 /** Why the limit has failed the campaign; null if it has not. */
@@ -29,10 +32,14 @@ export function limitText({ costs }: Report): string | null {
   return over.length === 0 ? null : `${counted(over.length, "cost")} rose above the limit of ${costs?.limit}`;
 }
 
-/** One change of each kind comes before a second, which often has the same cause. */
+/** A change comes later if a larger one has the same kind or subject, because that often has the same cause. */
 function changesText(rows: readonly CostRow[], limit: number | undefined): string {
-  const groupOf = ({ scenario, cost }: CostRow): string => `${scenario} ${costNamed(cost)?.kind.replace(/.*Us$/, "")}`;
-  const isFirst = (row: CostRow): boolean => row === rows.find((other) => groupOf(other) === groupOf(row));
+  const groupsOf = ({ scenario, cost }: CostRow): string[] =>
+    [costNamed(cost)?.kind.replace(/.*(ian|ean)Us$/, ""), costNamed(cost)?.subject || cost].map(
+      (it) => `${scenario} ${it}`,
+    );
+  const isFirst = (row: CostRow): boolean =>
+    row === rows.find((other) => groupsOf(other).some((group) => groupsOf(row).includes(group)));
   const rankOf = (row: CostRow): number => Number(isFirst(row)) + 2 * Number(isOverLimit(row, limit));
   const shown = rows.toSorted((x, y) => rankOf(y) - rankOf(x)).slice(0, CHANGES_MAX);
   const texts = shown.map((row, i) => {
@@ -40,24 +47,24 @@ function changesText(rows: readonly CostRow[], limit: number | undefined): strin
     const amount = row.change === "new" ? "new" : `${ratioText(row.ratio)} times the`;
     return `${subject}${amount} ${costText(row.cost)} (seed ${row.seed})`;
   });
-  return [...texts, ...(rows.length > shown.length ? [`and ${rows.length - shown.length} more`] : [])].join(", ");
+  return listed(texts, rows);
 }
 
-function omissionsText(scenarios: CostReport["scenarios"]): string[] {
-  const texts = scenarios.flatMap(({ name, seeds, omission }) =>
-    omission === undefined ? [] : `${name} was ${seeds === 0 ? "not" : "partly"} compared: ${omission}`,
-  );
-  const more = texts.length > OMISSIONS_MAX ? [`${texts.length - OMISSIONS_MAX} more in report.json`] : [];
-  return texts.length === 0 ? [] : [[...texts.slice(0, OMISSIONS_MAX), ...more].join("; ")];
-}
+const listed = (shown: readonly string[], { length }: readonly unknown[]): string =>
+  [...shown, ...(length > shown.length ? [`and ${length - shown.length} more`] : [])].join(", ");
 
-export const COST_HEADS: readonly string[] = ["scenario", "cost", "before", "after", "ratio", "seeds", "change"];
+const HEADS = ["scenario", "cost", "before", "after", "ratio", "seeds", "change"];
 
-export function costCells(row: CostRow, limit: number | undefined): string[] {
-  const { scenario, cost, before, after, ratio, seeds, seed, change } = row;
-  const name = `${costText(cost)}${costNamed(cost)?.isPerOperation ? " per operation" : ""}`;
-  const remark = change === undefined ? "" : `${isOverLimit(row, limit) ? "above the limit" : change}: seed ${seed}`;
-  return [scenario, name, valueText(cost, before), valueText(cost, after), ratioText(ratio), `${seeds}`, remark];
+/** The first row has the headings. */
+export function costTable({ rows, limit }: CostReport): { cells: string[]; ratio: number; change: string }[] {
+  const body = rows.map((row) => {
+    const { scenario, cost, before, after, ratio, seeds, seed, change = "" } = row;
+    const name = `${costText(cost)}${costNamed(cost)?.isPerOperation ? " per operation" : ""}`;
+    const remark = change && `${isOverLimit(row, limit) ? "above the limit" : change}: seed ${seed}`;
+    const values = [valueText(cost, before), valueText(cost, after), ratioText(ratio)];
+    return { cells: [scenario, name, ...values, `${seeds}`, remark], ratio, change };
+  });
+  return [{ cells: HEADS, ratio: 1, change: "" }, ...body];
 }
 
 export function runCostLines(costs: Counts): string[] {
@@ -65,9 +72,7 @@ export function runCostLines(costs: Counts): string[] {
   return rows.length === 0 ? [] : ["costs:", ...table(rows).map((line) => `  ${line}`)];
 }
 
-function costText(cost: string): string {
-  return costNamed(cost)?.text ?? cost;
-}
+const costText = (cost: string): string => costNamed(cost)?.text ?? cost;
 
 function valueText(cost: string, value: number): string {
   const isTime = costNamed(cost)?.kind.endsWith("Us") === true;

@@ -10,7 +10,7 @@ import type { ScenarioPlace } from "../../campaign/scenario-place.ts";
 import { controlText } from "../../campaign/failures/control-findings.ts";
 import { printable } from "../../runtime/printable.ts";
 import { corpusConcerns, corpusLine } from "./corpus.ts";
-import { COST_HEADS, costCells, costLines, limitText } from "./costs.ts";
+import { costLines, costTable, limitText } from "./costs.ts";
 import { baselineLines, failureKinds, remarksOf, shareText } from "./kinds.ts";
 import { counted, grouped } from "./style.ts";
 import { notRunLines, skippedLines } from "./not-run.ts";
@@ -83,7 +83,7 @@ export function githubSummary(report: CampaignReport, wish: GithubWish): string 
     ...[...corpusLine(report), ...baselineLines(report), ...costLines(report), ...concernsOf(report, wish)].map(
       (text) => `- ${plainMarkdown(text.trim())}`,
     ),
-    ...costTable(report),
+    ...costRows(report),
   ];
   const findings = errorsOf(report, wish).map(({ title, lines }) => `### ${plainMarkdown(title)}\n\n${fenced(lines)}`);
   return withinBytes(head, findings);
@@ -119,13 +119,12 @@ function kindRows(report: CampaignReport, { replayCommand }: GithubWish): string
 }
 
 /** It is folded unless a cost has changed. */
-function costTable({ costs }: CampaignReport): string[] {
-  if (costs === undefined || costs.rows.length === 0) return [];
-  const shown = costs.rows.slice(0, COSTS_SHOWN_MAX);
-  const rows = shown.map((row) => costCells(row, costs.limit).map(plainMarkdown).join(" | "));
-  const table = [COST_HEADS.join(" | "), "--- | --- | --: | --: | --: | --: | ---", ...rows].map(tableRow).join("\n");
-  const title = `${shown.length} of ${counted(costs.rows.length, "cost")}`;
-  return [`<details${shown[0]?.change ? " open" : ""}><summary>${title}</summary>`, table, "</details>"];
+function costRows({ costs }: CampaignReport): string[] {
+  if (costs?.rows[0] === undefined) return [];
+  const [head = "", ...rows] = costTable(costs).map(({ cells }) => cells.map(plainMarkdown).join(" | "));
+  const table = [head, "--- | --- | --: | --: | --: | --: | ---", ...rows.slice(0, COSTS_SHOWN_MAX)].map(tableRow);
+  const title = `${table.length - 2} of ${counted(rows.length, "cost")}`;
+  return [`<details${costs.rows[0].change ? " open" : ""}><summary>${title}</summary>`, table.join("\n"), "</details>"];
 }
 
 /** What a green check would hide. */

@@ -21,26 +21,25 @@ export function costsOf(run: Run, history: readonly HistoryEvent[], windows: rea
     for (const [subject, value] of parts.filter(([, each]) => each > 0).slice(0, SUBJECTS_MAX))
       costs[subject === "" ? kind : `${kind} ${String(subject).slice(0, SUBJECT_LENGTH_MAX)}`] = Math.round(value);
   };
-  const sent = [...traffic.sent];
   const disks = control.hosts.map(({ name, disk }) => {
     const stored = disk.hasWritten ? disk.fileSizes().reduce((sum, { bytes }) => sum + bytes, 0) : 0;
     return { name, ...disk.usage, stored };
   });
-  for (const kind of ["messages", "bytes"] as const) add(kind, withTotal(sent.map(([type, sum]) => [type, sum[kind]])));
-  add("requests", [...byProtocol(traffic.requests), ...traffic.requests]);
-  add("connections", withTotal([...traffic.connections]));
+  for (const kind of ["messages", "bytes", "connections"] as const) add(kind, withTotal([...traffic[kind]]));
+  // Requests have no overall total, because those of the test's clients would dilute those to a database.
+  add("requests", [...traffic.requests]);
   for (const kind of ["syncs", "reads", "written", "stored"] as const) {
-    const parts = withTotal(disks.map((disk) => [disk.name, disk[kind]]));
-    add(
-      kind,
-      parts.filter(([host]) => !NUMBERED_HOST.test(host)),
-    );
+    const named = withTotal(disks.map((disk) => [disk.name, disk[kind]])).filter(([host]) => !NUMBERED_HOST.test(host));
+    add(kind, named);
   }
-  const { calm, disturbed } = latenciesOf(run, windows);
-  add("medianUs", statistic(calm, median));
-  add("meanUs", statistic(calm, mean));
-  add("faultMedianUs", statistic(disturbed, median));
-  add("faultMeanUs", statistic(disturbed, mean));
+  for (const isDisturbed of [false, true]) {
+    const latencies = [...latenciesOf(run, windows, isDisturbed)];
+    // A call that takes no time counts as one microsecond, since zero stands for no call.
+    const medians: Parts = latencies.map(([name, each]) => [name, Math.max(1, each.quantile(0.5)!)]);
+    const means: Parts = latencies.map(([name, each]) => [name, Math.max(1, each.mean!)]);
+    add(isDisturbed ? "faultMedianUs" : "medianUs", medians);
+    add(isDisturbed ? "faultMeanUs" : "meanUs", means);
+  }
   add("stallUs", [["", longestStallUs(history)]]);
   add("recoveryUs", [["", Math.max(0, ...recoveryUs.values())], ...recoveryUs]);
   return costs;
@@ -55,38 +54,17 @@ function withTotal(parts: Parts): Parts {
   return [["", parts.reduce((sum, [, value]) => sum + value, 0)], ...parts];
 }
 
-/** Requests have no overall total, because those of the test's clients would dilute those to a database. */
-function byProtocol(requests: ReadonlyMap<string, number>): Parts {
-  const sums = new Map<string, number>();
-  for (const [name, count] of requests) {
-    const protocol = name.split(" ", 1)[0]!; // a split has a first part
-    sums.set(protocol, (sums.get(protocol) ?? 0) + count);
-  }
-  return [...sums];
-}
-
-type Latencies = Map<string, Histogram>;
-
-/** Of the workload's successful calls, by their name. */
-function latenciesOf({ workload }: Run, windows: readonly FaultWindow[]): { calm: Latencies; disturbed: Latencies } {
-  const found = { calm: new Map() as Latencies, disturbed: new Map() as Latencies };
+/** Of the workload's successful calls during faults, or of the others. No histogram is empty. */
+function latenciesOf({ workload }: Run, windows: readonly FaultWindow[], isDisturbed: boolean): Map<string, Histogram> {
+  const latencies = new Map<string, Histogram>();
   for (const { isOk, isOfWorkload, called, operation, startUs, endUs } of workload.fates) {
-    if (!isOk || !isOfWorkload) continue;
-    const isDisturbed = windows.some((fault) => fault.startUs <= endUs && startUs < fault.endUs);
-    const latencies = isDisturbed ? found.disturbed : found.calm;
+    const meetsFault = windows.some((fault) => fault.startUs <= endUs && startUs < fault.endUs);
+    if (!isOk || !isOfWorkload || meetsFault !== isDisturbed) continue;
     const name = called ?? operation.f;
-    if (!latencies.has(name) && latencies.size < SUBJECTS_MAX) latencies.set(name, new Histogram());
+    if (!latencies.has(name)) latencies.set(name, new Histogram());
     latencies.get(name)?.record(endUs - startUs);
   }
-  return found;
-}
-
-const median = (histogram: Histogram): number | null => histogram.quantile(0.5);
-const mean = (histogram: Histogram): number | null => histogram.mean;
-
-/** A call that takes no time counts as one microsecond, since zero stands for no call. */
-function statistic(latencies: Latencies, of: typeof mean): Parts {
-  return [...latencies].map(([name, histogram]) => [name, Math.max(1, of(histogram) ?? 0)]);
+  return latencies;
 }
 
 /** The longest time in which clients tried, and no operation succeeded. */

@@ -9,7 +9,7 @@ import { remarkLines, sectionsOf } from "../account.ts";
 import { type ClientNames, withClientNames } from "../client-names.ts";
 import { coverageText, episodeRemarks } from "../episodes.ts";
 import { corpusConcerns, corpusLine } from "../corpus.ts";
-import { COST_HEADS, costCells, costLines } from "../costs.ts";
+import { costLines, costTable } from "../costs.ts";
 import { baselineLines, failureKinds, remarksOf, shareText } from "../kinds.ts";
 import { skippedLines } from "../not-run.ts";
 import type {
@@ -17,7 +17,6 @@ import type {
   CampaignPageFinding,
   CampaignPageScenario,
   PageAccount,
-  PageCosts,
   PageEpisodes,
 } from "./page-data.ts";
 
@@ -60,13 +59,8 @@ export function campaignPage(report: StoredReport, stored: StoredFailures): Camp
       ...skippedLines(report),
     ],
     missed: sometimesMissed,
-    ...(report.costs !== undefined && report.costs.rows.length > 0 && { costs: costsPart(report.costs) }),
+    ...(report.costs?.rows[0] && { costs: costTable(report.costs) }),
   };
-}
-
-function costsPart({ baseline, limit, rows }: NonNullable<StoredReport["costs"]>): PageCosts {
-  const shown = rows.map((row) => ({ cells: costCells(row, limit), ratio: row.ratio, change: row.change }));
-  return { baseline, limit, heads: COST_HEADS, rows: shown };
 }
 
 /** The page of one run of episodes: its findings, without a trace. */

@@ -274,14 +274,8 @@ export type CampaignPage = {
   readonly notes?: readonly string[];
   /** Reachability properties that no run reached. */
   readonly missed: readonly string[];
-  readonly costs?: PageCosts;
-};
-
-export type PageCosts = {
-  readonly baseline: string;
-  readonly limit: number | undefined;
-  readonly heads: readonly string[];
-  readonly rows: readonly { readonly cells: readonly string[]; readonly ratio: number; change: string | undefined }[];
+  /** The first row has the headings. */
+  readonly costs?: readonly { readonly cells: readonly string[]; readonly ratio: number; readonly change: string }[];
 };
 
 export type PageData = RunPage | CampaignPage;

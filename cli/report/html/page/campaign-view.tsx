@@ -38,7 +38,7 @@ export function CampaignView({ page }: { readonly page: CampaignPage }): JSX.Ele
         {missed.length > 0 && <p>Never reached, and so not tested: {missed.join(", ")}</p>}
       </header>
       {scenarios.length > 0 && <Scenarios page={page} />}
-      {page.costs && <CostsView costs={page.costs} />}
+      {page.costs && <CostsView page={page} />}
       <Faults page={page} />
       <Marks page={page} />
     </>

@@ -1,50 +1,27 @@
-/** The chart of a campaign's costs: a bar for each ratio to the baseline, on a logarithmic scale. */
+/** The chart of a campaign's costs: a bar for each ratio to the baseline, on a logarithmic scale from 1/8 to 8. */
 import type { JSX } from "preact";
-import type { PageCosts } from "../page-data.ts";
+import type { CampaignPage } from "../page-data.ts";
 
-/** The ratio at the end of the scale, and the distance of that from the axis in pixels. */
-const SCALE = { ratio: 8, width: 150 };
+const placeOf = (ratio: number): number => 50 * Math.max(-3, Math.min(3, Math.log2(ratio)));
 
-const placeOf = (ratio: number): number =>
-  SCALE.width * (1 + Math.max(-1, Math.min(1, Math.log(ratio) / Math.log(SCALE.ratio))));
-
-export function CostsView({ costs }: { readonly costs: PageCosts }): JSX.Element {
-  const { baseline, limit, heads, rows } = costs;
-  const classOf = (column: number): string => (column >= 2 && column < heads.length - 1 ? "number" : "");
+export function CostsView({ page: { costs = [] } }: { readonly page: CampaignPage }): JSX.Element {
   return (
     <div class="wide costs">
-      <h2>Costs against {baseline} (grey: no change beyond chance)</h2>
+      <h2>Costs against the baseline (bars: from 1/8 to 8 times; grey: no change beyond chance)</h2>
       <table>
-        <thead>
-          <tr>
-            {heads.map((head, i) => (
-              <th key={head} class={classOf(i)}>
-                {head}
-              </th>
+        {costs.map(({ cells, ratio, change }) => (
+          <tr key={cells.join()}>
+            {cells.map((cell, i) => (
+              <td key={costs[0]?.cells[i]}>{cell}</td>
             ))}
-            <th>
-              from 1/{SCALE.ratio} to {SCALE.ratio} times{limit !== undefined && `; dashed: the limit of ${limit}`}
-            </th>
+            <td>
+              <svg width="300" height="16" viewBox="-150 0 300 16" aria-hidden="true">
+                <path class={`bar ${change}`} d={`M0 3H${placeOf(ratio)}v10H0z`} />
+                <path d="M0 0v16" />
+              </svg>
+            </td>
           </tr>
-        </thead>
-        <tbody>
-          {rows.map(({ cells, ratio, change = "" }) => (
-            <tr key={cells.join()}>
-              {cells.map((cell, i) => (
-                <td key={heads[i]} class={classOf(i)}>
-                  {cell}
-                </td>
-              ))}
-              <td>
-                <svg width={2 * SCALE.width} height="16" role="img" aria-label={`${ratio} times`}>
-                  <path class={`bar ${change}`} d={`M${SCALE.width} 3H${placeOf(ratio)}v10H${SCALE.width}z`} />
-                  <path d={`M${SCALE.width} 0v16`} />
-                  {limit !== undefined && <path stroke-dasharray="2" d={`M${placeOf(limit)} 0v16`} />}
-                </svg>
-              </td>
-            </tr>
-          ))}
-        </tbody>
+        ))}
       </table>
     </div>
   );
