@@ -2,7 +2,7 @@ import type { PlainJson } from "../checkers/history.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { assemble, chaosFor } from "./assemble.ts";
 import type { Awaitable, Definition } from "./definition.ts";
-import { READS, spread } from "./load.ts";
+import { observingReads, READS } from "./load.ts";
 import {
   HOLDER_FIELDS,
   HOLDER_SENTENCES,
@@ -46,7 +46,7 @@ export function election(definition: ElectionDefinition): Scenario {
     scenario: {
       title: "one leader at a time",
       settings: chaosFor(definition?.overlapUs / 2 || 0),
-      operations: spread(READS, () => ({ f: "read", value: null })),
+      operations: observingReads,
       targets: ["holder"],
       optionalMonitors: ["fencing-tokens"],
       watch: (control, context, options) => {

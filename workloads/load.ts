@@ -3,7 +3,7 @@ import { USUAL_SIZE } from "../run/fitted/sizes.ts";
 import { QUIET_SHARE } from "../run/fitted/workload-shape.ts";
 import type { Eventually, PlannedOperation, Scenario, ScenarioContext } from "../run/scenario.ts";
 import { US_MAX } from "../run/definition/setting-rules.ts";
-import type { Setting, SettingsSpec } from "../run/settings.ts";
+import type { Setting, Settings, SettingsSpec } from "../run/settings.ts";
 import { chaosEndUs, WORKLOAD_START_US } from "../run/timeline.ts";
 import type { Random } from "../sim/random.ts";
 import type { Definition } from "./definition.ts";
@@ -115,6 +115,13 @@ export function spread(usualCount: number, draw: Draw): Scenario["operations"] {
     return operations;
   };
 }
+
+/** The reads of a workload that only observes. They are so few that a small run needs them all to keep its floor. */
+export const observingReads: Scenario["operations"] = (random, context) => {
+  const runSize = Math.max(USUAL_SIZE, Number(context.settings["runSize"] ?? USUAL_SIZE));
+  const settings = { ...context.settings, runSize } as Settings;
+  return spread(READS, () => ({ f: "read", value: null }))(random, { ...context, settings });
+};
 
 /** All idle participants share one schedule, so that their calls overlap. */
 function volleys(

@@ -5,7 +5,7 @@ import { running } from "../run/outsiders.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { assemble } from "./assemble.ts";
 import type { Awaitable, Definition } from "./definition.ts";
-import { READS, spread } from "./load.ts";
+import { observingReads, READS } from "./load.ts";
 import { participantKindsOf } from "./faults.ts";
 import type { Participant } from "./participant.ts";
 import { type Problem, polled } from "./polling.ts";
@@ -38,7 +38,7 @@ export function membership(definition: MembershipDefinition): Scenario {
     invoker: (participant) => () => ask(participant),
     scenario: {
       title: "live members see each other, and dead ones leave",
-      operations: spread(READS, () => ({ f: "read", value: null })),
+      operations: observingReads,
       watch: (control, context) => {
         const stage = { control, context, definition };
         const { clients } = context;

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { learnTiming, run } from "../run/execute.ts";
 import { resolveInput } from "../run/resolve.ts";
 import { rpc } from "../systems/kit/rpc.ts";
-import { counter, lock, set, workload } from "./index.ts";
+import { counter, election, lock, set, workload } from "./index.ts";
 
 const api = rpc(7000, ["add", "get"]);
 const model = { initial: () => ({ n: 0 }), add: (state, k) => (state.n += k), get: (state) => state.n };
@@ -63,6 +63,13 @@ test("a given plan, a declared chaos phase and a bulk keep their length", async 
   expect(await inputsOf(total({ edition: "0.8", settings }), 1)).toMatchObject([{ runSize: 7, chaosUs: 9_000_000 }]);
   const bulky = set({ edition: "0.8", participant: () => ({ add() {}, read: () => [] }) });
   expect(await inputsOf(bulky, 1, { hasBulk: true })).toMatchObject([{ runSize: 100 }]);
+});
+
+test("a small run of a workload that only observes keeps the reads that its floor needs", async () => {
+  const observed = election({ edition: "0.8", overlapUs: 1_000, participant: () => ({ isLeader: () => false }) });
+  const inputs = await inputsOf(observed, 8);
+  expect(inputs.every(({ runSize }) => runSize < 100)).toBe(true);
+  expect(sum(inputs) / 8 / 3).toBeGreaterThan(5);
 });
 
 test("calls sets the size of every run", async () => {

@@ -6,6 +6,9 @@ import { DefinitionError } from "../runtime/errors.ts";
 import { sweep } from "../tests/sweep.ts";
 import { FAULTY, toy } from "./toys.fixture.ts";
 
+/** Most runs are small, and a few of the bugs need a rare fault. The search ends at the first failure. */
+const SEEDS_MAX = 160;
+
 /** The first property that does not hold in these seeds, with its reason. */
 async function firstProblem(scenario: Scenario, seeds: number): Promise<string | null> {
   for (let seed = 1; seed <= seeds; seed++) {
@@ -21,7 +24,7 @@ test.each([...new Set(FAULTY.map(([workload]) => workload))])("the toy for %s ho
 });
 
 test.each(FAULTY)("a toy for %s that %s fails", async (workload, _, edit, problem) => {
-  expect(await firstProblem(await toy(workload, edit), 40)).toMatch(problem);
+  expect(await firstProblem(await toy(workload, edit), SEEDS_MAX)).toMatch(problem);
 });
 
 test("a module's functions are checked after its top-level await", async () => {

@@ -3,11 +3,14 @@ import { execute, UsageError } from "seedbed";
 
 /** A broken system stops at its first failure, so only a wrong cell takes all of its seeds. */
 export const SEEDS = { correct: 4, allowed: 2, broken: 10 };
+/** Before those, this many seeds have the smallest size. */
+const SMALL_SEEDS = 2;
 
 /** The odd seeds have no faults. No breakage needs load or a bulk, which take most of the time. */
-function inputOf(scenario, seed) {
+function inputOf(scenario, seed, isSmall = false) {
   const light = Object.keys(scenario.settings).flatMap((name) => {
     if (/\bloadFactor$/.test(name)) return [[name, 1]];
+    if (/\brunSize$/.test(name)) return [[name, scenario.settings[name].of.at(isSmall ? 0 : -1)]];
     return /\bhasBulk$/.test(name) ? [[name, false]] : [];
   });
   return {
@@ -21,10 +24,11 @@ export const runSeed = (scenario, seed, options) => execute(scenario, inputOf(sc
 /** "failed" if a run fails, "refused" for what ends a campaign with exit code 64, and "unknown" if no run holds. */
 export async function outcomeOf(scenario, seeds) {
   let found = { outcome: "unknown" };
-  for (let seed = 1; seed <= seeds; seed++) {
+  const first = (count, isSmall) => Array.from({ length: count }, (_, i) => [i + 1, isSmall]);
+  for (const [seed, isSmall] of [...first(SMALL_SEEDS, true), ...first(seeds, false)]) {
     let result;
     try {
-      ({ result } = await runSeed(scenario, seed));
+      ({ result } = await execute(scenario, inputOf(scenario, seed, isSmall)));
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
       return { outcome: "refused", why: error.message };
