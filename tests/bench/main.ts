@@ -11,6 +11,7 @@ import { benchCrdt } from "./crdt.ts";
 import { benchCrdtScale } from "./crdt/scale.ts";
 import { benchEngines } from "./engines.ts";
 import { benchExplanations } from "./explanations.ts";
+import { benchFirstFailures } from "./first-failures.ts";
 import { benchGateway } from "./gateway.ts";
 import { benchGo } from "./go.ts";
 import { benchGuests } from "./guests.ts";
@@ -41,6 +42,7 @@ import { benchWorld } from "./world.ts";
 const STUDIES = new Map([
   ["search", benchSearch],
   ["protocols", benchProtocols],
+  ["first-failures", benchFirstFailures],
   ["strategies", benchStrategies],
   ["shrinking", benchShrinking],
   ["explanations", benchExplanations],

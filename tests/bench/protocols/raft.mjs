@@ -14,7 +14,7 @@ import { copyOf, execute, PORT } from "./store.mjs";
 const BUG = process.env.BUG;
 const [HEARTBEAT_US, ELECTION_US, BATCH, SNAPSHOT_EVERY] = [75_000, 200_000, 8, 20];
 
-export async function server(host, { peers }) {
+export async function server(host, { peers }, apply = execute) {
   const disk = await openLog(host);
   let [term, vote, entries] = [0, null, []];
   let snapshot = { index: 0, term: 0, state: { data: {}, sessions: {} } };
@@ -44,7 +44,7 @@ export async function server(host, { peers }) {
     if (index <= applied) return;
     while (applied < index) {
       const { command } = entries[applied++ - snapshot.index];
-      const reply = execute(state, command);
+      const reply = apply(state, command);
       if (role === "leader") socket.send({ host: command.client, port: PORT }, reply);
     }
     if (applied - snapshot.index < SNAPSHOT_EVERY + (snapshot.keys ?? 0)) return;

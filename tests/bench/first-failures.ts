@@ -1,0 +1,124 @@
+/**
+ * `npm run bench -- first-failures --against PACKAGE`: the processor time until a campaign with `--bail` fails, and that
+ * of its default shrinking, against another installed package. README.md has the flags. Needs Linux.
+ */
+import { spawn } from "node:child_process";
+import { createHash } from "node:crypto";
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { integerOf } from "../../runtime/command/values.ts";
+import { UsageError } from "../../runtime/errors.ts";
+import { builtPackage } from "./built.ts";
+import { SYSTEMS } from "./explanations/subjects.ts";
+import { median, treeMs } from "./measure.ts";
+
+type Bug = { readonly id: string; readonly file: string };
+type Project = { readonly folder: string; readonly main: string };
+type Wish = { readonly base: string; readonly seconds: number; readonly shrinks: boolean };
+/** `seconds` is the limit if the bug was not found. */
+type Search = { isFound: boolean; seconds: number; runs: number; shrinkSeconds?: number; operations?: number };
+
+const FOLDERS = ["protocols", "systems"];
+
+export async function benchFirstFailures(args: string[]): Promise<void> {
+  const text = (value: string) => ({ type: "string", default: value }) as const;
+  const options = {
+    base: text("a"),
+    seconds: text("60"),
+    shrinkings: text("12"),
+    against: text(""),
+    package: text(""),
+  };
+  const { values } = parseArgs({ args, options: { ...options, bug: { type: "string", multiple: true } } });
+  if (values.against === "") throw new UsageError("--against: expected the folder of an installed package.");
+  const bugs = bugsByHash(values.base).filter(({ id }) => values.bug?.includes(id) ?? true);
+  const stray = values.bug?.find((id) => !bugs.some((bug) => bug.id === id));
+  if (stray !== undefined) throw new UsageError(`--bug: there is no bug ${stray}.`);
+  const [seconds, shrinkings] = [
+    integerOf("--seconds", values.seconds, 1),
+    integerOf("--shrinkings", values.shrinkings, 0),
+  ];
+  const projects = [projectWith(values.against, false), projectWith(values.package || builtPackage(), true)];
+
+  console.log("| bug | other: seconds (runs) | this | other: shrinking (operations left) | this |");
+  const rows: Search[][] = [];
+  const isShrunk = (row: Search[]): boolean => row.every(({ operations }) => operations !== undefined);
+  for (const bug of bugs) {
+    const wish = { base: values.base, seconds, shrinks: rows.filter(isShrunk).length < shrinkings };
+    const row: Search[] = [];
+    for (const project of projects) row.push(await search(project, bug, wish));
+    rows.push(row);
+    const found = row.map((it) => `${it.isFound ? it.seconds.toFixed(1) : "missed"} (${it.runs})`);
+    const shrunk = row.map((it) =>
+      it.shrinkSeconds === undefined ? "" : `${it.shrinkSeconds.toFixed(1)} (${it.operations})`,
+    );
+    console.log(`| ${[bug.id, ...found, ...shrunk].join(" | ")} |`);
+  }
+  const count = (all: Search[][], has: (it: Search) => boolean): string =>
+    [1, 0].map((side) => all.filter((row) => has(row[side]!)).length).join(" against ");
+  const logs = rows.filter((row) => row.every((it) => it.isFound)).map(([x, y]) => Math.log(y!.seconds / x!.seconds));
+  const shrunk = rows.filter(isShrunk);
+  const medianOf = (side: number): number => median(shrunk.map((row) => row[side]!.shrinkSeconds!));
+  console.log(`found, of ${rows.length}: ${count(rows, (it) => it.isFound)}`);
+  console.log(`time to the first failure: ${Math.exp(logs.reduce((x, y) => x + y, 0) / logs.length).toFixed(2)}`);
+  if (shrunk.length === 0) return;
+  console.log(`at most ten operations, of ${shrunk.length}: ${count(shrunk, (it) => it.operations! <= 10)}`);
+  console.log(`median time of shrinking: ${(medianOf(1) / medianOf(0)).toFixed(2)}`);
+}
+
+/** In this order, any beginning of the list is a fair sample. */
+function bugsByHash(base: string): Bug[] {
+  const all = SYSTEMS.flatMap(({ scenario = "", bugs }) => {
+    const file = path.relative("tests/bench", scenario);
+    return FOLDERS.includes(file.split("/")[0]!) ? Object.keys(bugs).map((id) => ({ id, file })) : [];
+  });
+  const hashOf = ({ id }: Bug): string => createHash("sha256").update(`${base} ${id}`).digest("hex");
+  return all.sort((x, y) => (hashOf(x) < hashOf(y) ? -1 : 1));
+}
+
+/** The scenarios have `stress`, which every release knows. The edition includes it. */
+function projectWith(installed: string, hasEdition: boolean): Project {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-bench-"));
+  process.once("exit", () => fs.rmSync(folder, { recursive: true, force: true }));
+  fs.writeFileSync(path.join(folder, "package.json"), '{ "type": "module" }');
+  fs.mkdirSync(path.join(folder, "node_modules"));
+  fs.symlinkSync(path.resolve(installed), path.join(folder, "node_modules/seedbed"));
+  for (const name of FOLDERS) fs.cpSync(new URL(name, import.meta.url), path.join(folder, name), { recursive: true });
+  for (const file of hasEdition ? new Set(bugsByHash("").map((bug) => path.join(folder, bug.file))) : [])
+    fs.writeFileSync(file, fs.readFileSync(file, "utf8").replace("stress: true", 'edition: "0.8"'));
+  return { folder, main: path.resolve(installed, "dist/cli/main.js") };
+}
+
+async function search({ folder, main }: Project, { id, file }: Bug, { base, seconds, shrinks }: Wish): Promise<Search> {
+  const out = path.join(folder, "out");
+  fs.rmSync(out, { recursive: true, force: true });
+  const flags = ["--seeds=2000", `--base=${base}`, "--workers=1", "--bail", "--run-timeout=10m", "--out", out];
+  const command = [main, "campaign", file, ...flags, ...(shrinks ? [] : ["--no-shrink"])];
+  const child = spawn(process.execPath, command, { cwd: folder, env: { ...process.env, BUG: id }, stdio: "ignore" });
+  let [total, searched] = [0, 0];
+  // The report is written before shrinking begins.
+  for (; (child.exitCode ?? child.signalCode) === null; await sleep(100)) {
+    total = Math.max(total, treeMs(child.pid!) / 1000);
+    if (!fs.existsSync(path.join(out, "report.json"))) searched = total;
+    if (searched > seconds && !child.killed) child.kill("SIGINT");
+  }
+  const runs = fs.readFileSync(path.join(out, "results.jsonl"), "utf8").split("\n").length - 1;
+  if (child.killed || child.exitCode !== 1) return { isFound: false, seconds, runs };
+  if (!shrinks) return { isFound: true, seconds: searched, runs };
+  const failure = path.join(
+    out,
+    "failures",
+    fs.readdirSync(path.join(out, "failures")).find((name) => isFailure(out, name))!,
+  );
+  const smallest = ["shrunk.json", "repro.json"].map((name) => path.join(failure, name)).find(fs.existsSync)!;
+  const operations = JSON.parse(fs.readFileSync(smallest, "utf8")).input.workload.length;
+  return { isFound: true, seconds: searched, runs, shrinkSeconds: total - searched, operations };
+}
+
+/** An unknown run has a folder too. */
+function isFailure(out: string, name: string): boolean {
+  return JSON.parse(fs.readFileSync(path.join(out, "failures", name, "repro.json"), "utf8")).verdict === "failed";
+}
