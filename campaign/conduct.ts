@@ -66,7 +66,7 @@ export type CampaignRequest = {
 };
 
 /** `budgetMs` covers all failures together, `attemptsMax` each of them. */
-export type ShrinkBudget = Pick<FailureLimits, "budgetMs" | "firstStepsMs" | "attemptsMax">;
+export type ShrinkBudget = Pick<FailureLimits, "budgetMs" | "firstStepsMs" | "isProcessorTime" | "attemptsMax">;
 
 export type CampaignStep =
   /** The store is open, and the first run is about to start. */
@@ -239,7 +239,7 @@ async function shrinkAfterwards(
     const limits = {
       ...shrinking,
       budgetMs,
-      ...(running.timeLimitMs !== undefined && { firstStepsMs: budgetMs }),
+      ...(running.timeLimitMs !== undefined && { firstStepsMs: budgetMs, isProcessorTime: false }),
       workers: running.workers,
       signal,
       onProgress: onShrinking,

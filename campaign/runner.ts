@@ -6,6 +6,7 @@ import { installGuards } from "../runtime/guards.ts";
 import { longEvents, onSettings, onSign, progress, type Sign } from "../runtime/progress.ts";
 import { startWatchdog } from "../runtime/long-events.ts";
 import { formatTraceRecord } from "../sim/trace.ts";
+import { followUp } from "./undecided.ts";
 import { loadScenario } from "./catalog.ts";
 import { failedOperations } from "./corpus/operations.ts";
 import type { Collector } from "./coverage/collector.ts";
@@ -75,7 +76,13 @@ async function runJob(job: Job): Promise<void> {
     const start = process.hrtime.bigint();
     const cpu = process.cpuUsage();
     const { id: _id, scenario: _ref, input, ...options } = job;
-    const outcome = await execute(scenario, input, options);
+    const first = await execute(scenario, input, options);
+    const executeNear: Parameters<typeof followUp>[2] = (near, own) => {
+      // Each has a time limit of its own.
+      send({ type: "start", id: job.id, runMsMax: scenario.limits?.runMsMax });
+      return execute(scenario, near, { ...options, ...own });
+    };
+    const outcome = input.workload === undefined ? await followUp(scenario, first, executeNear) : first;
     const wallMs = Number((process.hrtime.bigint() - start) / 1000n) / 1000;
     const { user, system } = process.cpuUsage(cpu);
     const { input: _input, ...summary } = outcome.result;

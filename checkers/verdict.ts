@@ -55,6 +55,8 @@ export type Evidence = {
   readonly sentence?: string;
   /** The operations that prove it, in order of invocation. */
   readonly proof: readonly Operation[];
+  /** If a model's `keyOf` splits the history: when each operation on the key of the proof was invoked. */
+  readonly keyCallsUs?: readonly number[];
   /** When the violation happened, for a monitor that checks only at the end of the run. No later fault can be its cause. */
   readonly timeUs?: number;
   /** The file and line of a design rule. The run went on after the code had departed from it. */
@@ -79,6 +81,8 @@ export type Unknown = {
   readonly reason: string;
   readonly progress: Progress;
   readonly isThin?: true;
+  /** The call that no likely order explains, and the evidence that a proof would probably have. It proves nothing. */
+  readonly unexplained?: { readonly call: Operation; readonly evidence: Evidence };
 };
 
 export type Progress = {

@@ -10,9 +10,9 @@ export type ShrinkFlags = {
   readonly shrinkBudget?: string | undefined;
 };
 
-/** For all failures of a campaign together. */
+/** For all failures of a campaign together, in processor time. */
 export const BUDGET_MS = 30_000;
-/** Unless the user has set a limit, each failure gets its first step within this time. */
+/** Unless the user has set a limit, each failure gets its first step within this real time, and all ends then. */
 const FIRST_STEPS_MS = 300_000;
 
 /** Undefined with --no-shrink. A number of attempts lifts the default time limit. Throws UsageError. */
@@ -21,7 +21,9 @@ export function shrinkBudgetOf({ shrink, shrinkAttempts, shrinkBudget }: ShrinkF
   const usualMs = attempts.attemptsMax === undefined ? BUDGET_MS : TIMER_MS_MAX;
   const budgetMs = shrinkBudget === undefined ? usualMs : millisecondsOf("--shrink-budget", shrinkBudget);
   const isUsual = shrinkBudget === undefined && attempts.attemptsMax === undefined;
-  return shrink === true ? { budgetMs, ...attempts, ...(isUsual && { firstStepsMs: FIRST_STEPS_MS }) } : undefined;
+  return shrink === true
+    ? { budgetMs, ...attempts, ...(isUsual && { firstStepsMs: FIRST_STEPS_MS, isProcessorTime: true }) }
+    : undefined;
 }
 
 /** The longest delay that a timer accepts. */

@@ -130,6 +130,8 @@ export type Tested = {
   readonly excused: Counts;
   /** The runs that are unknown only because they had too little to check. */
   readonly thinRuns: number;
+  /** With `floors.allowsUndecided`: the undecided runs near which a campaign has decided enough others. */
+  readonly searchedRuns?: number;
   /** What operations threw in runs without faults, or participants before the first fault, the most frequent first. */
   readonly errors: readonly { readonly f: string; readonly error: string; readonly times: number }[];
   /** The same in runs with faults, apart from timeouts and connection errors. The rarest is first. */

@@ -28,6 +28,8 @@ export type RunOptions = {
   readonly mustStrike?: boolean;
   /** Lowers the scenario's limit on the number of events. */
   readonly eventsMax?: number;
+  /** The share of `limits.checkerStepsMax` that the checks get, from 0 to 1. Default: 1. */
+  readonly stepsShare?: number;
   /** Reports only this property if nothing fails. Used for shrunk runs, which are too small to test the others. */
   readonly soleProperty?: string;
   /** Skips work that cannot detect a violation of this property. Other verdicts of the run are not meaningful. */

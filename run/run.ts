@@ -157,6 +157,7 @@ export class Run {
     this.stuck = new StuckPrograms(this);
     this.order = scenario.checks.some(({ needsInsight }) => needsInsight) ? new CallOrder() : null;
     world.follower = this.order;
+    world.properties.agreement.onFirst = this.order?.agreed ?? null;
     const stage = { ...simulatedClients(control, this.order), retryUsMin: () => this.stuck.retryUsMin() };
     this.workload = new Workload(stage, context.clients);
     this.calls = new CallLog(this);

@@ -148,6 +148,7 @@ export class World implements Kernel {
   onTimer: ((host: string, delayUs: number, isGuest: boolean) => void) | null = null;
   /** Set by the owner of the run: learns which event schedules which. It must not touch the simulation. */
   follower: {
+    journaled(step: unknown): void;
     scheduled(id: EventId, insteadOf?: EventId): void;
     dropped(id: EventId): void;
     began(id: EventId, owner: Incarnation | null): void;
@@ -517,6 +518,7 @@ export class World implements Kernel {
   }
 
   observe(incarnation: Incarnation, kind: string, data: () => unknown): void {
+    if (kind === JOURNAL_STEP) this.follower?.journaled(data());
     if (kind === JOURNAL_STEP) return void this.tap?.("journal", incarnation.hostName, data());
     const topic = this.topic(kind);
     // A caller without types may pass the record itself, which must not fail only in the runs where someone listens.

@@ -127,7 +127,12 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
       acceptsInOrder: behavioursOf(settings).acceptsInOrder,
     }),
     ...parts.scenario,
-    floors: { operationsMin: 1, ...parts.scenario.floors, writes: parts.writes },
+    floors: {
+      operationsMin: 1,
+      ...parts.scenario.floors,
+      writes: parts.writes,
+      ...(definition.edition && { allowsUndecided: true }),
+    },
     watch: (control, context, options) => {
       const replicas = claim === true ? context.nodes : claim || undefined;
       const watch = { ...parts.scenario.watch?.(control, context, options), replicas };

@@ -52,9 +52,10 @@ export function entryOf(given: string): { readonly file: string; readonly repro:
     throw new UsageError(`${file}: scenario: ${JSON.stringify(repro.scenario)} is not a name of a scenario.`);
   const name = repro.shrunk === undefined ? "shrunk" : "repro";
   const other = failure.has(name) ? readRepro(failure.path(name)) : null;
+  const seedOf = ({ input, shrunk }: Repro): string => shrunk?.originalSeed ?? input.seed;
   const isPair =
     other?.scenario === repro.scenario &&
-    other.input.seed === repro.input.seed &&
+    seedOf(other) === seedOf(repro) &&
     hashJson(other.input) !== hashJson(repro.input);
   return { file, repro: isPair ? withKept(repro, { other: other.input }) : repro };
 }

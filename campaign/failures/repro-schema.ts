@@ -69,6 +69,7 @@ export const reproSchema: z.ZodType = z.strictObject({
       signatures: z.array(z.strictObject({ property: z.string(), anomaly: z.string() })).min(1),
       attempts: z.int().nonnegative(),
       isComplete: z.boolean(),
+      originalSeed: z.string().optional(),
       before: size,
       after: size,
       tried: z.record(z.string(), z.strictObject({ attempts: z.int(), smaller: z.int() })),

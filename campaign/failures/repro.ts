@@ -79,6 +79,8 @@ export type ShrinkRecord = {
   readonly attempts: number;
   /** False if a limit ended the search, so that a smaller run may exist. */
   readonly isComplete: boolean;
+  /** If it was cut from a small run of the same kind: the seed of the campaign's failure, which repro.json keeps. */
+  readonly originalSeed?: string;
   readonly before: InputSize;
   readonly after: InputSize;
   /** For each part of the input: how many attempts were made, and how many succeeded. */

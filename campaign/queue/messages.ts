@@ -102,6 +102,7 @@ const job = z.strictObject({
   isValidating: flag,
   isSpecificationAlone: flag,
   eventsMax: count.optional(),
+  stepsShare: z.number().optional(),
   soleProperty: z.string().optional(),
   soughtProperty: z.string().optional(),
   knownLoop: z.string().optional(),

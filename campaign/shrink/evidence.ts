@@ -93,6 +93,19 @@ const namedOperations = trying("operations", (failing) => {
   }));
 });
 
+/** Only the operations on the key of the proof, where a model and not the workload knows the keys. */
+export const ownKey: Pass = trying("operations", (failing) => {
+  const [callsUs] = failing.details.verdicts.flatMap(({ verdict }) =>
+    verdict.kind === "invalid" && verdict.evidence.keyCallsUs ? [verdict.evidence.keyCallsUs] : [],
+  );
+  const called = calledIn(failing);
+  const selections = callsUs === undefined ? [] : [called.filter(({ calledUs }) => callsUs.includes(calledUs))];
+  return smaller(called, selections).map((kept) => ({
+    ...anchored(failing.input),
+    workload: workloadOf(called, kept),
+  }));
+});
+
 const touchingFaults = trying("faults", (failing) => {
   const { input } = failing;
   const { hosts, atUs } = namedIn(failing);

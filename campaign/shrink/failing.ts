@@ -1,4 +1,5 @@
 /** A failing run, as the shrinker sees it: its whole input, and when its operations really were called. */
+import type { Operation } from "../../checkers/history.ts";
 import { chaosEndUs, scriptUs, WORKLOAD_START_US } from "../../run/timeline.ts";
 import type { WholeInput } from "../../run/resolve.ts";
 import type { PlannedOperation } from "../../run/scenario.ts";
@@ -10,7 +11,12 @@ import type { InputSize } from "../failures/repro.ts";
 import { keepingAnchors } from "./plans.ts";
 import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
 
-export type Failing = { readonly input: WholeInput; readonly details: FailureDetails };
+export type Failing = {
+  readonly input: WholeInput;
+  readonly details: FailureDetails;
+  /** Its evidence is only that no likely order explains a call (candidates.ts). */
+  readonly isUnproved?: true;
+};
 
 /** Null where a function of the scenario could not give a part of the input: then there is nothing to take from. */
 export function failingOf(details: FailureDetails): Failing | null {
@@ -27,7 +33,7 @@ export function withoutScript(failing: Failing): Failing {
   const endUs = script.verdict === "valid" ? WORKLOAD_START_US + scriptUs(input.settings) : Infinity;
   const faults = input.plan.faults.filter(({ step }) => step === undefined);
   const history = details.history.filter(({ timeUs }) => timeUs >= endUs);
-  return { input: withFaults(input, faults), details: { ...details, history } };
+  return { ...failing, input: withFaults(input, faults), details: { ...details, history } };
 }
 
 export function sizeOf({ plan, workload, settings, choices }: WholeInput): InputSize {
@@ -112,13 +118,16 @@ export function withFaults(input: WholeInput, kept: WholeInput["plan"]["faults"]
   return { ...input, plan: { ...input.plan, faults: kept } };
 }
 
+export function proofOf({ verdicts }: FailureDetails): Operation[] {
+  return verdicts.flatMap(({ verdict }) => (verdict.kind === "invalid" ? verdict.evidence.proof : []));
+}
+
 /**
  * When it went wrong: at the last answer of a check's proof, at the time that a monitor gives, or else at the end of
  * the run, which a monitor has stopped.
  */
 export function failedUs({ details }: Failing): number {
-  const proof = details.verdicts.flatMap(({ verdict }) => (verdict.kind === "invalid" ? verdict.evidence.proof : []));
-  const times = proof.map(({ isPending, callUs, returnUs }) => (isPending ? callUs : returnUs));
+  const times = proofOf(details).map(({ isPending, callUs, returnUs }) => (isPending ? callUs : returnUs));
   if (times.length === 0) return violationUs(details) ?? details.result.virtualUs;
   return times.reduce((latest, timeUs) => Math.max(latest, timeUs));
 }

@@ -12,6 +12,7 @@ import { writeWhole } from "../store/store.ts";
 import { StoredFailure } from "../store/stored-failure.ts";
 import { type LaboratoryOptions, RunnerLaboratory } from "./laboratory.ts";
 import { keptFirst, reproduce } from "./recorded.ts";
+import { firstFailing, smallInputs } from "./small-runs.ts";
 import { everyPass } from "./passes.ts";
 import { type ShrinkProgress, shrink } from "./shrink.ts";
 import { knownLoopOf } from "../../run/stuck/hangs.ts";
@@ -28,6 +29,8 @@ export type FailureLimits = {
   readonly budgetMs: number;
   /** The first step of each failure may go on until this much time has passed. Default: `budgetMs`. */
   readonly firstStepsMs?: number;
+  /** Whether `budgetMs` counts processor time, so that a busy machine shrinks as far as an idle one. */
+  readonly isProcessorTime?: boolean;
   /** For each failure. */
   readonly attemptsMax?: number;
   readonly signal?: AbortSignal | undefined;
@@ -35,6 +38,9 @@ export type FailureLimits = {
   /** Called for each attempt. */
   readonly onRun?: LaboratoryOptions["onRun"];
 };
+
+/** The most that the search among small runs takes of a failure's time. */
+const SEARCH_SHARE = 1 / 3;
 
 /** Whether its first run violates this property. */
 export function isFailureOf({ first }: Pick<FailureKind, "first">, property: string | undefined): boolean {
@@ -45,11 +51,18 @@ export function isFailureOf({ first }: Pick<FailureKind, "first">, property: str
 export async function shrinkFailures(
   kinds: readonly FailureKind[],
   entries: readonly Cataloged[],
-  { workers, budgetMs, firstStepsMs = budgetMs, attemptsMax, signal, onProgress, onRun }: FailureLimits,
+  {
+    workers,
+    budgetMs,
+    firstStepsMs = budgetMs,
+    isProcessorTime,
+    attemptsMax,
+    signal,
+    onProgress,
+    onRun,
+  }: FailureLimits,
   onShrunk: (failure: ShrunkFailure) => void,
 ): Promise<void> {
-  const endMs = performance.now() + budgetMs;
-  const firstUntilMs = performance.now() + firstStepsMs;
   const timeout = AbortSignal.timeout(firstStepsMs);
   const provenance = new Provenance();
   const laboratory = new RunnerLaboratory({
@@ -58,6 +71,9 @@ export async function shrinkFailures(
     onRun,
     signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
   });
+  const nowMs = (): number => (isProcessorTime ? laboratory.processorMs : performance.now());
+  const endMs = nowMs() + budgetMs;
+  const firstUntilMs = nowMs() + firstStepsMs;
   try {
     for (const [i, kind] of kinds.entries()) {
       const entry = entries.find(({ scenario }) => scenario.name === kind.first.scenario);
@@ -65,11 +81,14 @@ export async function shrinkFailures(
       const repro = readRepro(kind.first.repro);
       const isValidating = repro.isValidated === true && hasSpecification(entry.scenario);
       const as = { scenario: entry.ref, isValidating, ...knownLoopOf(kind.first) };
+      const startMs = nowMs();
       const found = await reproduce(laboratory, as, repro, true);
       if (found.kind !== "failing") continue;
       // What one failure leaves of its share is for those after it.
-      const untilMs = performance.now() + (endMs - performance.now()) / (kinds.length - i);
+      const untilMs = nowMs() + (endMs - nowMs()) / (kinds.length - i);
       const limits = {
+        nowMs,
+        proofMs: nowMs() - startMs,
         untilMs,
         firstUntilMs,
         pass: everyPass(entry.scenario),
@@ -77,7 +96,11 @@ export async function shrinkFailures(
         ...(attemptsMax === undefined ? {} : { attemptsMax }),
       };
       const kept = keptFirst(found.signatures, kind.kind);
-      const { smallest, record } = await shrink(laboratory, as, found.failing, kept, limits);
+      const searchUntilMs = nowMs() + (untilMs - nowMs()) * SEARCH_SHARE;
+      const inputs = smallInputs(entry.scenario, found.failing);
+      const small = await firstFailing(laboratory, as, inputs, { kept, hasTime: () => nowMs() < searchUntilMs });
+      const { smallest, record: own } = await shrink(laboratory, as, small ?? found.failing, kept, limits);
+      const record = small === null ? own : { ...own, originalSeed: repro.input.seed };
       const file = new StoredFailure(path.dirname(kind.first.repro)).path("shrunk");
       const shrunk = {
         ...failureRepro(entry.ref, smallest.details, provenance),

@@ -12,6 +12,7 @@ export type RunsAs = Pick<
   | "isValidating"
   | "goesOnAfterMonitors"
   | "eventsMax"
+  | "stepsShare"
   | "soleProperty"
   | "soughtProperty"
   | "untilUs"
@@ -43,6 +44,8 @@ export class RunnerLaboratory implements Laboratory {
   readonly #close = (): void => this.#pool.close();
   readonly workers: number;
   #nextId = 0;
+  /** How long the runs so far would have taken if each had had a processor to itself. */
+  processorMs = 0;
 
   /** `entry`: the runner of another build of the tool. */
   constructor({ workers, use, loop, signal, onRun }: LaboratoryOptions, entry?: URL) {
@@ -66,8 +69,13 @@ export class RunnerLaboratory implements Laboratory {
     if (this.#signal?.aborted === true) return inputs.map(() => undefined);
     const options = { hasMonitors: true, isDeepChecking: false, isTracing: false };
     const jobs = inputs.map((input): Job => ({ id: this.#nextId++, ...as, input, ...options }));
+    const startMs = performance.now();
     await this.#pool.run(jobs);
     const results = jobs.map(({ id }) => this.#results.get(id));
+    this.processorMs += Math.max(
+      0,
+      ...results.map((it) => (it?.type === "done" ? it.cpuMs : performance.now() - startMs)),
+    );
     this.#results.clear();
     return results;
   }

@@ -25,7 +25,7 @@ import {
 } from "./attempts.ts";
 import { bluntFault } from "./blunt.ts";
 import { ownEpisodes } from "./episodes.ts";
-import { asFirstStep, byEvidence, noFaults } from "./evidence.ts";
+import { asFirstStep, byEvidence, noFaults, ownKey } from "./evidence.ts";
 import { calledIn, type Failing, withFaults, withSettings, workloadOf } from "./failing.ts";
 import { clients, fewerNodes, mergedClients } from "./hosts.ts";
 import { type LeastSettings, leastSettings } from "./least.ts";
@@ -206,7 +206,7 @@ const QUICK_EVENTS = 2000;
 export function everyPass(scenario: Scenario): Pass {
   const [ofEpisodes, ofFaults] = [inTurn([ownEpisodes, fewerOperations()]), passesOfFaults(scenario)];
   const isLong = ({ workload }: WholeInput): boolean => workload.length > MANY;
-  const endings = [lastMoments, lately].map((pass) => stubbornly(pass, () => FEW));
+  const endings = [ownKey, lastMoments, lately].map((pass) => stubbornly(pass, () => FEW));
   const shorter = inTurn([...endings.map((pass) => where(isLong, pass)), calmerStorm]);
   const ofGuests = inTurn([asFirstStep(inTurn([where(isLong, untilFailure), byEvidence])), shorter, halves, ofFaults]);
   const thinner = where(isLong, inTurn([allPlain, fewerOperations(1)]));

@@ -13,7 +13,10 @@ import type { Laboratory, RunsAs } from "./laboratory.ts";
 
 export type ShrinkLimits = {
   readonly attemptsMax?: number;
-  /** On the clock of performance.now(). */
+  /** The clock of the limits. Default: performance.now(). */
+  readonly nowMs?: () => number;
+  /** How long the failure took to reproduce. That much is kept back to prove the result. */
+  readonly proofMs?: number;
   readonly untilMs?: number;
   /** The same for the attempts of the first step. Default: `untilMs`. */
   readonly firstUntilMs?: number;
@@ -36,22 +39,28 @@ export async function shrink(
   limits: ShrinkLimits,
 ): Promise<Shrunk> {
   const { attemptsMax = Infinity, untilMs = Infinity, firstUntilMs = untilMs, pass, onProgress } = limits;
+  const { nowMs = () => performance.now(), proofMs = 0 } = limits;
   const refused = new Set<string>();
   const candidates = new Candidates(laboratory, as, failing, kept);
   const tried: Record<string, { attempts: number; smaller: number }> = {};
   let smallest = failing;
+  // The last run that was proved to fail, and the smaller ones since.
+  let sinceProof = [failing];
   let attempts = 0;
   // Successes come in series, so the attempt after one is run whole at once, instead of twice.
   let isLikely = true;
-  const conclude = (isComplete: boolean): Shrunk => {
-    const [before, after] = [sizeOf(failing.input), sizeOf(smallest.input)];
-    return { smallest, record: { signatures: kept, attempts, isComplete, before, after, tried } };
+  const conclude = async (hasEnded: boolean): Promise<Shrunk> => {
+    const { proved, isLast } = await smallestProved(candidates, sinceProof);
+    const [before, after] = [sizeOf(failing.input), sizeOf(proved.input)];
+    const isComplete = hasEnded && isLast;
+    return { smallest: proved, record: { signatures: kept, attempts, isComplete, before, after, tried } };
   };
   let next = skipped(
     pass(withoutScript(failing), () => null),
     refused,
   );
-  const hasTime = ({ isFirstStep }: Attempt): boolean => performance.now() < (isFirstStep ? firstUntilMs : untilMs);
+  const hasTime = ({ isFirstStep }: Attempt): boolean =>
+    nowMs() + (smallest.isUnproved ? proofMs : 0) < (isFirstStep ? firstUntilMs : untilMs);
   while (next !== null && attempts < attemptsMax && hasTime(next)) {
     onProgress?.({ attempts, size: sizeOf(smallest.input) });
     const ahead = lookAhead(next, isLikely ? 1 : Math.min(laboratory.workers, attemptsMax - attempts), refused);
@@ -68,12 +77,25 @@ export async function shrink(
       else if (attempt.isDetour !== true) {
         count.smaller++;
         smallest = found;
+        sinceProof = found.isUnproved ? [...sinceProof, found] : [found];
       }
       next = skipped(attempt.next(found && withoutScript(found)), refused);
       if (found !== null) break;
     }
   }
   return conclude(next === null);
+}
+
+/** The first of `runs` is proved. The others are tried from the last, in ever larger strides. */
+async function smallestProved(
+  candidates: Candidates,
+  runs: readonly Failing[],
+): Promise<{ proved: Failing; isLast: boolean }> {
+  for (let back = 1; back < runs.length; back *= 2) {
+    const proved = await candidates.prove(runs.at(-back)!);
+    if (proved !== null) return { proved, isLast: back === 1 };
+  }
+  return { proved: runs[0]!, isLast: runs.length === 1 };
 }
 
 /** The attempts that follow if each of them fails. */

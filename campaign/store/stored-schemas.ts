@@ -62,7 +62,7 @@ const thrown = z.array(z.looseObject({ f: z.string(), error: z.string(), times: 
 export const testedSchema: z.ZodType = z.looseObject({
   ...{ writes: count, reads: count, runsWithFaults: count, runsWithOverlap: count, thinRuns: count },
   ...{ runsWithData: count.optional(), emptyReads: count.optional(), nodes: counts.optional() },
-  ...{ functions: counts.optional(), measuredRuns: count.optional() },
+  ...{ functions: counts.optional(), measuredRuns: count.optional(), searchedRuns: count.optional() },
   ...{ disks: counts, properties: counts, excused: counts, faults: z.looseObject({ nodes: counts, clients: counts }) },
   operations: z.record(z.string(), z.looseObject({ ...calls, error: z.string().optional() })),
   errors: thrown,

@@ -24,6 +24,7 @@ import { Tally } from "./tally.ts";
 import { type NeverReport, type TestedReport, TestedSum, type UntestedReport } from "./tested.ts";
 import { RepeatedError } from "../failures/repeated-error.ts";
 import { runLabel } from "../runs/run-name.ts";
+import { NOTE } from "../../run/verdict/denials.ts";
 
 export type FailureReport = {
   readonly seed: string;
@@ -263,7 +264,7 @@ export class Aggregate {
 
   /** The scenarios that would pass, although no fault had an effect in their seeds. */
   withoutFault(): string[] {
-    const mayPass = (sum: Sum): boolean => sum.failed === 0 && (sum.unknown === 0 || hasFewThinRuns(sum));
+    const mayPass = (sum: Sum): boolean => sum.failed === 0 && (sum.unknown === 0 || hasFewUnknownRuns(sum));
     return [...this.#sums].flatMap(([name, sum]) => (sum.faultEvidence.isMissing && mayPass(sum) ? name : []));
   }
 
@@ -309,7 +310,7 @@ export class Aggregate {
       novelty: sum.novelty.report(),
       ...(sum.pairs.runs === 0 ? {} : { aimed: sum.pairs.report() }),
       ...sum.tested.report(),
-      ...(hasFewThinRuns(sum) && withThinRunsHeld(sum)),
+      ...(hasFewUnknownRuns(sum) && withUnknownRunsHeld(sum)),
       ...(sum.repeatedError.example !== null && (notRun.get(name) ?? 0) > 0 && { hasRepeatedError: true as const }),
       ...(sum.warnings?.length && { warnings: sum.warnings }),
       ...(sum.ofEpisodes.length === 0 ? {} : { episodes: episodesOf(sum.ofEpisodes, episodesPlanned(name)) }),
@@ -363,7 +364,7 @@ export class Aggregate {
     return {
       runs: total((sum) => sum.lines),
       failed: total((sum) => sum.failed),
-      unknown: total((sum) => (hasFewThinRuns(sum) ? 0 : sum.unknown)),
+      unknown: total((sum) => (hasFewUnknownRuns(sum) ? 0 : sum.unknown)),
       notRun,
       events: total((sum) => sum.events),
       wallMs: Math.round(wallMs),
@@ -385,16 +386,25 @@ export class Aggregate {
   }
 }
 
-/** Faults can leave a run of a correct system with too little to check. One such run in ten is only a remark. */
-function hasFewThinRuns({ unknown, tested, lines }: Sum): boolean {
-  return unknown > 0 && unknown === tested.thinRuns && unknown * 10 <= lines;
+/**
+ * Faults can leave a run of a correct system with too little to check, or with too many orders. One thin run in ten is
+ * only a remark, and so is one in 50 that is undecided and was followed up.
+ */
+function hasFewUnknownRuns({ unknown, tested: { thinRuns, searchedRuns }, lines }: Sum): boolean {
+  return unknown > 0 && unknown === thinRuns + searchedRuns && thinRuns * 10 <= lines && searchedRuns * 50 <= lines;
 }
 
-function withThinRunsHeld({ held, unknown, unknowns, tested }: Sum): Partial<ScenarioReport> {
+function withUnknownRunsHeld({ held, unknown, unknowns, tested }: Sum): Partial<ScenarioReport> {
   const before = tested.report().untested ?? { runs: 0, reasons: {}, isStrict: false };
+  // The second line of an undecided run names the call.
+  const summaryOf = (reason: string): string =>
+    reason
+      .split("\n", 2)
+      .filter((line) => !line.startsWith(NOTE))
+      .join(" ");
   const thin = [...unknowns.values()].map(
     ({ property, reason, runs, ...run }) =>
-      [`${property}: ${reason.split("\n")[0]} (${runLabel(run, quoted)})`, runs] as const,
+      [`${property}: ${summaryOf(reason)} (${runLabel(run, quoted)})`, runs] as const,
   );
   const little = { ...before, runs: before.runs + unknown, reasons: { ...before.reasons, ...sorted(new Map(thin)) } };
   return { held: held + unknown, unknown: 0, unknowns: [], unknownRuns: [], untested: little };

@@ -89,6 +89,10 @@ export class TestedSum {
     return this.#counts("tested")["thinRuns"] ?? 0;
   }
 
+  get searchedRuns(): number {
+    return this.#counts("tested")["searchedRuns"] ?? 0;
+  }
+
   report(): Pick<ScenarioReport, "tested" | "untested" | "failedWrites" | "restarts" | "never"> {
     const { little, strict, failedWrites, mayHaveWritten } = this.#counts("totals");
     const loops = ranked(this.#loops).map(({ f, seed, error }) => [f, { seed, error }]);

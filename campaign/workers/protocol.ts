@@ -30,6 +30,7 @@ export type Job = {
   readonly isValidating?: boolean;
   readonly isSpecificationAlone?: boolean;
   readonly eventsMax?: number;
+  readonly stepsShare?: number;
   readonly soleProperty?: string;
   readonly soughtProperty?: string;
   readonly knownLoop?: string;

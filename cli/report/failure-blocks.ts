@@ -124,7 +124,9 @@ export function block(report: CampaignReport, example: Example, { style, isNumbe
   const ending = [...counts, ...nextOf(first).map((line) => `  ${line}`)];
   const [head, ...rest] = failureLines({ ...(run ?? describedRun(first)), isCorpus: first.isCorpus }, ending, style);
   const number = isNumbered && first.repro !== null ? `${numberedRepros(report).indexOf(first.repro) + 1}) ` : "";
-  const size = record === undefined ? "not shrunk" : record.isComplete ? "shrunk" : "partly shrunk";
+  const original =
+    record?.originalSeed === undefined ? "" : `; repro.json has the larger seed ${JSON.stringify(record.originalSeed)}`;
+  const size = record === undefined ? "not shrunk" : `${record.isComplete ? "shrunk" : "partly shrunk"}${original}`;
   return [`${number}${head}  (${size})`, ...rest];
 }
 

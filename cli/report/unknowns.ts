@@ -9,7 +9,7 @@ import { runLabel } from "../../campaign/runs/run-name.ts";
 const UNKNOWNS_SHOWN_MAX = 5;
 const REASON_WIDTH_MAX = 300;
 /** The properties whose reasons have advice after their first line. */
-const ADVISED = [UNSUPPORTED_PROPERTY, "bounded", "endless-loop", "shared-built-in"];
+const ADVISED = [UNSUPPORTED_PROPERTY, "bounded", "endless-loop", "shared-built-in", "linearizable"];
 
 /** Why runs are unknown, each reason once, and where one of them can be looked at. */
 export function unknownLines(

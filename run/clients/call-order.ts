@@ -14,7 +14,9 @@ import { isRefusal } from "./workload.ts";
 
 /** The calls that one event has invoked. A handshake comes before the request, so the last round trip counts. */
 type Request = { readonly host: string; open: number; trips: number; arrival: number };
-type Call = { readonly request: Request; reply: number };
+type Call = { readonly request: Request; readonly invoked: number; readonly words: readonly string[]; reply: number };
+/** A value of `agree`, or a record of a journal. */
+type Entry = { readonly text: string; readonly at: number };
 /** What an event inherits from the one that scheduled it. `departure` is when its chain last left another host. */
 type Chain = {
   readonly request: Request | null;
@@ -31,6 +33,8 @@ export class CallOrder {
   /** By time and argument, which late answers and compositions leave as they are. */
   readonly #calls: Map<string, Call> = new Map();
   readonly #open: Map<number, Call> = new Map();
+  readonly #agreed: Entry[] = [];
+  readonly #journaled: Entry[] = [];
   #chain: Chain = NO_CHAIN;
   #invoked: Request | null = null;
   #isOnHost = false;
@@ -65,9 +69,10 @@ export class CallOrder {
   recorded(host: string, { type, process, timeUs, value }: HistoryEvent): void {
     if (type === "invoke") {
       const request = (this.#invoked ??= { host, open: 0, trips: 0, arrival: ++this.#now });
-      const call = { request, reply: 0 };
+      const text = JSON.stringify(value);
+      const call = { request, invoked: this.#now, words: wordsIn(text), reply: 0 };
       request.open++;
-      this.#calls.set(`${timeUs} ${JSON.stringify(value)}`, call);
+      this.#calls.set(`${timeUs} ${text}`, call);
       this.#open.set(process, call);
       this.#chain = { ...NO_CHAIN, request, host };
     }
@@ -80,15 +85,49 @@ export class CallOrder {
     this.#tripsMin = Math.min(this.#tripsMin, call.request.trips);
   }
 
-  /** The order in which the replies left the servers, and that in which the requests reached them. */
+  readonly agreed = (text: string): void => void this.#agreed.push({ text, at: ++this.#now });
+
+  journaled(step: unknown): void {
+    const { verb, json } = Object(step);
+    if (verb === "apply") this.#journaled.push({ text: String(json), at: ++this.#now });
+  }
+
+  /**
+   * The order in which the replies left the servers, and that in which the requests reached them. Both follow the last
+   * attempt of a client that retries, although an earlier one may have taken effect. So a log gives a third order.
+   */
   hints(): Hint[] {
-    const rankOf = ({ callUs, input, isPending }: Operation, isByReply: boolean): number => {
-      const call = this.#calls.get(`${callUs} ${JSON.stringify(input)}`);
-      if (call === undefined || (isPending && call.request.trips < this.#tripsMin)) return Infinity;
+    const callOf = ({ callUs, input }: Operation) => this.#calls.get(`${callUs} ${JSON.stringify(input)}`);
+    const rankOf = (operation: Operation, isByReply: boolean): number => {
+      const call = callOf(operation);
+      if (call === undefined || (operation.isPending && call.request.trips < this.#tripsMin)) return Infinity;
       return Math.max(call.request.arrival, isByReply ? call.reply : 0);
     };
-    return [(operation) => rankOf(operation, true), (operation) => rankOf(operation, false)];
+    const log = this.#agreed.length > 0 ? this.#agreed : this.#journaled;
+    let places: Map<Call | undefined, number> | undefined;
+    const byLog: Hint = (operation) => {
+      const place = (places ??= placesIn(log, [...this.#calls.values()])).get(callOf(operation)) ?? Number.NaN;
+      return place < Infinity || (place === Infinity && operation.isPending) ? place : rankOf(operation, true);
+    };
+    return [(it) => rankOf(it, true), (it) => rankOf(it, false), ...(log.length > 0 ? [byLog] : [])];
   }
+}
+
+function wordsIn(text: string | undefined): string[] {
+  return text?.match(/[\w.-]+/g) ?? [];
+}
+
+/** For each call with a word that no other has: the first entry with that word since its invocation, or Infinity. */
+function placesIn(log: readonly Entry[], calls: readonly Call[]): Map<Call, number> {
+  const owners = new Map<string, Call | null>();
+  for (const call of calls) for (const word of new Set(call.words)) owners.set(word, owners.has(word) ? null : call);
+  const places = new Map([...owners.values()].flatMap((call) => (call === null ? [] : [[call, Infinity]])));
+  for (const { text, at } of log)
+    for (const word of wordsIn(text)) {
+      const call = owners.get(word);
+      if (call && call.invoked < at && at < places.get(call)!) places.set(call, at);
+    }
+  return places;
 }
 
 /** What a plain model's checker gets besides the history. Without `known`, that is only what the scenario declares. */

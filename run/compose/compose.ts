@@ -271,6 +271,7 @@ function floorsOf(all: readonly Part[]): Floors {
     ),
     ...(catchUpUsMax > 0 && { catchUpUsMax }),
     mustTest: floors.some((it) => it.mustTest === true),
+    ...(floors.every((it) => it.allowsUndecided) && { allowsUndecided: true }),
     ...(floors.every((it) => it.writes !== undefined) && {
       writes: parts.flatMap(({ prefix }, i) => floors[i]!.writes!.map((f) => prefix + f)),
     }),

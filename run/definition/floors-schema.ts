@@ -13,6 +13,7 @@ export const floorsSchema: z.ZodObject = z.strictObject({
   operationsMin: count.optional(),
   catchUpUsMax: count.max(US_MAX).optional(),
   mustTest: z.boolean().optional(),
+  allowsUndecided: z.boolean().optional(),
   writes: z.array(z.string()).optional(),
   gap: z.custom((value) => typeof value === "function").optional(),
   byPrefix: z.record(z.string().min(1), count).optional(),

@@ -47,6 +47,11 @@ export type Floors = {
    */
   readonly mustTest?: boolean;
   /**
+   * Up to 2% of a campaign's runs may stay undecided, if it has decided 20 smaller runs near each. The summary names
+   * them. Default: false, so each makes the campaign unknown.
+   */
+  readonly allowsUndecided?: boolean;
+  /**
    * The functions (`f`) that write. A campaign or a live run is unknown if writes were invoked and none succeeded. By
    * default they are recognized by their names. An empty list is for a workload whose writes are meant to fail.
    */

@@ -66,7 +66,7 @@ function judgeRun(run: Run, { stuck, history, windows }: Ending): Judgement {
     eventually: [...callsSucceed(run), ...run.eventually.values()],
     bounds: run.isOutOfEvents ? [{ name: bounded.property, reason }] : [],
     windows,
-    limits,
+    limits: { checkerStepsMax: Math.ceil(limits.checkerStepsMax * (options.stepsShare ?? 1)) },
     validation: run.validation,
     isSpecificationAlone: options.isSpecificationAlone ?? false,
     runError: run.error,

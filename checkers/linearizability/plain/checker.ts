@@ -107,6 +107,7 @@ function checkPart(part: readonly Operation[], steps: Steps, meter: Meter, whole
     (steps.guesses.get(call)!.length > 0 || part.some(({ f, isPending }) => f === call.f && !isPending));
   const guessed = [...steps.guesses.keys()].find((call) => isEarlier(call) && !isSettled(call));
   const found = impasse && evidenceOf(impasse, part, steps);
+  const ofKey = part.length < operations.length && { keyCallsUs: part.map(({ callUs }) => callUs) };
   if (decision.kind === "invalid" && guessed === undefined) {
     if (found instanceof ModelError) throw found;
     const earlier = operations.filter(isEarlier);
@@ -121,7 +122,7 @@ function checkPart(part: readonly Operation[], steps: Steps, meter: Meter, whole
       ...(thrown ? [`The model may be at fault: ${thrown.message}`] : []),
       `The model's state was ${show(jsonOf((decision.impasse.path.at(-1)?.state ?? steps.model.init).value))}.`,
     ];
-    return { kind: "invalid", ...common, evidence: { ...found!, lines } };
+    return { kind: "invalid", ...common, evidence: { ...found!, lines, ...ofKey } };
   }
   const unanswered = part.filter((each) => each.isPending && isEarlier(each)).length;
   const budget = decision.kind === "unknown" && decision.reason.includes("bytes") ? "memory" : "steps";
@@ -134,7 +135,9 @@ function checkPart(part: readonly Operation[], steps: Steps, meter: Meter, whole
       (insight && budget === "steps" && guessed === undefined ? ", or raise limits.checkerStepsMax." : "."),
   ].join("\n");
   const progress = { operationsPassed: impasse?.path.length ?? 0, steps: meter.steps, bytes: meter.bytes, widest: 0 };
-  return { kind: "unknown", ...common, reason, progress };
+  const evidence = found instanceof ModelError ? undefined : found;
+  const unexplained = evidence && { unexplained: { call: impasse!.failing, evidence: { ...evidence, ...ofKey } } };
+  return { kind: "unknown", ...common, reason, progress, ...unexplained };
 }
 
 function decide(part: readonly Operation[], steps: Steps, hints: readonly Hint[], meter: Meter): Decision<State> {

@@ -1,0 +1,58 @@
+/** What makes shrinking cheap: attempts without a proof, a model's keys, and small runs of the same kind. */
+import { expect, test } from "vitest";
+import { execute, run } from "../../run/execute.ts";
+import { kindsOf } from "../failures/signature.ts";
+import { CALM, totals } from "../hard-histories.fixture.ts";
+import { inTurn } from "./attempts.ts";
+import { ownKey } from "./evidence.ts";
+import { calledIn, failingOf } from "./failing.ts";
+import { detailsOf, localLaboratory } from "./local-laboratory.fixture.ts";
+import { shrink } from "./shrink.ts";
+import { firstFailing, smallInputs } from "./small-runs.ts";
+import { untilFailure } from "./time.ts";
+
+async function failureOf(scenario, runSize) {
+  const details = await detailsOf(execute, scenario, { seed: "1", settings: { ...CALM, runSize } });
+  expect(details.result.verdict).toBe("failed");
+  return { failing: failingOf(details), kept: kindsOf(details), laboratory: localLaboratory(execute, scenario) };
+}
+
+test("attempts need no proof, and the result is one that is proved", async () => {
+  const scenario = totals({
+    wrongFromUs: 2_000_000,
+    lostEach: 3,
+    keys: ["a", "b"],
+    limits: { checkerStepsMax: 400_000 },
+  });
+  const { failing, kept, laboratory } = await failureOf(scenario, 27);
+  const limits = { pass: inTurn([untilFailure, ownKey]) };
+  const asked = [];
+  const watched = (isAnswered) => ({
+    workers: 1,
+    run: async (as, inputs) => {
+      const results = as.stepsShare !== undefined || isAnswered ? await laboratory.run(as, inputs) : [undefined];
+      asked.push(`${as.stepsShare === undefined ? "whole" : "brief"} ${results[0]?.summary.verdict}`);
+      return results;
+    },
+  });
+  const { smallest } = await shrink(watched(true), {}, failing, kept, limits);
+  expect(asked).toEqual(["brief unknown", "brief unknown", "whole failed"]);
+  expect(new Set(calledIn(smallest).map(({ planned }) => planned.value.value[0]))).toEqual(new Set(["a"]));
+  expect((await run(scenario, smallest.input)).verdict).toBe("failed");
+  const unproved = await shrink(watched(false), {}, failing, kept, limits);
+  expect(unproved).toMatchObject({ smallest: { input: failing.input }, record: { isComplete: false } });
+});
+
+test("a large failure is looked for among small runs, unless it is small or the test has none", async () => {
+  const scenario = totals({ wrongFromUs: 2_000_000, lostEach: Infinity });
+  const { failing, kept, laboratory } = await failureOf(scenario, 100);
+  const search = { kept, hasTime: () => true };
+  const small = await firstFailing(laboratory, {}, smallInputs(scenario, failing), search);
+  expect(small.input).toMatchObject({ seed: "1~small-0", settings: { runSize: 7, hasFaults: false } });
+  expect(smallInputs(scenario, small)).toEqual([]);
+  expect(smallInputs(totals({ edition: undefined }), failing)).toEqual([]);
+  const other = [{ property: "liveness", anomaly: "" }];
+  expect(
+    await firstFailing(laboratory, {}, smallInputs(scenario, failing).slice(0, 2), { ...search, kept: other }),
+  ).toBeNull();
+});

@@ -1,0 +1,53 @@
+/** What a campaign does about a run that its checker cannot decide. */
+import { expect, test } from "vitest";
+import { unknownVerdict, validVerdict } from "../run/checks.ts";
+import { execute } from "../run/execute.ts";
+import { CALM, totals } from "./hard-histories.fixture.ts";
+import { Aggregate } from "./summary/aggregate.ts";
+import { followUp } from "./undecided.ts";
+
+async function followed(scenario, settings) {
+  const first = await execute(scenario, { seed: "1", settings: { ...CALM, ...settings } });
+  return { first, last: await followUp(scenario, first, (input, options) => execute(scenario, input, options)) };
+}
+
+test("a violation that a long history hides is proved with fewer calls, and replays", async () => {
+  const scenario = totals({ wrongFromUs: 8_000_000, lostEach: 8, limits: { checkerStepsMax: 300_000 } });
+  const { first, last } = await followed(scenario, { runSize: 100 });
+  expect(first.result.verdict).toBe("unknown");
+  expect(first.verdicts[0].verdict.unexplained.call.output).toBe(-1);
+  expect(last.result).toMatchObject({ verdict: "failed", seed: "1" });
+  expect((await execute(scenario, last.result.input)).result.digest).toBe(last.result.digest);
+});
+
+/** Its search gives up on histories of more than this many entries. */
+const givingUp = (entriesMax) => ({
+  name: "hard",
+  check: ({ history }) => {
+    const unknown = unknownVerdict("hard", 1, "out of steps\nget() is unexplained\nadvice");
+    return history.length > entriesMax
+      ? { ...unknown, progress: { ...unknown.progress, steps: 1 } }
+      : validVerdict("hard", 1);
+  },
+});
+
+function reportOf(undecided, held, heldRuns) {
+  const aggregate = new Aggregate(["workload"]);
+  const lineOf = ({ result }, seed) => ({ ...result, seed, isCorpus: false, wallMs: 0, repro: null });
+  aggregate.add(lineOf(undecided, "undecided"));
+  for (let i = 0; i < heldRuns; i++) aggregate.add(lineOf(held, `${i}`));
+  return aggregate.scenarios()[0];
+}
+
+test("with the edition, one undecided run in 50 is a remark once 20 runs near it have held", async () => {
+  const hard = (entriesMax, fields) => totals({ model: undefined, checks: [givingUp(entriesMax)], ...fields });
+  const { last: held } = await followed(hard(Infinity), { runSize: 7 });
+  const { last: searched } = await followed(hard(200), { runSize: 40 });
+  expect(searched.result.verdict).toBe("unknown");
+  const { unknown, untested } = reportOf(searched, held, 49);
+  expect(unknown).toBe(0);
+  expect(Object.keys(untested.reasons)).toEqual(['hard: out of steps get() is unexplained (seed "undecided")']);
+  expect(reportOf(searched, held, 48).unknown).toBe(1);
+  for (const scenario of [hard(0), hard(200, { edition: undefined })])
+    expect(reportOf((await followed(scenario, { runSize: 40 })).last, held, 49).unknown).toBe(1);
+});

@@ -1,0 +1,60 @@
+/**
+ * Follows up a run whose history the checker could not decide. The search for an order is exponential in the calls, so
+ * runs with the same faults and few of the calls are decided at once. One that fails takes the place of the seed.
+ *
+ * It happens in the runner, as part of the seed's job. So a seed still has one result, which depends on nothing else.
+ */
+import type { Unknown } from "../checkers/verdict.ts";
+import type { RunInput, RunOutcome } from "../run/result.ts";
+import type { RunOptions } from "../run/run-options.ts";
+import type { Scenario } from "../run/scenario.ts";
+import { Random } from "../sim/random.ts";
+import { calledIn, type Failing, failingOf, workloadOf } from "./shrink/failing.ts";
+
+/** It stops once this many runs near the undecided one have held, or after `max` in all. */
+const NEAR_RUNS = { decided: 20, max: 30 };
+/** How many of the latest calls they keep, in turn. */
+const CALLS_KEPT = [40, 20, 80, 10];
+/** These first ones keep the schedule too, as far as the missing calls allow. */
+const SAME_SCHEDULE = CALLS_KEPT.length;
+/** A run that is as hard as the original must not cost as much. */
+const STEPS_SHARE = 0.1;
+
+type Execute = (input: RunInput, options: RunOptions) => Promise<RunOutcome>;
+
+/** Returns the outcome to record for the seed. */
+export async function followUp({ floors }: Scenario, outcome: RunOutcome, execute: Execute): Promise<RunOutcome> {
+  const { result, verdicts } = outcome;
+  const open = verdicts.filter(({ verdict }) => verdict.kind !== "valid");
+  const { name, verdict } = open[0] ?? {};
+  // Only a search spends steps. Other verdicts are unknown for reasons that fewer calls would not remove.
+  if (open.length !== 1 || verdict?.kind !== "unknown" || verdict.progress.steps === 0) return outcome;
+  const undecided = failingOf({ ...outcome, trace: [] });
+  if (undecided === null) return outcome;
+  let decided = 0;
+  for (let i = 0; i < NEAR_RUNS.max && decided < NEAR_RUNS.decided; i++) {
+    const near = await execute(nearInput(undecided, verdict, i), { soleProperty: name!, stepsShare: STEPS_SHARE });
+    if (near.result.verdict === "held") decided++;
+    // A replay has the whole budget, and must show the same evidence.
+    if (near.result.verdict === "failed") return execute(near.result.input, {});
+  }
+  const searched = `\n${decided} runs near it, with fewer calls, were decided and held.`;
+  const properties = result.properties.map((it) => (it.name === name ? { ...it, reason: it.reason + searched } : it));
+  const isAllowed = floors?.allowsUndecided === true && decided >= NEAR_RUNS.decided;
+  const tested = isAllowed && result.tested && { tested: { ...result.tested, searchedRuns: 1 } };
+  return { ...outcome, result: { ...result, properties, ...tested } };
+}
+
+/** The calls just before the unexplained one has returned, or without one, before any call. */
+function nearInput(undecided: Failing, { unexplained }: Unknown, number: number): RunInput {
+  const { input } = undecided;
+  const seed = `${input.seed}~near-${number}`;
+  const called = calledIn(undecided);
+  const end =
+    unexplained === undefined
+      ? new Random(seed, "end").between(0, called.length)
+      : called.findLastIndex(({ calledUs }) => calledUs <= unexplained.call.returnUs) + 1;
+  const kept = called.slice(Math.max(0, end - CALLS_KEPT[number % CALLS_KEPT.length]!), end);
+  const reseeds = number < SAME_SCHEDULE ? input.reseeds : [{ atEvent: 1, seed }];
+  return { ...input, workload: workloadOf(called, kept), reseeds };
+}
