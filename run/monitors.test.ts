@@ -162,3 +162,12 @@ test("an older repro ends at its design rule, unless it asks for the current rul
   expect(reasons(current)).toEqual(["it counted too far."]);
   await expect(run(counting(departing()), { ...input, designRules: "on" })).rejects.toThrow(/^designRules: expected/);
 });
+
+test("a flood of records after a departure from the design ends the run", async () => {
+  const node = () => async (host) => {
+    for (let tick = 0; tick < 60_000; tick++) host.observe("tick", () => 2);
+  };
+  const result = await run({ ...counting(departing()), node }, { seed: "1" });
+  expect(reasons(result)).toEqual([expect.stringMatching(/^the code differs/)]);
+  expect(result.virtualUs).toBeLessThan(500_000);
+});

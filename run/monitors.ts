@@ -10,6 +10,8 @@ import type { Watch, WatchOptions } from "./scenario.ts";
 
 /** Violations that a verdict shows. */
 const SHOWN_MAX = 5;
+/** A bug may flood the network. Its departure from the design must be reported before the run's time is up. */
+const RECORDS_AFTER_DEPARTURE_MAX = 50_000;
 
 type Listener = (record: unknown, moment: Moment) => void;
 
@@ -110,7 +112,9 @@ export function watchMonitors<Records>(
   const counts = monitors.map(() => 0);
   // Compared at once: the values may be live state, which changes until the run has stopped.
   const findings = new Map<Violation, Finding>();
+  let recordsLeft = Number.POSITIVE_INFINITY;
   const stopAtNew = (host: string): void => {
+    if (--recordsLeft === 0) options.onViolation();
     for (let i = 0; i < monitors.length; i++) {
       const { violations } = monitors[i]!;
       if (violations.length === counts[i]) continue;
@@ -125,6 +129,7 @@ export function watchMonitors<Records>(
       const rule = departure && { designRule: placeOfRule(departure) };
       control.world.trace("property.violated", host, { property, details: first.message, ...rule });
       if (departure === undefined) options.onViolation();
+      else recordsLeft = Math.min(recordsLeft, RECORDS_AFTER_DEPARTURE_MAX);
     }
   };
   const tables = monitors.map(({ listens }) => listens);
