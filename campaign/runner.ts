@@ -102,7 +102,12 @@ async function runJob(job: Job): Promise<void> {
     send({
       type: "done",
       id: job.id,
-      summary: { ...summary, ...(failed.length > 0 && { failedOperations: failed }), ...(profile && { profile }) },
+      summary: {
+        ...summary,
+        ...(outcome.inputHash !== undefined && { inputHash: outcome.inputHash }),
+        ...(failed.length > 0 && { failedOperations: failed }),
+        ...(profile && { profile }),
+      },
       wallMs,
       cpuMs: (user + system) / 1000,
       details: isWanted ? details(outcome) : null,

@@ -73,7 +73,10 @@ export type Evidence = {
   readonly details?: PlainJson;
 };
 
-/** With `isThin`, there was too little to check. A campaign tolerates one such run in ten. */
+/**
+ * With `isThin`, there was too little to check. A campaign tolerates one such run in ten. `unexplained` has the call
+ * that no likely order explains, and the evidence that a proof would probably have.
+ */
 export type Unknown = {
   readonly kind: "unknown";
   readonly checker: string;
@@ -81,7 +84,6 @@ export type Unknown = {
   readonly reason: string;
   readonly progress: Progress;
   readonly isThin?: true;
-  /** The call that no likely order explains, and the evidence that a proof would probably have. It proves nothing. */
   readonly unexplained?: { readonly call: Operation; readonly evidence: Evidence };
 };
 

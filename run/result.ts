@@ -198,8 +198,6 @@ export type RunResult = {
   readonly counts: { readonly [name: string]: number };
   /** What the run has cost, by kind and subject (docs/campaigns/costs.md). Absent unless it was simulated. */
   readonly costs?: Counts;
-  /** A hash of the settings, the plan and the workload. Costs are compared only between runs that have the same. */
-  readonly inputHash?: number;
   /** Present if the run was validated against its specification. */
   readonly specification?: ValidationResult;
   /** A hash of the files that each guest has loaded or read, by program name. With guests, the digest depends on the exact Node version. */
@@ -221,6 +219,8 @@ export type RunOutcome = {
   readonly fates?: readonly FaultFates[];
   /** The final state of the nodes; present only with `untilUs`. */
   readonly nodes?: readonly NodeState[];
+  /** Of the input before the run added to it, as a script does. The costs of runs with the same one are comparable. */
+  readonly inputHash?: number;
 };
 
 /** Exported as `RunResult`: the result of a run, or one that a program builds. */

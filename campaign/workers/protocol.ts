@@ -49,6 +49,8 @@ export type FailureDetails = {
 };
 
 export type RunSummary = Omit<RunResult, "input"> & {
+  /** See `RunOutcome`. */
+  readonly inputHash?: number;
   /** Only for a job with a recorded workload. */
   readonly failedOperations?: readonly FailedOperation[];
   /** Only with the first run for which the runner has learned it. */

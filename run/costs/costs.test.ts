@@ -3,6 +3,7 @@ import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { validVerdict } from "../checks.ts";
 import { run } from "../execute.ts";
 import { scenario } from "../scenario.ts";
+import { inputHashOf } from "./costs.ts";
 
 const codec = jsonCodec();
 const bytesOf = (text) => new TextEncoder().encode(text);
@@ -83,5 +84,5 @@ test("a fault shows in its own latencies and in the time without a success, with
   expect(paused.costs["faultMeanUs ping"]).toBeGreaterThan(500_000);
   expect(paused.costs.stallUs).toBeGreaterThan(500_000);
   expect(traced.costs).toEqual(paused.costs);
-  expect(paused.inputHash).not.toBe(calm.inputHash);
+  expect(inputHashOf(paused.input)).not.toBe(inputHashOf(calm.input));
 });

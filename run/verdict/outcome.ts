@@ -42,6 +42,7 @@ export function takeOutcome(run: Run): RunOutcome {
       verdicts: judged.verdicts,
       faultWindows: [...nemesis.windows({ hasActions: true }), ...run.unplanned, ...keptDown],
       fates: control.world.fates.complete(),
+      inputHash: inputHashOf(run.drawn),
       ...(untilUs === Number.POSITIVE_INFINITY ? {} : { nodes: nodeStates(run) }),
     };
   };
@@ -126,7 +127,6 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Endi
     ...(aiming === null ? {} : { aimed: aiming.coverage() }),
     counts: { ...judged.counts, messages: control.network.datagramsSent },
     costs: costsOf(run, history, windows),
-    inputHash: inputHashOf(run.drawn),
     ...(validation === null ? {} : { specification: validation.result() }),
     ...(world.programs.size === 0 ? {} : { programs: Object.fromEntries(world.programs) }),
     input: { ...input, plan },
