@@ -15,5 +15,12 @@ function call(method, board, body) {
   });
 }
 
-exports.post = async (board, ids) => (await call("POST", board, ids.map((id) => ({ id, text: `note ${id}` })))).added;
+exports.post = async (board, ids) =>
+  (
+    await call(
+      "POST",
+      board,
+      ids.map((id) => ({ id, text: `note ${id}` })),
+    )
+  ).added;
 exports.list = (board) => call("GET", board);

@@ -18,7 +18,10 @@ const redis = connect();
 // Both steps may be repeated. The texts come first, so a listed note always has one.
 async function addNotes(db, board, notes) {
   await db.mset(notes.flatMap(({ id, text }) => [`note:${id}`, text]));
-  await db.zadd(`board:${board}`, notes.flatMap(({ id }) => [id, id]));
+  await db.zadd(
+    `board:${board}`,
+    notes.flatMap(({ id }) => [id, id]),
+  );
   return { added: notes.length };
 }
 
