@@ -136,7 +136,9 @@ const reasons = ({ properties }) => properties.filter(({ verdict }) => verdict =
 
 test("a departure from the design fails the run and names its rule, but the run goes on", async () => {
   const { result, verdicts } = await execute(counting(departing()), { seed: "1" });
-  expect(reasons(result)).toEqual([expect.stringMatching(/^the code differs from this rule .*: it counted on\.$/)]);
+  expect(reasons(result)).toEqual([
+    expect.stringMatching(/^the code differs from this rule .*: it counted on\.\n.*--no-design-rules/),
+  ]);
   expect(verdicts.at(-1)!.verdict.evidence.timeUs).toBeLessThan(result.virtualUs - 500_000);
   const without = await run(counting(departing()), { seed: "1", designRules: "off" });
   expect(without).toMatchObject({ verdict: "held", digest: result.digest, input: { designRules: "off" } });

@@ -186,7 +186,10 @@ function verdictOf(
     const designRule = departure && placeOfRule(departure);
     // What follows a departure comes from a model that no longer describes the system.
     const lines = violations.slice(0, designRule ? 1 : SHOWN_MAX).flatMap(linesOf);
-    if (designRule) lines[0] = `the code differs from this rule of its design (${designRule}): ${lines[0]}`;
+    if (designRule) {
+      lines[0] = `the code differs from this rule of its design (${designRule}): ${lines[0]}`;
+      lines.push("If you intended that, test the change with --no-design-rules, and then update the rule.");
+    }
     const comparison = { ...(finding?.comparison ?? compare(first)), ...(first.kinds?.length && { kinds }) };
     const verdict = violatedVerdict(first.property ?? name, judged, first.message, lines, comparison);
     if (verdict.kind !== "invalid") return verdict;

@@ -37,21 +37,27 @@ export function isOverLimit({ change, ratio }: CostRow, limit: number | undefine
 }
 
 export async function concludeCosts(ended: Ended, context: Context): Promise<Ended> {
-  const { store, baseline, limit, saveTo } = context;
+  const { store, selected, samples, baseline, limit, saveTo } = context;
   const text = formatBaselineFile(ended.report, { ...context, profiles: store.profiles });
   store.writeFile(CAMPAIGN_FILES.baseline, text);
   if (ended.report.interrupted === true) return ended;
-  if (saveTo !== undefined) withStoreError(saveTo, () => writeWhole(saveTo, text));
-  if (baseline === undefined) return ended;
-  const costs = await compare(ended.report, baseline, context);
-  const open = limit === undefined ? [] : costs.scenarios.filter(({ seeds }) => seeds === 0);
-  const isOver = costs.rows.some((row) => isOverLimit(row, limit));
+  const undone: string[] = [];
+  if (saveTo !== undefined) {
+    // A file that cannot be compared must not replace one that can.
+    if (selected.some(({ ref }) => samples.of(ref.name).length >= SEEDS_MIN))
+      withStoreError(saveTo, () => writeWhole(saveTo, text));
+    else undone.push(`--save-baseline wrote nothing, because it needs ${SEEDS_MIN} seeds that pass`);
+  }
+  const costs = baseline && (await compare(ended.report, baseline, context));
+  const open = costs?.scenarios.flatMap(({ name, seeds }) => (seeds === 0 && limit !== undefined ? name : [])) ?? [];
+  if (open.length > 0) undone.push(`--cost-limit could not be checked for ${open.join(", ")}`);
+  if (costs === undefined && undone.length === 0) return ended;
+  const isOver = costs?.rows.some((row) => isOverLimit(row, limit));
   const earlier = ended.report.verdict;
-  const verdict = isOver ? "failed" : open.length > 0 && earlier === "held" ? "unknown" : earlier;
-  const reason = `--cost-limit could not be checked for ${open.map(({ name }) => name).join(", ")}`;
-  const vacuous = open.length > 0 && { vacuous: [...(ended.report.vacuous ?? []), reason] };
+  const verdict = isOver ? "failed" : undone.length > 0 && earlier === "held" ? "unknown" : earlier;
+  const vacuous = undone.length > 0 && { vacuous: [...(ended.report.vacuous ?? []), ...undone] };
   const codes = [ended.exitCode, exitOfVerdict(verdict), ...(context.signal?.aborted ? [EXIT.interrupted] : [])];
-  return { report: { ...ended.report, verdict, ...vacuous, costs }, exitCode: worstExit(codes) };
+  return { report: { ...ended.report, verdict, ...vacuous, ...(costs && { costs }) }, exitCode: worstExit(codes) };
 }
 
 async function compare(report: CampaignReport, { folder, file }: Baseline, context: Context): Promise<CostReport> {
@@ -72,8 +78,9 @@ async function compare(report: CampaignReport, { folder, file }: Baseline, conte
     // Otherwise the seeds that are left would not stand for the test.
     if (seeds >= SEEDS_MIN && 2 * open.filter(({ lack }) => lack).length <= pairs.length) compared.set(name, pairs);
     const reasons = { input: differenceOf(file, report, flags), failure: "runs fail", time: "the campaign had ended" };
-    const why = [...new Set(open.map(({ lack }) => reasons[lack ?? "time"]))].join(" and ");
-    const omission = `${open.length} of ${pairs.length} seeds, such as ${open[0]?.before.seed}, are missing, because ${why}`;
+    const advice = open.some(({ lack }) => lack === "input") ? "; --save-baseline writes a new baseline" : "";
+    const why = [...new Set(open.map(({ lack }) => reasons[lack ?? "time"]))].join(" and ") + advice;
+    const omission = `${open.length} of ${pairs.length} seeds, such as ${open[0]?.before.seed}, were left out, because ${why}`;
     scenarios.push({ name, seeds: compared.has(name) ? seeds : 0, ...(open.length > 0 && { omission }) });
   }
   return { baseline: folder, ...(limit !== undefined && { limit }), scenarios, rows: compareCosts(compared, limit) };

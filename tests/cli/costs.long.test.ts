@@ -52,6 +52,13 @@ test("the baseline is the same with two workers and from shards, and merge compa
   expect(read("merged.json")).toBe(read("main.json"));
 });
 
+test("a campaign with too few seeds does not replace a baseline, and is no pass", async () => {
+  const before = read("main.json");
+  const { code, stdout } = await command("campaign store.scenario.mjs --seeds 1..2 -j 1 --save-baseline main.json");
+  expect([code, read("main.json")]).toEqual([2, before]);
+  expect(stdout).toContain("--save-baseline wrote nothing");
+});
+
 test("a rise fails only with a limit, also with other seeds and another learned timing, and every report has it", async () => {
   const edit = { syncs: 3, timerUs: 5_000_000 };
   const unlimited = await campaign(edit, "--base b --workers 1 --baseline main.json --out slow");
