@@ -7,6 +7,7 @@ import { installGuards } from "../runtime/guards.ts";
 import { noteSettings } from "../runtime/progress.ts";
 import { hashText } from "../sim/hash.ts";
 import { ignoringUsualWaits } from "./calls/usual-waits.ts";
+import { guestUse } from "../runtime/guest-use.ts";
 import { Traffic } from "./costs/traffic.ts";
 import { guarded } from "./definition/checked-scenario.ts";
 import { malformedOperations } from "./definition/malformed-operations.ts";
@@ -78,9 +79,10 @@ async function simulate(given: Scenario, input: RunInput, options: SimulationOpt
   const validate = isValidating
     ? (await import("./specification/validate.ts")).validateRun.bind(null, options.mayBatch ?? false)
     : null;
-  const { trafficDecoder, requestReaderOf } = await import("../servers/traffic.ts");
-  const describeWrite = options.isTracing ? trafficDecoder() : undefined;
-  const traffic = new Traffic(requestReaderOf);
+  // Only traces and the costs of guests need the decoders of protocols.
+  const decoders = options.isTracing || guestUse.isLoaded ? await import("../servers/traffic.ts") : null;
+  const describeWrite = options.isTracing ? decoders?.trafficDecoder() : undefined;
+  const traffic = new Traffic(decoders?.requestReaderOf);
   const provided = { extensions: extensionsOf(scenario), validate, describeWrite, aim: input.aim, warnings };
 
   return withNodeEngine(engineOptionsOf(options), async (engine) => {

@@ -116,7 +116,7 @@ async function liveness(run: Run): Promise<void> {
   const silentUs = control.nowUs - run.faultsEndUs!; // healing has set it
   const withinUs = Math.max(limits.livenessUsMax - silentUs, Math.ceil(limits.livenessUsMax / 3));
   await complete(run, operations, { name: "liveness", withinUs, silentUs });
-  run.recoveryUs.set("liveness", control.nowUs - run.faultsEndUs! - silentUs);
+  if (run.liveness?.kind !== "invalid") run.recoveryUs.set("liveness", control.nowUs - run.faultsEndUs! - silentUs);
 }
 
 /** The conditions must all be true at one time. Their deadlines count from `startUs`. */

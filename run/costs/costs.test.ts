@@ -1,9 +1,12 @@
 import { expect, test } from "vitest";
+import { guestUse } from "../../runtime/guest-use.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { validVerdict } from "../checks.ts";
 import { run } from "../execute.ts";
 import { scenario } from "../scenario.ts";
 import { inputHashOf } from "./costs.ts";
+
+guestUse.isLoaded = true;
 
 const codec = jsonCodec();
 const bytesOf = (text) => new TextEncoder().encode(text);
@@ -20,6 +23,8 @@ const subject = scenario({
     latencyUs: { kind: "choice", of: [100], about: "" },
   },
   node: () => async (host) => {
+    // It stands for a guest, as only their runs have decoded requests.
+    guestUse.boots++;
     const socket = host.net.open({
       port: 7,
       codec,

@@ -1,4 +1,5 @@
 /** Counts what the programs of a run send. It draws and schedules nothing. */
+import { guestUse } from "../../runtime/guest-use.ts";
 import type { RequestReader } from "../../servers/traffic.ts";
 import type { EndpointStart } from "../../sim/net/endpoint.ts";
 import type { Meter } from "../../sim/net/meter.ts";
@@ -18,8 +19,10 @@ export class Traffic implements Meter {
   /** The ports with a known protocol. Their requests count in place of writes, which a library may split as it likes. */
   readonly #decoded: Set<number> = new Set();
 
-  constructor(readerOf: (first: Uint8Array) => RequestReader | null) {
-    this.#readerOf = readerOf;
+  /** Requests are decoded only once a guest has booted in this run, whatever the process has loaded. */
+  constructor(readerOf?: (first: Uint8Array) => RequestReader | null) {
+    const { boots } = guestUse;
+    this.#readerOf = (first) => (guestUse.boots > boots ? (readerOf?.(first) ?? null) : null);
   }
 
   onDatagram(type: string, sizeBytes: number): void {

@@ -45,6 +45,7 @@ async function openPropertiesOf({ inAdd = "", inReport, onError = ANSWERS_500 })
     value: [],
   }));
   const { result } = await execute(service, { seed: "1", settings, workload: calls, plan: { format: 1, faults: [] } });
+  expect(result.costs["requests http GET"]).toBeGreaterThan(0);
   return result.properties.flatMap(({ name, verdict }) =>
     verdict === "invalid" || name === "unsupported" ? name : [],
   );

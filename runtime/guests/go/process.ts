@@ -3,6 +3,7 @@ import type { Host } from "../../../sim/host.ts";
 import { current } from "../../guards/kit.ts";
 import { UNDECIDED, type Undecided } from "../../undecided.ts";
 import { collectIfLarge } from "../../garbage.ts";
+import { guestUse } from "../../guest-use.ts";
 import { CRASH_START, crashError } from "./crash.ts";
 import { makeFiles } from "./files.ts";
 import { instantiate } from "./glue.ts";
@@ -14,6 +15,8 @@ import { Scheduler } from "./scheduler.ts";
 import { makeSockets } from "./sockets.ts";
 import { Spinning } from "./spinning.ts";
 import { printer, type Sink, Stdin } from "./streams.ts";
+
+guestUse.isLoaded = true;
 
 export type GoProcessOptions = {
   readonly argv?: readonly string[];
@@ -58,6 +61,7 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
   const watch = startGuest?.(options.isScript === true ? "script" : "service") ?? null;
   const readingsMax = watch === null ? READINGS_MAX : READINGS_PER_STEP * watch.stepsMax;
   collectIfLarge();
+  guestUse.boots++;
   host.identify(module.name, module.hash);
   let exitCode: number | null = null;
   let isStopping = false;

@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { eventHooks } from "../../event-hooks.ts";
 import type { Host } from "../../../sim/host.ts";
+import { guestUse } from "../../guest-use.ts";
 import { standingFor, withLineFeeds } from "../../line-endings.ts";
 
 /** The first ignores CRLF in code, and the second does not. */
@@ -11,6 +12,8 @@ export type FileHash = readonly [hash: bigint, verbatim: bigint];
 export type Fingerprint = (hash: FileHash) => void;
 
 const BITS = 256;
+
+guestUse.isLoaded = true;
 
 /** By program name, for the present run: a later boot may end before it has loaded what an earlier one did. */
 const sums = new Map<string, { readonly parts: Set<bigint>; sum: bigint; verbatim: bigint }>();
@@ -35,6 +38,7 @@ function sha256(contents: string | Uint8Array): bigint {
 
 /** Called in the first event of a boot. The hash is a sum, so it depends on neither the order nor the paths of files. */
 export function startFingerprint(host: Host, name: string): Fingerprint {
+  guestUse.boots++;
   eventHooks().afterRun.push(forgetSums);
   const state = sums.get(name) ?? { parts: new Set(), sum: 0n, verbatim: 0n };
   sums.set(name, state);
