@@ -22,6 +22,8 @@ export type Served = { readonly workload: string; readonly timeoutUs: number };
 
 const VERSION = 1;
 const FIRST_ID_WITH_REASON = 0x1_0000_0000;
+/** A stall of a goroutine does not last through this many turns with the lock. */
+const STALLED_GRANTS_MAX = 4;
 const PAGE = "docs/simulation/go.md#libraries";
 
 const serveOf = (workload: string): string =>
@@ -95,8 +97,17 @@ function loadedOf(greeting: Greeting, wanted: string, send: Send, all: { [name: 
 /** The workload needs the answer at once. Go gives that, unless the goroutine stalls: then the last one counts. */
 function holdsOf(send: Send): Call {
   let lost: unknown;
+  const unanswered = new Set<{ readonly grant: unknown }>();
   return (grant) => {
-    send("holds", [grant], ({ value }) => (lost = value === true ? lost : grant));
+    const grants = new Set([...unanswered].map((each) => each.grant));
+    if (grants.size > STALLED_GRANTS_MAX)
+      throw new Error("Holds has never returned for several grants. It must not block.");
+    const question = { grant };
+    unanswered.add(question);
+    send("holds", [grant], ({ value }) => {
+      unanswered.delete(question);
+      lost = value === true ? lost : grant;
+    });
     return lost !== grant;
   };
 }

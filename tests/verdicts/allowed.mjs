@@ -44,9 +44,16 @@ const ALLOWED = [
     breakages: ["does nothing"],
     functions: { keyValue: ["start", "atRest"] },
   },
+  {
+    reason: "The example's lease ends by itself, so the lock is still granted, and to one holder at a time.",
+    breakages: ["does nothing"],
+    functions: { lock: ["release"] },
+    form: "Go",
+  },
 ];
 
 /** Undefined if the guarantee forbids the breakage. */
-export function reasonToAllow(workload, name, breakage) {
-  return ALLOWED.find((it) => it.breakages.includes(breakage) && it.functions[workload]?.includes(name))?.reason;
+export function reasonToAllow(workload, name, breakage, form) {
+  const ofForm = ALLOWED.filter((it) => it.form === undefined || it.form === form);
+  return ofForm.find((it) => it.breakages.includes(breakage) && it.functions[workload]?.includes(name))?.reason;
 }

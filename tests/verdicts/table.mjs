@@ -57,7 +57,7 @@ function functionsOf(workload, names) {
 }
 
 function runCell(workload, form, build, name, breakage) {
-  const reason = name && reasonToAllow(workload, name, breakage);
+  const reason = name && reasonToAllow(workload, name, breakage, form);
   const kind = name === undefined ? "correct" : reason ? "allowed" : "broken";
   return {
     name: `${workload} / ${form} / ${name === undefined ? "correct" : `${name} ${breakage}`}`,
