@@ -95,7 +95,8 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
         causesOf(root).flatMap((cause) => [cause, ...causesOf(cause).filter(({ host }) => host !== root.host)]),
       );
   // A host that ignores a message changes nothing itself, so no other rule finds that step.
-  const idle = others.filter((line) => answerers.has(line.host) && !changed.has(line));
+  const acting = new Set([...changed].map(({ event }) => event));
+  const idle = others.filter(({ host, event }) => answerers.has(host) && !acting.has(event));
   const isEffect = (line: Line): boolean =>
     causesOf(line).some((cause) => chosen.has(cause) && cause.host !== line.host);
   const nearby = (): Line[] => nearestFirst(others, chosen);
@@ -113,7 +114,7 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
       { max: 2, lines: () => rare },
     ],
     [
-      { max: 3, lines: () => nearestFirst(idle, chosen).slice(0, NEAREST_MAX).filter(isEffect) },
+      { max: 3, lines: () => latestFirst(nearestFirst(idle, chosen).slice(0, NEAREST_MAX).filter(isEffect)) },
       { max: Infinity, lines: () => named },
       { max: 3, lines: () => nearestFirst(troubles, chosen) },
       { max: Infinity, lines: () => [...chosen].flatMap(causesOf) },

@@ -23,7 +23,12 @@ export const CASES: { readonly [name: string]: Case } = {
   },
   "raft-transfer-ignored": {
     subject: catalogued("RAFT-6"),
-    cause: ["n1 agrees to hand over to n2", /n2 gets timeout-now.*candidate in term 2/, /n2 reaches a timeout.*term 3/],
+    cause: [
+      "n1 agrees to hand over to n2",
+      /n2 gets timeout-now.*candidate in term 2/,
+      /n1 gets vote request \(term 2.*a transfer\) from n2$/,
+      /n2 reaches a timeout.*term 3/,
+    ],
   },
   "crdt-inserts-by-arrival": {
     subject: catalogued("PUB-25"),
