@@ -108,8 +108,15 @@ function planOf(scenario: Scenario, input: RunInput, context: ScenarioContext): 
   }
 }
 
+/** A plan is fitted to the seed's workload, which the run then needs again. Each context belongs to one seed. */
+const drawnWorkloads: WeakMap<ScenarioContext, readonly PlannedOperation[]> = new WeakMap();
+
 function workloadOf(scenario: Scenario, input: RunInput, context: ScenarioContext): readonly PlannedOperation[] {
-  if (input.workload === undefined) return scenario.operations(new Random(input.seed, "workload"), context);
+  if (input.workload === undefined) {
+    const drawn = drawnWorkloads.get(context) ?? scenario.operations(new Random(input.seed, "workload"), context);
+    drawnWorkloads.set(context, drawn);
+    return drawn;
+  }
   try {
     return requireOperations(input.workload, "workload", context.clients.length);
   } catch (error) {

@@ -7,6 +7,8 @@ import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import { type AnyFunction, current, disguise, nodeRequire, type Owner, type Replace } from "./kit.ts";
 
 let isUsed = false;
+/** Whether there is a store or a hook, even outside of events. */
+let mayHoldAnything = false;
 
 /** True from the first context that an event enters. */
 export function usesContexts(): boolean {
@@ -22,15 +24,17 @@ export function bindContext<F extends (...args: never[]) => unknown>(callback: F
 }
 
 export function guardContexts(replace: Replace): void {
-  const noting = (real: AnyFunction): AnyFunction =>
+  const noting = (real: AnyFunction, isSource = true): AnyFunction =>
     disguise(function (this: unknown, ...args: unknown[]) {
-      if (current() !== null) isUsed = true;
+      mayHoldAnything ||= isSource;
+      if (mayHoldAnything && current() !== null) isUsed = true;
       return real.apply(this, args);
     }, real);
   replace(AsyncLocalStorage.prototype, "run", noting);
   replace(AsyncLocalStorage.prototype, "enterWith", noting);
   // Node 26 has a third way in.
   replace(AsyncLocalStorage.prototype, "withScope", noting);
-  replace(AsyncResource.prototype, "runInAsyncScope", noting);
+  // `fetch` enters a context for each request. Without a store or a hook, that context is empty.
+  replace(AsyncResource.prototype, "runInAsyncScope", (real) => noting(real, false));
   replace(nodeRequire("node:async_hooks") as Owner, "createHook", noting);
 }

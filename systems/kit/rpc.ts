@@ -214,9 +214,21 @@ function nameBoot(host: Host): number {
   return (host.random.uint32() >>> 11) * 0x1_0000_0000 + host.random.uint32();
 }
 
+/** So many such items fit into a datagram, even if each character needs an escape of six bytes. */
+const SHORT = { items: 16, characters: 500 };
+
+/** Whether JSON would return the value as it is. */
+function isShort(value: unknown): boolean {
+  if (typeof value === "string") return value.length <= SHORT.characters;
+  return value === null || typeof value === "boolean" || (Number.isFinite(value) && !Object.is(value, -0));
+}
+
 /** A call or a reply may be resent later, and some runs, such as those of older repros, pass it by reference. */
 function copy<T>(value: T, what: string, depthMax?: number): T {
-  if (value === undefined) return value;
+  if (value === undefined || isShort(value)) return value;
+  // Spreading turns a hole into undefined, which JSON must refuse.
+  const items = Array.isArray(value) && value.length <= SHORT.items && !("toJSON" in value) ? [...value] : null;
+  if (items?.every(isShort)) return items as T;
   const text = strictJson(value, what, undefined, depthMax);
   if (utf8Length(text) > VALUE_BYTES_MAX) throw new RangeError(`${what}: more than ${VALUE_BYTES_MAX} bytes of JSON.`);
   return JSON.parse(text);
