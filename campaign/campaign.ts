@@ -133,7 +133,7 @@ export class Campaign {
       const index = this.#plan.indexOf(line);
       if (index < 0 || !this.#finished.add(index))
         throw new UsageError(`${shownRun(line)}: ${index < 0 ? "not a run of this campaign" : "a second result"}.`);
-      const isWanted = line.verdict === "failed" && this.#repeats.traces.wants(index, line);
+      const isWanted = line.verdict === "failed" && this.#repeats.traces.wants(this.#task(index), line);
       const input = isWanted && !isKnown(line) ? this.#records.inputWithoutTrace(line) : null;
       if (input !== null) this.#repeats.traces.add(this.#task(index), input, line);
       this.#count(index, line);
@@ -244,7 +244,7 @@ export class Campaign {
     if (details !== null) {
       const place = scenarioPlace(task.job.scenario);
       this.#options.onEvent?.({ type: "failure", line, details, ...(place === null ? {} : { place }) });
-      if (this.#repeats.traces.wants(task.index, line)) this.#repeats.traces.add(task, details.result.input, line);
+      if (this.#repeats.traces.wants(task, line)) this.#repeats.traces.add(task, details.result.input, line);
     }
     if (this.#repeatedError(task.job.scenario) !== null) this.#crew.withdraw((each) => this.#leavesOut(each));
     this.#stopAtFailures();

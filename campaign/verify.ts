@@ -34,7 +34,7 @@ export async function verify(tasks: readonly Repeated[], verification: Verificat
   const few = Math.min(workers, Math.max(1, families, Math.floor(tasks.length / 8)));
   const sampled = tasks.map((task) => ({ ...task, job: { ...task.job, isSampling: true } }));
   const sharing = new Map<string, Repeated>();
-  await crew.run(few, sampled, (task, result) => {
+  await crew.runRounds<Repeated>({ workers: few, use: "repeats" }, [sampled], (task, result) => {
     if (result.type === "error") onError(task, result);
     if (result.type !== "done") return;
     onChecked();
