@@ -42,7 +42,7 @@ function boot(more = {}, ...args): string {
 }
 
 function builds(): readonly string[] {
-  return fs.readdirSync(path.join(folder, ".built", "main-ts")).filter((name) => name !== "last.json");
+  return fs.readdirSync(path.join(folder, ".built", "main-ts"));
 }
 
 it("builds once, and again when a source has changed", async () => {
@@ -54,6 +54,21 @@ it("builds once, and again when a source has changed", async () => {
   write("said.ts", `console.log("other" satisfies string);\n`);
   expect(boot()).toContain("other");
   expect(builds()).toHaveLength(2);
+});
+
+it("uses a bundle again after a return to its sources, and removes old ones that no process holds", async () => {
+  const say = async (word) => {
+    write("said.ts", `console.log("${word}");\n`);
+    await new Promise((resolve) => setTimeout(resolve, 50));
+    expect(boot()).toContain(word);
+  };
+  for (const word of ["held", "old", "held"]) await say(word);
+  const [held, old] = builds();
+  expect(builds()).toHaveLength(2);
+  write(`.built/main-ts/${held}/held-by-${process.pid}`, "");
+  for (const word of ["one", "two", "three", "four"]) await say(word);
+  expect(builds()).toHaveLength(5);
+  expect([held, old].map((name) => builds().includes(name))).toEqual([true, false]);
 });
 
 it("runs the bundle of its parent, although a source has changed", () => {
