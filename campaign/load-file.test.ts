@@ -2,7 +2,8 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { forgetUserFile, loadUserFile } from "./load-file.ts";
+import { forgetUserFiles } from "../runtime/reload.ts";
+import { loadUserFile } from "./load-file.ts";
 
 test("a rewritten file is loaded again once it has been forgotten", async () => {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-forget-"));
@@ -11,6 +12,6 @@ test("a rewritten file is loaded again once it has been forgotten", async () => 
   fs.writeFileSync(file, "export const edition = 1;");
   expect((await loadUserFile(file)).edition).toBe(1);
   fs.writeFileSync(file, "export const edition = 2;");
-  forgetUserFile(file);
+  forgetUserFiles();
   expect((await loadUserFile(file)).edition).toBe(2);
 });

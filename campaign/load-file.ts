@@ -6,6 +6,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { pathToFileURL } from "node:url";
 import { preloadRequired, prepareForUserFiles } from "../runtime/user-files.ts";
+import { loadQuery } from "../runtime/reload.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 
 /** Compiling a large project takes seconds; a top level that waits this long waits for nothing. */
@@ -15,15 +16,6 @@ export type LoadOptions = {
   /** Milliseconds of wall time that the top level may take. Default: 30 seconds. */
   readonly loadMsMax?: number;
 };
-
-/** How often each file has been forgotten. Node keeps a module for each URL. */
-const editions = new Map<string, number>();
-
-/** Makes the next `loadUserFile` read this file again, though not the files that it imports. */
-export function forgetUserFile(file: string): void {
-  const absolute = path.resolve(file);
-  editions.set(absolute, (editions.get(absolute) ?? 0) + 1);
-}
 
 /** What the file exports, by name. Throws UsageError. */
 export async function loadUserFile(file: string, options: LoadOptions = {}): Promise<Record<string, unknown>> {
@@ -35,9 +27,8 @@ export async function loadUserFile(file: string, options: LoadOptions = {}): Pro
   await prepareForUserFiles(absolute);
   await preloadRequired(absolute);
   const before = process.exitCode;
-  const edition = editions.has(absolute) ? `?edition=${editions.get(absolute)}` : "";
   try {
-    return await watched(`${pathToFileURL(absolute).href}${edition}`, options.loadMsMax ?? LOAD_MS_MAX);
+    return await watched(`${pathToFileURL(absolute).href}${loadQuery()}`, options.loadMsMax ?? LOAD_MS_MAX);
   } catch (error) {
     throw new UsageError(`${file} cannot be loaded: ${messageOf(error)}`);
   } finally {

@@ -13,21 +13,26 @@ import type { Collector } from "./coverage/collector.ts";
 import type { Selection } from "./coverage/selection.ts";
 import { execute } from "../run/execute.ts";
 import { learnedProfile } from "../run/fitted/learn.ts";
-import type { FailureDetails, FromRunner, Job, ToRunner } from "./workers/protocol.ts";
+import type { FailureDetails, Forgotten, FromRunner, Job, ToRunner } from "./workers/protocol.ts";
 import type { RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { importedPackages, ownModules } from "../runtime/guest-scripts.ts";
+import { forgettable, forgetUserFiles, hasGrown } from "../runtime/reload.ts";
+import { hasHung } from "../run/stuck/hangs.ts";
 
 startWatchdog();
 // For good: to install them for each run costs milliseconds, and between runs they pass through.
 installGuards();
 
 const queue: Job[] = [];
-const loaded = new Map<string, Scenario>();
+const loaded = forgettable(new Map<string, Scenario>());
 /** The scenarios whose profile was sent. */
-const profiled = new Set<Scenario>();
+const profiled = forgettable(new Set<Scenario>());
 let isRunning = false;
 let isStopping = false;
+let isForgetting = false;
+/** An abandoned event may have left the state of a module half changed. */
+let isSpoiled = false;
 let selection: Selection | null = null;
 let collector: Collector | null = null;
 
@@ -36,7 +41,7 @@ export function measureWith(given: Collector): void {
   collector = given;
 }
 
-function send(message: FromRunner): void {
+function send(message: FromRunner | Forgotten): void {
   process.send?.(message);
 }
 
@@ -52,6 +57,7 @@ onSign((sign) => {
 process.on("message", (message: ToRunner) => {
   if (message.type === "stop") isStopping = true;
   else if (message.type === "measure") selection = message.selection;
+  else if (message.type === "forget") [queue.length, isForgetting] = [0, true];
   else queue.push(message.job);
   if (!isRunning) void work();
 });
@@ -61,6 +67,11 @@ async function work(): Promise<void> {
   isRunning = true;
   for (let job = queue.shift(); job !== undefined; job = queue.shift()) await runJob(job);
   isRunning = false;
+  if (isForgetting) {
+    forgetUserFiles();
+    isForgetting = false;
+    send({ type: "forgotten", isFit: !isSpoiled && !hasGrown() });
+  }
   if (isStopping) process.disconnect();
 }
 
@@ -83,6 +94,7 @@ async function runJob(job: Job): Promise<void> {
       return execute(scenario, near, { ...options, ...own });
     };
     const outcome = input.workload === undefined ? await followUp(scenario, first, executeNear) : first;
+    isSpoiled ||= hasHung(outcome.result);
     const wallMs = Number((process.hrtime.bigint() - start) / 1000n) / 1000;
     const { user, system } = process.cpuUsage(cpu);
     const { input: _input, ...summary } = outcome.result;

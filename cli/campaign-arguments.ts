@@ -43,6 +43,7 @@ export type CampaignArguments = BudgetFlags & {
   readonly bail: boolean;
   readonly maxFailures?: string | undefined;
   readonly lastFailed: boolean;
+  readonly watch?: boolean | undefined;
   readonly grep?: string | undefined;
   readonly nemesis?: string | undefined;
   readonly episodes?: string | undefined;
@@ -207,6 +208,7 @@ export function demandFitting(args: CampaignArguments): void {
       );
   }
   if (coverageOf(args) !== undefined) demandMeasurable(args);
+  if (args.watch === true) demandWatchable(args);
   if (args.bail && args.maxFailures !== undefined)
     throw new UsageError("--bail and --max-failures cannot be given together.");
   if (args.json && args.dashboard === true)
@@ -227,6 +229,14 @@ function demandMeasurable({ resume, queue }: CampaignArguments): void {
     );
   if (queue !== undefined)
     throw new UsageError("--coverage cannot be given with --queue: only local workers measure coverage.");
+}
+
+function demandWatchable(args: CampaignArguments): void {
+  const { out, resume, queue, shard, lastFailed, json, dashboard, saveBaseline } = args;
+  const flags = { out, resume, queue, shard, json, dashboard, coverage: coverageOf(args) };
+  const all = Object.entries({ ...flags, "last-failed": lastFailed, "save-baseline": saveBaseline });
+  const [name] = all.find(([, value]) => value !== undefined && value !== false) ?? [];
+  if (name !== undefined) throw new UsageError(`--${name} is for a single campaign: it cannot be given with --watch.`);
 }
 
 function demandOnePiece({ strategy, shard, queue, lastFailed }: CampaignArguments): void {

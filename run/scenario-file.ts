@@ -4,6 +4,7 @@ import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import { loadedIn } from "../runtime/caller.ts";
 import type { Scenario } from "./scenario.ts";
+import { onForget } from "../runtime/reload.ts";
 
 /** `compose`, `scenario` and what it calls. */
 const OWN = /^(scenario(-file)?|compose[\\/]compose)\.[jt]s$/;
@@ -15,6 +16,7 @@ const origins: WeakMap<object, Error> = new WeakMap();
 /** The latest scripts. A program that makes them in a loop must not keep them all. */
 const scripts: Pick<Scenario, "name" | "script">[] = [];
 const SCRIPTS_MAX = 1_000;
+onForget(() => void scripts.splice(0));
 
 export function rememberScript(made: Scenario): Scenario {
   if (scripts.push(made) > SCRIPTS_MAX) scripts.shift();

@@ -7,12 +7,14 @@
  */
 import { readFileSync } from "node:fs";
 import Module from "node:module";
+import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import { builtUrl, bundleUrl, isBuilt } from "./loader/build.mjs";
 import { installGuards } from "./guards.ts";
 import { entryPointsOfPlain, importsOf } from "./imports.ts";
 import { registerHooks } from "./loader/hooks.mjs";
 import { overlayFolder } from "./loader/overlay.mjs";
+import { noteRead } from "./loader/read-files.mjs";
 import { ENTRY_POINTS } from "./layers.ts";
 import { registerTypeScript } from "./loader/typescript.mjs";
 import { testFile } from "./vitest-worker.ts";
@@ -78,6 +80,10 @@ async function registerSelf(): Promise<void> {
 function redirectRequire(faces: Record<string, string>): void {
   const loader = Module as unknown as { _resolveFilename(request: string, ...rest: unknown[]): string };
   const resolve = loader._resolveFilename.bind(loader);
-  loader._resolveFilename = (request, ...rest) =>
-    Object.hasOwn(faces, request) ? fileURLToPath(faces[request]!) : resolve(request, ...rest);
+  loader._resolveFilename = (request, ...rest) => {
+    if (Object.hasOwn(faces, request)) return fileURLToPath(faces[request]!);
+    const file = resolve(request, ...rest);
+    if (path.isAbsolute(file)) noteRead(file, file.split(path.sep).includes("node_modules") ? "kept" : "commonjs");
+    return file;
+  };
 }

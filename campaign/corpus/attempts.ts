@@ -36,7 +36,7 @@ export function runOf({ run, recorded, attempts }: Search, number: number): Plan
   if (number === 0) return run;
   const { kept, entry } = run;
   // Only the recorded property has to be checked to the end: a shrunk run is too small for the others.
-  const named = { ...run, name: kept.input.seed, ...(kept.property === null ? {} : { soleProperty: kept.property }) };
+  const named = { name: kept.input.seed, ...run, ...(kept.property === null ? {} : { soleProperty: kept.property }) };
   if (number < recorded.length) return { ...named, input: recorded[number]!.input };
   const origins = recorded.map((each, i): Origin => {
     const { result } = attempts.get(i)!; // the search goes on only after all recorded runs

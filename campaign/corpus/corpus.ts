@@ -6,9 +6,20 @@ import { demandSpecification } from "../../run/specification/specification-files
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { LISTED } from "../../scenarios/index.ts";
 import type { Cataloged } from "../catalog.ts";
-import { CORPUS_FOLDER, type CorpusEntry, corpusFileAmong, corpusFolder, entriesIn, isBlank, linesIn } from "./file.ts";
+import {
+  CORPUS_FOLDER,
+  type CorpusEntry,
+  corpusFileAmong,
+  corpusFolder,
+  corpusIdOf,
+  entriesIn,
+  isBlank,
+  linesIn,
+} from "./file.ts";
 import { corpusFilesFor, isSeedbed } from "./folders.ts";
 import { type Repro, soleOf } from "../failures/repro.ts";
+import { LAST_FAILURE } from "../runs/run-name.ts";
+import { NEIGHBOURS_DEFAULT } from "./neighbours.ts";
 import type { PlannedRun } from "../runs/run-plan.ts";
 
 type Notice = (message: string) => void;
@@ -47,6 +58,19 @@ export function knownRuns(selected: readonly Cataloged[]): { readonly runs: Plan
     return runsOf(entry, entries, selected, () => {}).filter(({ kept }) => kept?.kept?.known !== undefined);
   });
   return { runs, skipped: count - runs.length };
+}
+
+/** The runs for failures of the previous round of `--watch`. */
+export function lastFailureRuns(selected: readonly Cataloged[], repros: readonly Repro[]): PlannedRun[] {
+  return selected.flatMap((entry) => {
+    const own = repros.filter(({ scenario }) => scenario === entry.scenario.name);
+    const entries = own.map((repro) => ({ repro, corpusId: corpusIdOf(repro), line: 0, where: "its repro" }));
+    return runsOf(entry, entries, selected, () => {}).map((run) => ({
+      ...run,
+      name: run.input.seed + LAST_FAILURE,
+      neighboursDefault: NEIGHBOURS_DEFAULT,
+    }));
+  });
 }
 
 function filesOf({ ref, scenario }: Cataloged): string[] {

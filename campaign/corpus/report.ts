@@ -3,6 +3,7 @@ import { compareText } from "../../checkers/values.ts";
 import { shortId } from "./file.ts";
 import { isKnown } from "../failures/kinds.ts";
 import type { Repro } from "../failures/repro.ts";
+import { isLastFailure } from "../runs/run-name.ts";
 import type { PlannedRun } from "../runs/run-plan.ts";
 import type { RunLine } from "../store/run-line.ts";
 
@@ -58,9 +59,9 @@ export function corpusReport(
   entries: readonly PlannedRun[] = [],
 ): CorpusReport {
   const nameOf = ({ scenario, corpusId = "" }: RunLine): EntryName => ({ scenario, id: shortId(corpusId) });
-  const lines = all.toSorted(
-    (x, y) => compareText(x.scenario, y.scenario) || compareText(x.corpusId ?? "", y.corpusId ?? ""),
-  );
+  const lines = all
+    .filter((line) => !isLastFailure(line))
+    .sort((x, y) => compareText(x.scenario, y.scenario) || compareText(x.corpusId ?? "", y.corpusId ?? ""));
   const sum = (count: (line: RunLine) => number | boolean | undefined): number =>
     lines.reduce((total, line) => total + Number(count(line) ?? 0), 0);
   const unconfirmed = lines.filter(({ entry }) => entry?.known !== undefined && entry.isCut).map(nameOf);

@@ -7,12 +7,13 @@ import type { Tested } from "../../run/result.ts";
 import { guestScriptsByName, importedPackages, ownModules } from "../../runtime/guest-scripts.ts";
 import { post } from "./collector.ts";
 import { type Counted, publicFunctions } from "./public-functions.ts";
+import { forgettable } from "../../runtime/reload.ts";
 
 /** While V8 counts, it optimizes less and keeps more memory. */
 const RUNS = { measuredMax: 12, idleMax: 3 };
 
 /** By scenario: its measured runs, and the functions by their source text. */
-const measured = new Map<string, { runs: number; readonly counted: Map<string, Counted> }>();
+const measured = forgettable(new Map<string, { runs: number; readonly counted: Map<string, Counted> }>());
 let session: Session | null = null;
 let idleRuns = 0;
 

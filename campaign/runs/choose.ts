@@ -11,7 +11,8 @@ import { installGuards } from "../../runtime/guards.ts";
 import { withAddedSeeds } from "./added-seeds.ts";
 import { type Cataloged, requirePackagesOf, scenariosIn, selectScenarios } from "../catalog.ts";
 import type { LeftOut } from "../summary/campaign-report.ts";
-import { corpusRuns, knownRuns } from "../corpus/corpus.ts";
+import { corpusRuns, knownRuns, lastFailureRuns } from "../corpus/corpus.ts";
+import type { Repro } from "../failures/repro.ts";
 import { orphansOf } from "../corpus/orphans.ts";
 import { type EpisodeChoice, episodeRuns } from "../summary/episodes.ts";
 import { planWarnings, seedsOfEachSize } from "./given-plan.ts";
@@ -68,6 +69,8 @@ export type RunChoice = {
   readonly isSeedsOnly?: boolean;
   /** Only the runs of this shard. */
   readonly shard?: Shard;
+  /** In a round of `--watch`: what has failed before. It runs first. */
+  readonly lastFailures?: readonly Repro[] | undefined;
 };
 
 export type ChosenRuns = {
@@ -123,7 +126,8 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
     // A user cannot change the kinds of a built-in scenario.
     if (ref.file !== null) for (const warning of kindWarnings(scenario, asked)) notice(`${scenario.name}: ${warning}.`);
   }
-  const { corpus, leftOut, isWhole } = corpusOf({ ...choice, seeds }, selected, notice);
+  const { corpus: kept, leftOut, isWhole } = corpusOf({ ...choice, seeds }, selected, notice);
+  const corpus = [...lastFailureRuns(selected, choice.lastFailures ?? []), ...kept];
   const orphans = isWhole ? await orphansOf(selected) : {};
   const first = [...corpus];
   if (isWhole) {

@@ -17,12 +17,20 @@ export function derivedRun(name: string): { readonly kind: string; readonly base
   return /\/directed-[\w-]+$/.test(name) ? { kind: "directed", base: baseBefore(1) } : null;
 }
 
+/** Ends the name of a failure that the previous round of `--watch` has found. It runs as an entry of the corpus. */
+export const LAST_FAILURE = "/again";
+
+export function isLastFailure({ seed, isCorpus }: Named): boolean {
+  return isCorpus === true && seed.endsWith(LAST_FAILURE);
+}
+
 export function isSeed({ seed, isCorpus, isRepro }: Named): boolean {
   return !isCorpus && !isRepro && derivedRun(seed) === null;
 }
 
 /** Such as `seed "b/1"` or `aimed run "b/aimed/0"`. */
 export function runLabel(run: Named, show: (name: string) => string = JSON.stringify): string {
+  if (isLastFailure(run)) return `repro of ${show(run.seed.slice(0, -LAST_FAILURE.length))}`;
   const name = show(run.seed);
   if (isSeed(run)) return `seed ${name}`;
   return run.isRepro ? `repro of ${name}` : `${run.isCorpus ? "corpus" : derivedRun(run.seed)!.kind} run ${name}`;

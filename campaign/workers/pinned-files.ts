@@ -7,6 +7,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { importsOf } from "../../runtime/imports.ts";
 import { OVERLAY_VARIABLE, writeOverlay } from "../../runtime/loader/overlay.mjs";
+import { noteRead } from "../../runtime/loader/read-files.mjs";
 
 type Pins = {
   readonly texts: ReadonlyMap<string, string>;
@@ -26,6 +27,7 @@ export async function withPinnedFiles<T>(scenarioFiles: readonly string[], work:
   const pins: Pins = { changedMs, texts: new Map(all.map((file) => [file, fs.readFileSync(file, "utf8")])) };
   for (const file of [...pins.texts].flatMap(filesNamedIn))
     if (!changedMs.has(file)) changedMs.set(file, changedMsOf(file));
+  for (const file of changedMs.keys()) if (fs.statSync(file).isFile()) noteRead(file);
   open.add(pins);
   try {
     return await work();

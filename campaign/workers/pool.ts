@@ -126,8 +126,7 @@ export class Pool {
     this.dropWaiting();
     for (const runner of this.#runners) {
       runner.process.removeAllListeners();
-      if (runner.sent.splice(0).length === 0) releaseRunner(runner.process, this.#options);
-      else runner.process.kill("SIGKILL");
+      releaseRunner(runner.process, this.#options, runner.sent.splice(0).length > 0);
     }
     this.#runners.clear();
     this.#settleIfIdle();

@@ -48,6 +48,9 @@ export type FailureDetails = {
   readonly trace: readonly string[];
 };
 
+/** The reply to "forget", which no pool receives. */
+export type Forgotten = { readonly type: "forgotten"; readonly isFit: boolean };
+
 export type RunSummary = Omit<RunResult, "input"> & {
   /** See `RunOutcome`. */
   readonly inputHash?: number;
@@ -60,6 +63,8 @@ export type RunSummary = Omit<RunResult, "input"> & {
 export type ToRunner =
   | { readonly type: "job"; readonly job: Job }
   | { readonly type: "stop" }
+  /** Drops the waiting jobs, and after the present one all that was read of users' files. */
+  | { readonly type: "forget" }
   /** For the runner of campaign/coverage, before its first job. */
   | { readonly type: "measure"; readonly selection: Selection };
 

@@ -8,6 +8,7 @@ import { spawnRunner } from "../../runtime/spawn.ts";
 import { LOOP_MB, type RunnerLimits } from "./runner-limits.ts";
 import { BUNDLE_VARIABLE, bundleUrl } from "../../runtime/loader/build.mjs";
 import { pinnedEnvironment, savedFiles } from "./pinned-files.ts";
+import type { Forgotten, FromRunner, ToRunner } from "./protocol.ts";
 
 /**
  * What a runner is used for. A repeat checks that a run has the same digest in another process, so no runner does both
@@ -25,14 +26,19 @@ type RunnerKind = Pick<RunnerLimits, "loop"> & {
 };
 
 const HEAP_MB_MAX = 512;
+/** To wait longer for the end of a run would save nothing, since a new runner takes about as long to start. */
+const FORGET_MS_MAX = 1_000;
 
 /** The one that worked last is at the end. */
 const idle: ChildProcess[] = [];
 /** A runner that has done nothing yet has no use. */
 const uses = new WeakMap<ChildProcess, Use>();
+const overlaid = new WeakSet<ChildProcess>();
 let campaigns = 0;
 /** Campaigns overlap in this process. They keep no runners, which may have loaded another version of a file. */
 let isShared = false;
+/** Not null if idle runners outlive their campaign. It has a promise for each runner that is to forget its files. */
+let forgetting: Promise<void>[] | null = null;
 
 /** Calls `work` with an ordinary runner already starting, for the next pool to take. Then it ends the idle runners. */
 export async function withSpareRunner<T>(work: () => Promise<T>): Promise<T> {
@@ -40,12 +46,26 @@ export async function withSpareRunner<T>(work: () => Promise<T>): Promise<T> {
   campaigns++;
   isShared ||= campaigns > 1;
   try {
-    keep(spawn({}));
+    if (idle.length === 0) keep(spawn({}));
     return await work();
   } finally {
     if (--campaigns === 0) isShared = false;
     await endIdle();
   }
+}
+
+/** Call it before each campaign of a series, which then shares its runners. They read the files of users again. */
+export async function renewRunners(): Promise<void> {
+  await Promise.all(forgetting ?? []);
+  forgetting = [];
+  await Promise.all(idle.splice(0).map(keepIfItForgets));
+}
+
+/** Ends the series. */
+export async function endRunners(): Promise<void> {
+  await Promise.all(forgetting ?? []);
+  forgetting = null;
+  await endIdle();
 }
 
 export function startRunner(kind: RunnerKind): ChildProcess {
@@ -61,16 +81,35 @@ export function startRunner(kind: RunnerKind): ChildProcess {
   return child;
 }
 
-/** For a runner without a job. */
-export function releaseRunner(child: ChildProcess, kind: RunnerKind): void {
-  if (campaigns > 0 && !isShared && kind.use !== undefined && isOrdinary(kind)) {
-    if (!uses.has(child)) uses.set(child, kind.use === "any" ? "repeats" : kind.use);
-    keep(child);
-  } else child.kill("SIGKILL");
+/** `isBusy`: it has jobs, whose results are no longer wanted. */
+export function releaseRunner(child: ChildProcess, kind: RunnerKind, isBusy = false): void {
+  const isUseful = campaigns > 0 && !isShared && kind.use !== undefined && isOrdinary(kind);
+  if (isUseful && !uses.has(child)) uses.set(child, kind.use === "any" ? "repeats" : kind.use);
+  // One that has started after an edit has an overlay with the earlier files.
+  if (!isUseful || overlaid.has(child) || (isBusy && forgetting === null)) child.kill("SIGKILL");
+  else if (isBusy) forgetting?.push(keepIfItForgets(child));
+  else keep(child);
+}
+
+async function keepIfItForgets(child: ChildProcess): Promise<void> {
+  child.on("error", () => {});
+  const isFit = await new Promise<boolean>((resolve) => {
+    const timer = setTimeout(resolve, FORGET_MS_MAX, false);
+    child.on("message", (message: FromRunner | Forgotten) => {
+      if (message.type !== "forgotten") return;
+      clearTimeout(timer);
+      resolve(message.isFit);
+    });
+    child.send({ type: "forget" } satisfies ToRunner, () => {});
+  });
+  child.removeAllListeners();
+  if (isFit) keep(child);
+  else child.on("error", () => {}).kill("SIGKILL");
 }
 
 /** Waits for their exits, because `time` counts only the children that a process has waited for. */
 async function endIdle(): Promise<void> {
+  if (forgetting !== null) return;
   const killed = idle.splice(0).filter((child) => child.kill("SIGKILL"));
   for (const child of killed) child.ref();
   await Promise.allSettled(killed.map((child) => once(child, "exit")));
@@ -90,13 +129,16 @@ function keep(child: ChildProcess): void {
 
 function spawn({ execPath, entry, measurement, loop, isLongLived = false }: RunnerKind): ChildProcess {
   const own = measurement === undefined ? "../runner" : "../coverage/runner";
-  return spawnRunner({
+  const pinned = pinnedEnvironment();
+  const child = spawnRunner({
     entry: entry ?? new URL(`${own}.${import.meta.url.endsWith(".ts") ? "ts" : "js"}`, import.meta.url),
     heapMbMax: loop === undefined ? HEAP_MB_MAX : LOOP_MB,
     isMemoryWatched: true,
     hasWatchdog: true,
-    ...(entry === undefined && { env: { [BUNDLE_VARIABLE]: bundleUrl ?? "", ...pinnedEnvironment() } }),
+    ...(entry === undefined && { env: { [BUNDLE_VARIABLE]: bundleUrl ?? "", ...pinned } }),
     isLongLived,
     ...(execPath === undefined ? {} : { execPath }),
   });
+  if (Object.keys(pinned).length > 0) overlaid.add(child);
+  return child;
 }

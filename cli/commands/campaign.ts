@@ -1,6 +1,8 @@
 /** `seedbed campaign`: maps flags and signals to `conductCampaign`, and prints its events. */
 import type { CampaignEvent, RunningOptions } from "../../campaign/campaign-options.ts";
 import { type CampaignResult, type CampaignStep, conductCampaign } from "../../campaign/conduct.ts";
+import type { RunChoice } from "../../campaign/runs/choose.ts";
+import type { RunLine } from "../../campaign/store/run-line.ts";
 import { campaignIn } from "../../campaign/store/store.ts";
 import type { RealTimeOptions } from "../../run/real-time/real-time.ts";
 import type { PropertyResult } from "../../run/result.ts";
@@ -18,7 +20,7 @@ import {
 import { costRequestOf, reportCompleter } from "../complete-report.ts";
 import { printEnd } from "../campaign-end.ts";
 import { ownScenariosHint } from "../own-scenarios.ts";
-import { makeReporters, type Reporter } from "../report/reporters.ts";
+import { makeReporters, type Reporter, type Terminal } from "../report/reporters.ts";
 import { progressPrinter } from "../report/progress.ts";
 import { shrinkingText } from "../report/shrunk.ts";
 import { campaignTerminal } from "../repeat-run.ts";
@@ -27,13 +29,22 @@ import { shrinkBudgetOf } from "../shrink-flags.ts";
 import { makeTerminal } from "../terminal.ts";
 
 export async function campaignCommand(args: CampaignArguments): Promise<number> {
+  if (args.watch === true) return (await import("../watch/watch.ts")).watchCampaign(args);
   const isBare = args.scenarios.length === 0 && !args.lastFailed && args.resume === undefined;
   const terminal = makeTerminal(args);
   for (const line of isBare ? ownScenariosHint(terminal.command) : []) terminal.err(`${line}\n`);
   return (await campaignWithShrinking(args)).exitCode;
 }
 
+/** What a round of `--watch` adds. After its signal, the campaign stops and has no summary. */
+type Round = Pick<RunChoice, "lastFailures"> & {
+  readonly terminal: Terminal;
+  readonly signal: AbortSignal;
+  readonly onLine: (line: RunLine) => void;
+};
+
 export type CampaignExtras = Pick<RunningOptions, "failuresOf" | "earlierEpisodes"> & {
+  readonly round?: Round;
   readonly prepared?: RealTimeOptions["prepared"];
   /** Sees every run, also those of shrinking. Returns true to interrupt the campaign. */
   readonly endsAt?: (properties: readonly PropertyResult[]) => boolean;
@@ -45,9 +56,9 @@ export type CampaignExtras = Pick<RunningOptions, "failuresOf" | "earlierEpisode
 export async function campaignWithShrinking(
   args: CampaignArguments,
   ownReporters?: readonly Reporter[],
-  { endsAt, beforeSummary, prepared, ...more }: CampaignExtras = {},
+  { endsAt, beforeSummary, prepared, round, ...more }: CampaignExtras = {},
 ): Promise<CampaignResult> {
-  const terminal = campaignTerminal(makeTerminal(args), args);
+  const terminal = campaignTerminal(round?.terminal ?? makeTerminal(args), args);
   // Every flag is read before a folder is made or anything is printed: a mistyped one must leave no trace.
   const running = { ...optionsOf(args), ...more };
   const shrinking = shrinkBudgetOf(args);
@@ -90,7 +101,7 @@ export async function campaignWithShrinking(
   };
   try {
     const result = await conductCampaign({
-      choice,
+      choice: { ...choice, lastFailures: round?.lastFailures },
       isLastFailed: args.lastFailed,
       flags,
       completeReport: reportCompleter(flags, costs),
@@ -103,13 +114,14 @@ export async function campaignWithShrinking(
       coverage: coverageOf(args),
       shrinking,
       reportFiles: REPORT_FILES,
-      signal: interrupt.signal,
+      signal: round?.signal ?? interrupt.signal,
       onNotice: (message) => {
         if (terminal.isLive) terminal.status("");
         terminal.err(`${message}\n`);
       },
       onEvent: (event) => {
         phases.clear();
+        if (event.type === "run") round?.onLine(event.line);
         print(event);
         if (event.type !== "run") return;
         done = `${event.done} of ${event.total} runs done; `;
@@ -122,7 +134,7 @@ export async function campaignWithShrinking(
       onStep,
       onShrinking: (kind, state) => progress.show(shrinkingText(state, kind)),
     }).finally(progress.stop);
-    if (result.stored === undefined) return result;
+    if (result.stored === undefined || round?.signal.aborted) return result;
     await beforeSummary?.(result);
     const isPlanGiven = args.plan !== undefined;
     await printEnd({ ...result.stored, shrunk: result.shrunk, checked, isPlanGiven }, { names, reporters, terminal });

@@ -5,7 +5,7 @@
 import * as path from "node:path";
 import type { CampaignResult } from "../../campaign/conduct.ts";
 import { controlText } from "../../campaign/failures/control-findings.ts";
-import { forgetUserFile } from "../../campaign/load-file.ts";
+import { forgetUserFiles } from "../../runtime/reload.ts";
 import { type FailureKind, FailureKinds } from "../../campaign/failures/kinds.ts";
 import { isFailureOf, type ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import type { PropertyResult } from "../../run/result.ts";
@@ -95,7 +95,7 @@ async function tryOnce(
     terminal.out(`${name} could not serve a run: starting again with ${choice.name}\n`);
     for (const { kind } of kinds.open())
       terminal.out(`  another run failed (${kind}); to see it again, set engine: "${engine}" in ${scenario}\n`);
-    forgetUserFile(scenario);
+    forgetUserFiles();
     return tryOnce(args, terminal, choice, true);
   }
   if (exitCode === EXIT.interrupted) return exitCode;

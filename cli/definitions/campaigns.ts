@@ -83,6 +83,7 @@ const campaign = command({
   name: "campaign",
   summary: "run scenarios with many seeds and report failures",
   ...CAMPAIGN_INPUT,
+  flags: { ...CAMPAIGN_INPUT.flags, watch: toggle("run the campaign again whenever a file of the test changes") },
   run: async (args) => (await import("../commands/campaign.ts")).campaignCommand(args),
 });
 

@@ -62,9 +62,10 @@ export const HELP: { readonly [command: string]: Help } = {
     examples: {
       "campaign kv --seeds 100": "test the built-in KV store",
       "campaign my.scenario.ts --bail": "test your system until a run fails",
+      "campaign my.scenario.ts --watch": "test it again after each edit",
     },
     page: "reference/cli.md",
-    groups: CAMPAIGN_GROUPS,
+    groups: { ...CAMPAIGN_GROUPS, "Common options": `${CAMPAIGN_GROUPS["Common options"]} watch` },
   },
   run: { examples: { "run kv --seed 7 --set nodes=3": "one run on three nodes" }, page: "simulation/scenarios.md" },
   list: { examples: { "list kv": "show its hosts, settings, faults and checks" }, page: "simulation/scenarios.md" },

@@ -12,6 +12,7 @@ import { reproduce } from "../../campaign/shrink/recorded.ts";
 import { StoredFailure } from "../../campaign/store/stored-failure.ts";
 import { hasSpecification } from "../../run/specification/validation.ts";
 import type { Scenario } from "../../run/scenario.ts";
+import { isLastFailure } from "../../campaign/runs/run-name.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { clientsIn } from "./client-names.ts";
 import { type FailedRun, failureLines } from "./failure.ts";
@@ -122,7 +123,8 @@ export function block(report: CampaignReport, example: Example, { style, isNumbe
       `  and ${counts.length - KIND_LINES_MAX + 1} more kinds, in report.json`,
     );
   const ending = [...counts, ...nextOf(first).map((line) => `  ${line}`)];
-  const [head, ...rest] = failureLines({ ...(run ?? describedRun(first)), isCorpus: first.isCorpus }, ending, style);
+  const origin = { isCorpus: first.isCorpus, isRepro: isLastFailure(first) };
+  const [head, ...rest] = failureLines({ ...(run ?? describedRun(first)), ...origin }, ending, style);
   const number = isNumbered && first.repro !== null ? `${numberedRepros(report).indexOf(first.repro) + 1}) ` : "";
   const original =
     record?.originalSeed === undefined ? "" : `; repro.json has the larger seed ${JSON.stringify(record.originalSeed)}`;

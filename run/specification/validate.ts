@@ -33,6 +33,8 @@ import {
   type ValidationMismatch,
   type ValidationResult,
 } from "./validation.ts";
+import { forgettable } from "../../runtime/reload.ts";
+import { noteRead } from "../../runtime/loader/read-files.mjs";
 
 /** The observations of one specification that have one label. */
 type Behaviour = {
@@ -51,13 +53,14 @@ const NO_STEP =
 
 const READ_OPTIONS = { bytesMax: 16 * MIB, escapesInvalidBytes: true };
 
-/** Texts of modules by path: they do not change while a process lives. */
-const texts = new Map<string, string | undefined>();
+/** Texts of modules by path, which are read once. */
+const texts = forgettable(new Map<string, string | undefined>());
 
 function moduleText(folder: string, name: string): string | undefined {
   const stem = path.join(folder, name);
   if (!texts.has(stem)) {
     const file = findWithExtension(stem, ".tla");
+    noteRead(file ?? `${stem}.tla`);
     texts.set(stem, file === undefined ? undefined : readTextFile(file, READ_OPTIONS));
   }
   return texts.get(stem);

@@ -23,7 +23,9 @@ export function mapStacks(folder) {
   const format = Error.prepareStackTrace;
   Error.prepareStackTrace = (error, sites) => {
     const stack = format(error, sites);
-    return typeof stack === "string" ? stack.replace(frame, (_all, ...place) => placeOf(...place)) : stack;
+    if (typeof stack !== "string") return stack;
+    // A program must not see how often its file was loaded (reload.ts).
+    return stack.replace(frame, (_all, ...place) => placeOf(...place)).replace(/\?load=\d+(?=:\d)/g, "");
   };
 }
 

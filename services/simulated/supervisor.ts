@@ -9,7 +9,7 @@ import { type GuestOptions, guest } from "../../servers/index.ts";
 import { keepPortsInTurn } from "../../runtime/guests/bindings/any-port.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
 import { GUEST_ROOT, isInPackages, isWithin, manifestFolder } from "../../runtime/guests/project/project.ts";
-import { touchedPaths } from "../../runtime/guests/project/touched.ts";
+import { touch } from "../../runtime/guests/project/touched.ts";
 import { syncDatabases } from "../../runtime/guests/sqlite/images.ts";
 import { MIB, readTextFile } from "../../runtime/text-file.ts";
 import type { FileSystem } from "../../sim/disk/file-system.ts";
@@ -290,6 +290,6 @@ function endStep(host: Host, file: string, answer: object): void {
 }
 
 function scriptIn(file: string): string {
-  touchedPaths.add(file);
+  touch(file);
   return runAs(null, () => readTextFile(file, { bytesMax: SETUP_BYTES_MAX })).split(DOWN_SECTION)[0]!;
 }

@@ -21,6 +21,8 @@ import {
   realServerOf,
 } from "../definition.ts";
 import type { Layout } from "../layout.ts";
+import { forgettable } from "../../runtime/reload.ts";
+import { noteRead } from "../../runtime/loader/read-files.mjs";
 
 export type Template = {
   /** How many of the first steps it holds. A step that fails or changes anything else runs in every run, as do later ones. */
@@ -49,7 +51,7 @@ const UNUSED_MS_MAX = 86_400_000;
 const BUILD_MS_MAX = 300_000;
 
 /** As with the code of guests, the files are read once for the process. */
-const known = new Map<string, Template | undefined>();
+const known = forgettable(new Map<string, Template | undefined>());
 
 /** Undefined if no step belongs in one. File names are absolute. */
 export function templateOf(layout: Layout, setup: readonly SetupStep[]): Template | undefined {
@@ -65,6 +67,7 @@ export function templateOf(layout: Layout, setup: readonly SetupStep[]): Templat
 export function hashOfPaths(files: readonly string[]): string {
   const hash = createHash("sha256");
   for (const file of files) {
+    noteRead(file);
     const status = fs.existsSync(file) ? fs.statSync(file) : undefined;
     const contents = status?.isDirectory()
       ? fs.readdirSync(file).sort().join("/")

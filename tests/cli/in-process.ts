@@ -2,7 +2,6 @@
  * Runs a command line of the compiled tool in the test's own process, which loads the tool only once. That saves a
  * second or more for each command. Signals, pipes, the terminal and concurrent commands need `seedbed` of seedbed.ts.
  */
-import * as fs from "node:fs";
 import * as path from "node:path";
 import { pathToFileURL } from "node:url";
 import { inject, vi } from "vitest";
@@ -14,12 +13,12 @@ export function importCompiled(file: string) {
   return importNatively(pathToFileURL(path.resolve(inject("compiledMain")!, "../..", file)).href);
 }
 
-/** Each command loads the scenario files in `cwd` again, but not the files that these import. */
+/** Each command loads the scenario files again. */
 export async function inProcess(args: readonly string[], options: Omit<Options, "onErr"> = {}): Promise<ProcessResult> {
   const { cwd = temporaryFolder(), env } = options;
   const { main } = await importCompiled("cli/program.js");
   const { EXIT, UsageError } = await importCompiled("runtime/errors.js");
-  const { forgetUserFile } = await importCompiled("campaign/load-file.js");
+  const { forgetUserFiles } = await importCompiled("runtime/reload.js");
   const before = process.cwd();
   const output = { stdout: "", stderr: "" };
   const spies = (["stdout", "stderr"] as const).map((name) =>
@@ -37,8 +36,7 @@ export async function inProcess(args: readonly string[], options: Omit<Options, 
     if (!(error instanceof UsageError)) throw error;
     return { code: EXIT.usage, stdout: output.stdout, stderr: `${output.stderr}seedbed: ${error.message}\n` };
   } finally {
-    for (const file of fs.readdirSync(".", { recursive: true, encoding: "utf8" }))
-      if (/\.m?[jt]s$/.test(file)) forgetUserFile(file);
+    forgetUserFiles();
     process.chdir(before);
     vi.unstubAllEnvs();
     for (const spy of spies) spy.mockRestore();

@@ -14,15 +14,16 @@ import { type FileHash, type Fingerprint, hashOf } from "../project/fingerprint.
 import { isShipped } from "../project/own-programs.ts";
 import type { GuestProgram } from "../project/program.ts";
 import { isInPackages, isWithin, type Project, realOrNull } from "../project/project.ts";
-import { touchedPaths } from "../project/touched.ts";
+import { touch } from "../project/touched.ts";
 import { parentOf } from "./paths.ts";
+import { forgettable } from "../../reload.ts";
 
 type Entry = { readonly real: string; readonly size: number; readonly isDirectory: boolean };
 
 /** By real path. Read once for the process, as the code is: WebAssembly modules have megabytes. */
-const contents = new Map<string, Uint8Array>();
-const listings = new Map<string, readonly string[]>();
-const hashes = new Map<string | Uint8Array, FileHash>();
+const contents = forgettable(new Map<string, Uint8Array>());
+const listings = forgettable(new Map<string, readonly string[]>());
+const hashes = forgettable(new Map<string | Uint8Array, FileHash>());
 /** By the guest's path. */
 const entries = new WeakMap<Project, Map<string, Entry | null>>();
 /** The paths that the simulated disk has taken over, by its root directory: a wiped disk has a new one. */
@@ -60,7 +61,7 @@ export class Assets {
     if (entry === null || entry.isDirectory) return undefined;
     const bytes = contents.get(entry.real) ?? runAs(null, () => new Uint8Array(fs.readFileSync(entry.real)));
     contents.set(entry.real, bytes);
-    touchedPaths.add(entry.real);
+    touch(entry.real);
     if (!isInPackages(file)) this.note(bytes);
     return bytes;
   }
@@ -79,7 +80,7 @@ export class Assets {
     if (!entry.isDirectory) return undefined;
     const names = listings.get(entry.real) ?? runAs(null, () => fs.readdirSync(entry.real).sort());
     listings.set(entry.real, names);
-    touchedPaths.add(entry.real);
+    touch(entry.real);
     return names.filter((name) => this.#entryOf(path.posix.join(folder, name)) !== null);
   }
 
@@ -146,7 +147,7 @@ export class Assets {
       runAs(null, () => {
         const entry = entryAt(this.#project.realPath(file));
         const missed = entry === null ? this.#project.locate(file) : null;
-        if (missed !== null && !fs.existsSync(missed)) touchedPaths.add(missed);
+        if (missed !== null && !fs.existsSync(missed)) touch(missed);
         known.set(file, entry);
       });
     return known.get(file)!;

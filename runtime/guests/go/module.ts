@@ -12,6 +12,8 @@ import { compileGlue, type Glue } from "./glue.ts";
 import { HOST_DEVICE } from "./host-device.ts";
 import { importingMemory } from "./memories.ts";
 import { type Toolchain, toolchainFor } from "./toolchain.ts";
+import { forgettable } from "../../reload.ts";
+import { noteRead } from "../../loader/read-files.mjs";
 
 export type GoModule = {
   /** The name under which results record `hash`. It has the package's import path, which is the same on every machine. */
@@ -36,7 +38,7 @@ const RUNTIME_IMPORTS = ["gojs", "go"];
 const BUILD_INFO = Buffer.concat([Buffer.from("3077af0c9274080241e1c107e6d618e6", "hex"), Buffer.from("path\t")]);
 const REBUILD = "Give the folder of its Go package, or build it with GOOS=js GOARCH=wasm go build.";
 
-const modules = new Map<string, GoModule>();
+const modules = forgettable(new Map<string, GoModule>());
 
 /** `file` is the absolute path of a package's folder, a .go file or a module. Throws UsageError with the next step. */
 export function loadGo(file: string, tags: readonly string[] = [], options: Omit<BuildOptions, "tags"> = {}): GoModule {
@@ -48,6 +50,7 @@ export function loadGo(file: string, tags: readonly string[] = [], options: Omit
 
 function load(file: string, options: BuildOptions): GoModule {
   const { tags = [], preempt = false } = options;
+  noteRead(file);
   if (!fs.existsSync(file)) throw new UsageError(`${file} does not exist. Give the folder of a Go main package.`);
   const status = fs.statSync(file);
   const isSource = status.isDirectory() || file.endsWith(".go");

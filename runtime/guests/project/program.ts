@@ -22,6 +22,7 @@ import {
   packagesHolder,
   realOrNull,
 } from "./project.ts";
+import { forgettable } from "../../reload.ts";
 
 export type GuestProgram = {
   /** The real path of the entry file. */
@@ -38,10 +39,10 @@ export type GuestProgram = {
   readonly folders: readonly string[];
 };
 
-const known = new Map<string, GuestProgram>();
+const known = forgettable(new Map<string, GuestProgram>());
 
 /**
- * The same for as long as the process lives. `root` is the directory to show as /app. Throws UsageError for a syntax
+ * The same until the files are forgotten. `root` is the directory to show as /app. Throws UsageError for a syntax
  * error or an unresolved `import` declaration that would stop Node before the program starts.
  */
 export function programOf(entry: string, root?: string, replace: Replacements = {}): GuestProgram {

@@ -13,6 +13,7 @@ import { programOf, topOf } from "../project/program.ts";
 import { isWithin, realOrNull } from "../project/project.ts";
 import { providePackages } from "./packages.ts";
 import { exportRevision, link, VersionError } from "./revision.ts";
+import { forgettable } from "../../reload.ts";
 
 /** Exactly one of `revision` and `directory`. Paths are relative to the calling file. */
 export type OldVersion = {
@@ -38,7 +39,7 @@ export type OldProgram = {
 };
 
 const FIELDS = ["revision", "directory", "entry"];
-const known = new Map<string, OldProgram>();
+const known = forgettable(new Map<string, OldProgram>());
 
 /** `field` names the value in the message. */
 export function requireVersion(version: unknown, field: string): void {
@@ -55,7 +56,7 @@ export function withAbsoluteVersion(version: OldVersion, resolve: (file: string)
   return { ...version, ...(directory && { directory: resolve(directory) }), ...(entry && { entry: resolve(entry) }) };
 }
 
-/** The same for as long as the process lives. Paths are absolute. Throws VersionError if the version cannot run. */
+/** The same until the files are forgotten. Paths are absolute. Throws VersionError if the version cannot run. */
 export function locateOld(version: OldVersion, { entry, root, files = [], replace = {} }: Current): OldProgram {
   const key = JSON.stringify([version, entry, root, files, replace]);
   if (!known.has(key)) runAs(null, () => known.set(key, find(version, { entry, root, files, replace })));

@@ -10,6 +10,7 @@ import { type Context, explain, LINES_SHOWN_MAX, requireBodies } from "./failure
 import { type Overlay, overlayFor } from "./overlay.ts";
 import { type GoPackage, inputsOf, JS, LINUX, listPackages } from "./packages.ts";
 import { stage } from "./stage.ts";
+import { noteRead } from "../../../loader/read-files.mjs";
 
 export type BuildOptions = {
   readonly tags?: readonly string[];
@@ -105,6 +106,7 @@ function keyOf({ toolchain, flags, packages, forJs, overlay }: Plan): string {
   const hash = createHash("sha256").update(JSON.stringify([toolchain, flags, packages, forJs, [...overlay]]));
   const own = [...packages, ...forJs].filter(({ Standard }) => !Standard);
   for (const file of new Set(own.flatMap((each) => inputsOf(each).map((name) => path.join(each.Dir!, name))))) {
+    noteRead(file);
     const content = fs.readFileSync(file);
     hash.update(`${content.length}:`).update(content);
   }

@@ -1,0 +1,79 @@
+/**
+ * The failures that `campaign --watch` has found, one for each kind. The next round runs them as if they were entries of
+ * the corpus. An edit moves the events of a run, so a failure is gone only once the runs near it hold too.
+ */
+import * as path from "node:path";
+import { entryOf } from "../../campaign/corpus/edit.ts";
+import { corpusIdOf } from "../../campaign/corpus/file.ts";
+import { refusalOf } from "../../campaign/corpus/report.ts";
+import { hashJson, type Repro } from "../../campaign/failures/repro.ts";
+import { type RunChoice, select } from "../../campaign/runs/choose.ts";
+import { isLastFailure } from "../../campaign/runs/run-name.ts";
+import type { RunLine } from "../../campaign/store/run-line.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
+import type { Scenario } from "../../run/scenario.ts";
+import { counted } from "../../runtime/numbers.ts";
+
+/** `demands` is the hash of what the scenario had to survive. */
+export type LastFailure = { readonly kind: string; readonly repro: Repro; readonly demands: string };
+
+type Say = (line: string) => void;
+
+export class LastFailures {
+  open: readonly LastFailure[];
+  /** By scenario, in this round. */
+  #demands: ReadonlyMap<string, string> = new Map();
+
+  constructor(open: readonly LastFailure[]) {
+    this.open = open;
+  }
+
+  /** Drops those whose faults the test may no longer allow. Throws UsageError if a scenario cannot be loaded. */
+  async repros(choice: RunChoice, say: Say): Promise<Repro[]> {
+    const selected = await select(choice);
+    this.#demands = new Map(selected.map(({ scenario }) => [scenario.name, demandsOf(scenario, choice)]));
+    for (const failure of this.open) {
+      const demands = this.#demands.get(failure.repro.scenario);
+      const why = demands === undefined ? "its scenario is gone" : "the scenario's faults or settings have changed";
+      if (demands !== failure.demands) this.#drop(failure, `not run again, because ${why}`, say);
+    }
+    return this.open.map(({ repro }) => repro);
+  }
+
+  /** Takes any result of the round. Returns false for a failure that the scenario can no longer run. */
+  take(line: RunLine, say: Say): boolean {
+    const isOwn = ({ repro }: LastFailure): boolean =>
+      repro.scenario === line.scenario && corpusIdOf(repro) === line.corpusId;
+    const failure = isLastFailure(line) ? this.open.find(isOwn) : undefined;
+    if (failure === undefined) return true;
+    const refusal = refusalOf(line);
+    const { nearRuns = 0, unknownRuns = 0, isCut } = line.entry ?? {};
+    const near = counted(nearRuns - unknownRuns, "run");
+    if (refusal !== undefined) this.#drop(failure, `not run again: ${refusal.replace(/\s*\n\s*/g, " ")}`, say);
+    else if (line.verdict === "held" && !isCut) this.#drop(failure, `gone: its run and ${near} near it hold`, say);
+    return refusal === undefined;
+  }
+
+  /** The example of a kind replaces an earlier one. */
+  addKindsOf({ failureKinds = [] }: CampaignReport): void {
+    for (const row of failureKinds) {
+      // The corpus runs its own entries anyway.
+      if (row.repro === null || row.known !== undefined || (row.isCorpus && !isLastFailure(row))) continue;
+      const { repro } = entryOf(path.dirname(row.repro));
+      const own = this.open.filter((each) => each.repro.scenario === row.scenario);
+      if (own.some((each) => corpusIdOf(each.repro) === corpusIdOf(repro))) continue;
+      const others = this.open.filter((each) => !own.includes(each) || each.kind !== row.kind);
+      this.open = [...others, { kind: row.kind, repro, demands: this.#demands.get(row.scenario)! }];
+    }
+  }
+
+  #drop(failure: LastFailure, why: string, say: Say): void {
+    say(`${failure.repro.scenario}: the last failure (${failure.kind}) is ${why}`);
+    this.open = this.open.filter((each) => each !== failure);
+  }
+}
+
+function demandsOf({ faults, settings, plan, script }: Scenario, choice: RunChoice): string {
+  const parts = [faults, settings, plan, script, choice.plan?.value];
+  return hashJson(JSON.stringify(parts, (_, value) => (typeof value === "function" ? `${value}` : value)));
+}
