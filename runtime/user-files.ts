@@ -15,6 +15,7 @@ import { entryPointsOfPlain, importsOf } from "./imports.ts";
 import { registerHooks } from "./loader/hooks.mjs";
 import { overlayFolder } from "./loader/overlay.mjs";
 import { noteRead } from "./loader/read-files.mjs";
+import { isInPackages } from "./paths.ts";
 import { ENTRY_POINTS } from "./layers.ts";
 import { registerTypeScript } from "./loader/typescript.mjs";
 import { testFile } from "./vitest-worker.ts";
@@ -83,7 +84,7 @@ function redirectRequire(faces: Record<string, string>): void {
   loader._resolveFilename = (request, ...rest) => {
     if (Object.hasOwn(faces, request)) return fileURLToPath(faces[request]!);
     const file = resolve(request, ...rest);
-    if (path.isAbsolute(file)) noteRead(file, file.split(path.sep).includes("node_modules") ? "kept" : "commonjs");
+    if (path.isAbsolute(file)) noteRead(file, isInPackages(file) ? "kept" : "commonjs");
     return file;
   };
 }

@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { UsageError } from "../runtime/errors.ts";
-import { ancestorsOf } from "../runtime/guests/project/project.ts";
+import { ancestorsOf } from "../runtime/paths.ts";
 
 /** With `.number`, a text that is one such reference becomes a JSON number. */
 export const SECRET: RegExp = /\{\{(SEEDBED_SECRET_\w+)(\.number)?\}\}/g;

@@ -29,7 +29,6 @@ import { shrinkBudgetOf } from "../shrink-flags.ts";
 import { makeTerminal } from "../terminal.ts";
 
 export async function campaignCommand(args: CampaignArguments): Promise<number> {
-  if (args.watch === true) return (await import("../watch/watch.ts")).watchCampaign(args);
   const isBare = args.scenarios.length === 0 && !args.lastFailed && args.resume === undefined;
   const terminal = makeTerminal(args);
   for (const line of isBare ? ownScenariosHint(terminal.command) : []) terminal.err(`${line}\n`);

@@ -84,7 +84,10 @@ const campaign = command({
   summary: "run scenarios with many seeds and report failures",
   ...CAMPAIGN_INPUT,
   flags: { ...CAMPAIGN_INPUT.flags, watch: toggle("run the campaign again whenever a file of the test changes") },
-  run: async (args) => (await import("../commands/campaign.ts")).campaignCommand(args),
+  run: async (args) =>
+    args.watch
+      ? (await import("../watch/watch.ts")).watchCampaign(args)
+      : (await import("../commands/campaign.ts")).campaignCommand(args),
 });
 
 export const START: Command = command({

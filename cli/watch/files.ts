@@ -6,7 +6,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ancestorsOf, isInPackages } from "../../runtime/guests/project/project.ts";
+import { ancestorsOf, isInPackages } from "../../runtime/paths.ts";
 import type { Reading } from "../../runtime/loader/read-files.mjs";
 
 export type Change = {

@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { UsageError } from "../../runtime/errors.ts";
-import { ancestorsOf } from "../../runtime/guests/project/project.ts";
+import { ancestorsOf } from "../../runtime/paths.ts";
 import type { Variables } from "../../servers/kind.ts";
 import type { Launch } from "./definition.ts";
 import { bound, canOverlay, type Mount, readOnly, requireIsolation, socketsIn, withSystem } from "./isolation.ts";

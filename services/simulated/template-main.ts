@@ -6,7 +6,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { withNodeEngine } from "../../runtime/engine.ts";
 import { runAs } from "../../runtime/guards.ts";
-import { ancestorsOf, isInPackages } from "../../runtime/guests/project/project.ts";
+import { ancestorsOf, isInPackages } from "../../runtime/paths.ts";
 import { touchedPaths } from "../../runtime/guests/project/touched.ts";
 import { UNDECIDED } from "../../runtime/undecided.ts";
 import { SERVERS } from "../../servers/kinds.ts";

@@ -11,7 +11,8 @@ import { isOptionalPackage } from "../../package-table.ts";
 import { type InstalledPackage, requirePackages } from "../../packages.ts";
 import { type Internal, internals } from "../internals.ts";
 import { isOwnProgram } from "../project/own-programs.ts";
-import { isInPackages, manifestFolder, manifestOf } from "../project/project.ts";
+import { manifestFolder, manifestOf } from "../project/project.ts";
+import { isInPackages } from "../../paths.ts";
 import { aliasesOf, isTypeScript } from "./tsconfig.ts";
 
 export type ImportKind = "import" | "require";

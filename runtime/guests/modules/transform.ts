@@ -8,7 +8,8 @@ import { createRequire } from "node:module";
 import * as path from "node:path";
 import { overlaidText, overlayFolder } from "../../loader/overlay.mjs";
 import { cacheFolderOf } from "../project/cache.ts";
-import { isInPackages, packagesHolder } from "../project/project.ts";
+import { packagesHolder } from "../project/project.ts";
+import { isInPackages } from "../../paths.ts";
 import { type CompilerOptions, compilerOptionsOf, isTypeScript } from "./tsconfig.ts";
 
 export type Format = "commonjs" | "module";

@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { ancestorsOf } from "./project.ts";
+import { ancestorsOf } from "../../paths.ts";
 
 const known = new Map<string, string>();
 

@@ -11,17 +11,8 @@ import type { Replacements } from "../modules/replacements.ts";
 import { isPath, Resolver } from "../modules/resolver.ts";
 import { type Source, sourceOf } from "../modules/source.ts";
 import { firstBasesOf, isOwnProgram } from "./own-programs.ts";
-import {
-  ancestorsOf,
-  isHiddenFile,
-  isInPackages,
-  isWithin,
-  manifestFolder,
-  manifestOf,
-  Project,
-  packagesHolder,
-  realOrNull,
-} from "./project.ts";
+import { isHiddenFile, isWithin, manifestFolder, manifestOf, Project, packagesHolder, realOrNull } from "./project.ts";
+import { ancestorsOf, isInPackages } from "../../paths.ts";
 import { forgettable } from "../../reload.ts";
 
 export type GuestProgram = {

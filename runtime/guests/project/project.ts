@@ -4,6 +4,7 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { isInPackages } from "../../paths.ts";
 import { isMiscased } from "../../platform.ts";
 
 /** Where the guest sees the directory that holds its program. */
@@ -109,10 +110,6 @@ export function isHiddenFile(real: string): boolean {
   return isHidden(holder === null ? path.basename(real) : posixOf(path.relative(holder, real)));
 }
 
-export function isInPackages(file: string): boolean {
-  return /[\\/]node_modules(?:[\\/]|$)/.test(file);
-}
-
 /** The directory that holds the outermost node_modules of a path; null if it has none. */
 export function packagesHolder(file: string): string | null {
   const at = file.search(/[\\/]node_modules(?:[\\/]|$)/);
@@ -126,12 +123,6 @@ export function packageOf(file: string): string | null {
 
 export function isWithin(file: string, folder: string, separator: string = path.sep): boolean {
   return file === folder || file.startsWith(folder.endsWith(separator) ? folder : folder + separator);
-}
-
-/** A directory and those above it, the nearest first. */
-export function ancestorsOf(folder: string): string[] {
-  const parent = path.dirname(folder);
-  return parent === folder ? [folder] : [folder, ...ancestorsOf(parent)];
 }
 
 export type Manifest = { readonly name?: string; readonly type?: string; readonly workspaces?: unknown };

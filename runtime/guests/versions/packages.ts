@@ -6,7 +6,8 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { shellIn } from "../../shell.ts";
 import { topOf } from "../project/program.ts";
-import { ancestorsOf, isWithin } from "../project/project.ts";
+import { isWithin } from "../project/project.ts";
+import { ancestorsOf } from "../../paths.ts";
 import { type Exported, link, VersionError } from "./revision.ts";
 
 const NPM_LOCK = "package-lock.json";
