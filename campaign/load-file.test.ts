@@ -15,3 +15,11 @@ test("a rewritten file is loaded again once it has been forgotten", async () => 
   forgetUserFiles();
   expect((await loadUserFile(file)).edition).toBe(2);
 });
+
+test("a syntax error in an imported module is named with its line", async () => {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-syntax-"));
+  onTestFinished(() => fs.rmSync(folder, { recursive: true }));
+  fs.writeFileSync(path.join(folder, "a.mjs"), 'import "./b.mjs";');
+  fs.writeFileSync(path.join(folder, "b.mjs"), "\nexport const b = = 1;");
+  await expect(loadUserFile(path.join(folder, "a.mjs"))).rejects.toThrow(/cannot be loaded: .*b\.mjs:2/s);
+});

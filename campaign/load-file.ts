@@ -2,10 +2,12 @@
  * Imports a file of a user. Whatever its top level does (exit, hang, reject something nobody waits for, set an exit
  * code) must come out as an error that names the file, and never as the exit code of the tool.
  */
+import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { pathToFileURL } from "node:url";
 import { preloadRequired, prepareForUserFiles } from "../runtime/user-files.ts";
+import { importsOf } from "../runtime/imports.ts";
 import { loadQuery } from "../runtime/reload.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 
@@ -30,10 +32,21 @@ export async function loadUserFile(file: string, options: LoadOptions = {}): Pro
   try {
     return await watched(`${pathToFileURL(absolute).href}${loadQuery()}`, options.loadMsMax ?? LOAD_MS_MAX);
   } catch (error) {
-    throw new UsageError(`${file} cannot be loaded: ${messageOf(error)}`);
+    throw new UsageError(`${file} cannot be loaded: ${messageOf(error)}${syntaxPlace(error, absolute)}`);
   } finally {
     process.exitCode = before;
   }
+}
+
+/** Node tells the place of a syntax error in an ES module only if the error ends the process. */
+function syntaxPlace(error: unknown, file: string): string {
+  const files = error instanceof SyntaxError ? importsOf(file).files.filter((each) => /\.m?js$/.test(each)) : [];
+  for (const each of files) {
+    const { stderr } = spawnSync(process.execPath, ["--check", each], { encoding: "utf8" });
+    const line = stderr?.includes(messageOf(error)) ? /:(\d+)$/m.exec(stderr)?.[1] : undefined;
+    if (line !== undefined) return ` (${path.relative(".", each)}:${line})`;
+  }
+  return "";
 }
 
 function messageOf(error: unknown): string {

@@ -52,9 +52,9 @@ export class WatchedFiles {
       const changed = now.filter(({ it, stamp }) => it.stamp !== stamp && !(it.how === "beside" && isMended()));
       const state = changed.map(({ file, stamp }) => `${file} ${stamp}`).join();
       if (state !== "" && state === before) {
-        // Node remembers where an import has led.
-        const isFinal = ({ it, stamp }: (typeof now)[0]): boolean =>
-          it.how !== "reloaded" || [it.stamp, stamp].includes(ABSENT);
+        // Node remembers where an import has led, also through a link.
+        const isFinal = ({ file, it, stamp }: (typeof now)[0]): boolean =>
+          it.how !== "reloaded" || [it.stamp, stamp].includes(ABSENT) || !isRealPath(file);
         const needsNewProcesses = this.#hasCommonJs || changed.some(isFinal);
         const named = changed.filter(({ it }) => it.how !== "beside");
         for (const { it, stamp } of now) it.stamp = stamp;
@@ -96,6 +96,14 @@ export class WatchedFiles {
     if (known === undefined) this.#watched.set(file, { how, stamp: stampOf(file, this.#roundMs) });
     else if (how === "kept" || known.how === "beside") known.how = how;
     return known === undefined;
+  }
+}
+
+function isRealPath(file: string): boolean {
+  try {
+    return fs.realpathSync(file) === file;
+  } catch {
+    return false;
   }
 }
 

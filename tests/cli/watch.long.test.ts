@@ -50,7 +50,7 @@ function watching(files, words) {
     onTestFinished(() => fs.rmSync(`${cwd}-fresh`, { recursive: true }));
     return digestsIn(`${cwd}-fresh`);
   };
-  return { child, until, edit, freshDigests, digests: () => digestsIn(path.join(cwd, ".seedbed/runs/latest")) };
+  return { cwd, child, until, edit, freshDigests, digests: () => digestsIn(path.join(cwd, ".seedbed/runs/latest")) };
 }
 
 function digestsIn(folder) {
@@ -87,7 +87,7 @@ test("each round tests the present files, and a failure stays until the runs nea
   expect(await edit("counter.ts", null)).toContain("Cannot find module");
   expect(await edit("counter.ts", CORRECT)).toContain("held: 4 runs");
 
-  await edit("counter.ts", counterWith("for (;;)"), "0 of 3 runs");
+  await edit("counter.ts", counterWith("for (;;)"), "0 runs, 0 failed");
   expect(await edit("counter.ts", CORRECT)).toMatch(/the round in progress has no result.*held: 3 runs/s);
 
   await edit("counter.ts", `${CORRECT} for (;;);`, "Changed");
@@ -122,6 +122,25 @@ test("a scenario's own CommonJS file is loaded again too", async () => {
   const { until, edit } = watching(files, ["test.mjs", ...FLAGS]);
   expect(await until()).toContain("held: 3 runs");
   expect(await edit("counter.cjs", counter(FAULTY))).toContain("failed: 3 runs, 3 failed");
+});
+
+test("an import may lead to a folder that does not exist yet, and through a link that changes", async () => {
+  const files = {
+    "test.ts": scenarioWith().replace("./counter.js", "./lib/counter.ts"),
+    "a.ts": CORRECT,
+    "b.ts": FAULTY,
+  };
+  const { cwd, until } = watching(files, ["test.ts", ...FLAGS]);
+  const link = (target) => {
+    fs.symlinkSync(target, path.join(cwd, "lib/.next"));
+    fs.renameSync(path.join(cwd, "lib/.next"), path.join(cwd, "lib/counter.ts"));
+  };
+  expect(await until()).toContain("Cannot find module");
+  fs.mkdirSync(path.join(cwd, "lib"));
+  link("../a.ts");
+  await until("held: 3 runs");
+  link("../b.ts");
+  await until("failed: 3 runs, 3 failed");
 });
 
 test("a watch that no edit could mend ends at once", async () => {
