@@ -184,7 +184,7 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
       finalUsMax: withinUs,
       overtimeUs: overtimeFor(withinUs),
       ...(stress && parts.bulks && { runMsMax: BULK_RUN_MS }),
-      ...(definition.edition && { tracesEachKindOnce: true }),
+      ...(definition.edition && { hasBriefFollowUp: true }),
       ...parts.scenario.limits,
       ...given.limits,
     },

@@ -24,7 +24,7 @@ test("the first failures of the plan are traced, in whatever order they end", ()
   expect(traced(undefined, failures)).toEqual([...Array(TRACES_MAX).keys()]);
 });
 
-test("with tracesEachKindOnce, only the example of each kind is traced", () => {
+test("with hasBriefFollowUp, only the example of each kind is traced", () => {
   const failures = [
     [0, "a", 100_000],
     [3, "a"],
@@ -33,5 +33,5 @@ test("with tracesEachKindOnce, only the example of each kind is traced", () => {
     [41, "b"],
   ];
   for (const order of [failures, failures.toReversed()])
-    expect(traced({ tracesEachKindOnce: true }, order)).toEqual([2, 40]);
+    expect(traced({ hasBriefFollowUp: true }, order)).toEqual([2, 40]);
 });

@@ -1,6 +1,6 @@
 /**
  * The failures of a campaign that are executed again for their traces: the first of the plan, in whatever order they
- * end. With `limits.tracesEachKindOnce`, only the example of each kind counts.
+ * end. With `limits.hasBriefFollowUp`, only the example of each kind counts.
  */
 import type { RunInput } from "../../run/result.ts";
 import type { Task } from "../workers/crew.ts";
@@ -20,7 +20,7 @@ export class Traces {
   wants({ index, run }: Task, line: RunLine): boolean {
     // Findings say more than the trace of hundreds of episodes.
     if (line.episodes !== undefined && line.episodes.findings.length > 0) return false;
-    if (run.entry.scenario.limits?.tracesEachKindOnce === true) return this.#examples.wants(line);
+    if (run.entry.scenario.limits?.hasBriefFollowUp === true) return this.#examples.wants(line);
     return this.tasks.length < TRACES_MAX || index < this.tasks.at(-1)!.index;
   }
 
@@ -32,7 +32,7 @@ export class Traces {
     const how = isTracingContents ? { isTracingContents } : { untilUs: Number.MAX_SAFE_INTEGER };
     const job = { ...task.job, input, isTracing: true, ...how, ...knownLoopOf({ properties }) };
     const repeated = { ...task, job, digest, programs };
-    if (task.run.entry.scenario.limits?.tracesEachKindOnce === true) {
+    if (task.run.entry.scenario.limits?.hasBriefFollowUp === true) {
       this.#examples.add(line);
       this.#lines.set(repeated, line);
     }

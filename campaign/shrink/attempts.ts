@@ -15,6 +15,8 @@ export type Attempt = {
   readonly input: WholeInput;
   /** Only a step towards something smaller: a search that ends here does not keep it. */
   readonly isDetour?: boolean;
+  /** It repeats a refused attempt under another schedule. */
+  readonly isRetry?: boolean;
   /** It is made even if the share of the budget is used up. */
   readonly isFirstStep?: boolean;
   /** The attempt after this one. `found`: the run of this input, if the failure is still there. */
@@ -71,6 +73,7 @@ export function stubbornly(pass: Pass, patience: Patience = inProportion): Pass 
       const count = patience(attempt.input, now.input, needed);
       const tryOne = (neighbour: number): Attempt => ({
         part: attempt.part,
+        isRetry: neighbour > 0,
         input: neighbour === 0 ? attempt.input : neighbourOf(attempt.input, neighbour, now),
         next: (found) => {
           if (found !== null) return insist(attempt.next(found), found, neighbour);

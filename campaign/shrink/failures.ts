@@ -92,6 +92,8 @@ export async function shrinkFailures(
         untilMs,
         firstUntilMs,
         pass: everyPass(entry.scenario),
+        // A budget that the user has chosen is for a thorough search.
+        isBrief: isProcessorTime === true && entry.scenario.limits?.hasBriefFollowUp === true,
         onProgress: (progress: ShrinkProgress) => onProgress?.(kind, progress),
         ...(attemptsMax === undefined ? {} : { attemptsMax }),
       };

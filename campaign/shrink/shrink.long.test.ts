@@ -64,6 +64,18 @@ test("what is left is what the failure needs, and nothing else", async () => {
   expect(record.isComplete).toBe(true);
 });
 
+test("a brief search tries no other schedules for a small run, with any number of workers", async () => {
+  const pair = writes([failsWhen("pair", (run) => wrote(run, 7) && wrote(run, 19))]);
+  const details = await detailsOf(execute, pair, SEED);
+  const limits = { pass: everyPass(pair), isBrief: true };
+  const briefly = (workers) =>
+    shrink(localLaboratory(execute, pair, workers), AS, failingOf(details), kindsOf(details), limits);
+  const { record } = await briefly(1);
+  expect(record.after).toMatchObject({ faults: 0, operations: 2 });
+  expect(record.attempts).toBeLessThan((await shrunkOf(pair, SEED)).record.attempts);
+  expect((await briefly(3)).record).toEqual(record);
+});
+
 test("a plan gives way to one blunt fault, of a kind that the scenario draws", async () => {
   const subject = writes([failsWhen("always", () => true)]);
   const failing = failingOf(await detailsOf(execute, subject, SEED))!;

@@ -20,6 +20,8 @@ export type ShrinkLimits = {
   readonly untilMs?: number;
   /** The same for the attempts of the first step. Default: `untilMs`. */
   readonly firstUntilMs?: number;
+  /** Once the run is easy to read, no step is tried under other schedules. Those retries are most of all attempts. */
+  readonly isBrief?: boolean;
   /** What is tried, in its order: `everyPass`, but for a comparison. */
   readonly pass: Pass;
   readonly onProgress?: ((progress: ShrinkProgress) => void) | undefined;
@@ -29,6 +31,10 @@ export type ShrinkLimits = {
 export type ShrinkProgress = { readonly attempts: number; readonly size: InputSize };
 
 export type Shrunk = { readonly smallest: Failing; readonly record: ShrinkRecord };
+
+const READABLE = { operations: 10, faults: 3 };
+
+type IsSkipped = (attempt: Attempt) => boolean;
 
 /** Makes `failing` smaller as long as it fails with the signatures `kept`. */
 export async function shrink(
@@ -55,15 +61,15 @@ export async function shrink(
     const isComplete = hasEnded && isLast;
     return { smallest: proved, record: { signatures: kept, attempts, isComplete, before, after, tried } };
   };
-  let next = skipped(
-    pass(withoutScript(failing), () => null),
-    refused,
-  );
+  const isSkipped: IsSkipped = ({ input, isRetry }) =>
+    (isRetry === true && limits.isBrief === true && isReadable(smallest)) || refused.has(hashJson(input));
+  const first = pass(withoutScript(failing), () => null);
+  let next = skipped(first, isSkipped);
   const hasTime = ({ isFirstStep }: Attempt): boolean =>
     nowMs() + (smallest.isUnproved ? proofMs : 0) < (isFirstStep ? firstUntilMs : untilMs);
   while (next !== null && attempts < attemptsMax && hasTime(next)) {
     onProgress?.({ attempts, size: sizeOf(smallest.input) });
-    const ahead = lookAhead(next, isLikely ? 1 : Math.min(laboratory.workers, attemptsMax - attempts), refused);
+    const ahead = lookAhead(next, isLikely ? 1 : Math.min(laboratory.workers, attemptsMax - attempts), isSkipped);
     const inputs = ahead.map(({ input }) => input);
     const mayFail: readonly (boolean | undefined)[] = isLikely ? [true] : await candidates.mayFail(inputs, smallest);
     for (const [i, attempt] of ahead.entries()) {
@@ -79,7 +85,7 @@ export async function shrink(
         smallest = found;
         sinceProof = found.isUnproved ? [...sinceProof, found] : [found];
       }
-      next = skipped(attempt.next(found && withoutScript(found)), refused);
+      next = skipped(attempt.next(found && withoutScript(found)), isSkipped);
       if (found !== null) break;
     }
   }
@@ -98,21 +104,25 @@ async function smallestProved(
   return { proved: runs[0]!, isLast: runs.length === 1 };
 }
 
+function isReadable({ input: { plan, workload } }: Failing): boolean {
+  return workload.length <= READABLE.operations && plan.faults.length <= READABLE.faults;
+}
+
 /** The attempts that follow if each of them fails. */
-function lookAhead(first: Attempt, count: number, refusedBefore: ReadonlySet<string>): readonly Attempt[] {
-  const refused = new Set(refusedBefore);
+function lookAhead(first: Attempt, count: number, isSkipped: IsSkipped): readonly Attempt[] {
+  const refused = new Set<string>();
   const ahead: Attempt[] = [];
   for (let next: Attempt | null = first; next !== null && ahead.length < count; ) {
     ahead.push(next);
     refused.add(hashJson(next.input));
-    next = skipped(next.next(null), refused);
+    next = skipped(next.next(null), (attempt) => isSkipped(attempt) || refused.has(hashJson(attempt.input)));
   }
   return ahead;
 }
 
-/** The first attempt from here on that was not refused before. */
-function skipped(from: Attempt | null, refused: ReadonlySet<string>): Attempt | null {
+/** The first attempt from here on that is to be made. */
+function skipped(from: Attempt | null, isSkipped: IsSkipped): Attempt | null {
   let attempt = from;
-  while (attempt !== null && refused.has(hashJson(attempt.input))) attempt = attempt.next(null);
+  while (attempt !== null && isSkipped(attempt)) attempt = attempt.next(null);
   return attempt;
 }

@@ -32,6 +32,6 @@ export const limitsSchema: z.ZodObject = z.strictObject({
   overtimeUs: z.int().min(0).max(US_MAX).optional(),
   loopStepsMax: count.optional(),
   runMsMax: count.optional(),
-  tracesEachKindOnce: z.boolean().optional(),
+  hasBriefFollowUp: z.boolean().optional(),
   finalUsMax: count.max(US_MAX).optional(),
 });

@@ -77,8 +77,11 @@ export type Limits = {
   readonly overtimeUs?: number;
   /** The real time after which a campaign kills a run, in milliseconds. `--run-timeout` overrides it. Default: 30 s. */
   readonly runMsMax?: number;
-  /** A campaign stores the trace of only one failure of each kind. `report` makes any other. Default: false. */
-  readonly tracesEachKindOnce?: boolean;
+  /**
+   * A campaign spends less on its failures. It stores the trace of only one of each kind, and its default shrinking ends
+   * soon after a run has ten operations and three faults left. `report` and `shrink` do the rest. Default: false.
+   */
+  readonly hasBriefFollowUp?: boolean;
   /**
    * The steps that a guest may make without waiting. More are an endless loop. Default: 5 million.
    * - No steps are counted in a loop that only computes, in one that only calls `time.Since` in Go 1.19, or in a plain
