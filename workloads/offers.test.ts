@@ -111,6 +111,7 @@ test("overtime keeps the note that precedes a failure", async () => {
   const diverging = uniqueIds({ ...BRIEF, server, servers: 2, participant, limits: { overtimeUs: 1_000_000 } });
   const { reason } = (await run(diverging, CALM)).properties.find(({ verdict }) => verdict === "invalid");
   expect(reason).toMatch(/^note: set hasState: false.*\nAfter .*\n(.*\n)*It had not recovered after [\d.]+ s\.$/m);
+  expect(reason.match(/set hasState/g)).toHaveLength(1);
 });
 
 test.each([

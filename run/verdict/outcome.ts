@@ -46,8 +46,9 @@ export function takeOutcome(run: Run): RunOutcome {
       ...(untilUs === Number.POSITIVE_INFINITY ? {} : { nodes: nodeStates(run) }),
     };
   };
-  const outcome = around(run, (extension) => extension.outcome, take);
-  return withPresumedExports(run, outcome);
+  // An extension may return an outcome that it has taken earlier, which has its notes already.
+  const takeWithNotes = (): RunOutcome => withPresumedExports(run, take());
+  return around(run, (extension) => extension.outcome, takeWithNotes);
 }
 
 function judgeRun(run: Run, { stuck, history, windows }: Ending): Judgement {
