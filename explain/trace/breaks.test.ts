@@ -17,3 +17,14 @@ test.each([
   const trace = [...records, RESET].map(([host, action, data], event) => ({ host, action, data, event }));
   expect(lossReasons(trace)(messagesOf(trace).at(-1))).toBe(`${fate}: its connection is reset`);
 });
+
+test("a crash is not blamed for a reply whose receiver had closed the connection", () => {
+  const records = [
+    write(400, 400, REPLY),
+    read(300),
+    ["n1", "net.end", { ...ends, peer: "c1" }],
+    ["c1", "host.kill", {}],
+  ];
+  const trace = records.map(([host, action, data], event) => ({ host, action, data, event }));
+  expect(lossReasons(trace)(messagesOf(trace).at(-1))).toBe("is only partly read by c1, which closes its connection");
+});

@@ -26,6 +26,7 @@ export function lossReasons(trace: readonly TraceRecord[]): (message: Message) =
     trace,
     "net.drop",
     "net.close",
+    "net.end",
     "net.blackhole",
     "net.segment",
     "host.kill",
@@ -46,7 +47,7 @@ export function lossReasons(trace: readonly TraceRecord[]): (message: Message) =
     for (const { at: place, action, host, data } of breaks) {
       if (host !== from && host !== to) continue;
       const isOfConnection =
-        (action === "net.close" || action === "net.blackhole") &&
+        (action === "net.close" || action === "net.end" || action === "net.blackhole") &&
         `${data.port} ${data.peerPort}` === (host === from ? `${port} ${peerPort}` : `${peerPort} ${port}`);
       if (action === "net.blackhole" && isOfConnection) causes.add("blackhole");
       if (place < at) continue;
@@ -59,6 +60,10 @@ export function lossReasons(trace: readonly TraceRecord[]): (message: Message) =
       } else if (action === "net.drop") {
         const isOwn = host === from && data.to === to && data.fromPort === port;
         if (isOwn && !isReceived && data.reason !== "broken") causes.add(DROPS[data.reason]);
+      } else if (action === "net.end") {
+        // A program's own close has no record but that of its peer. A crash after it would be no cause.
+        if (host === from && isOfConnection && isBegun)
+          return `is only partly read by ${to}, which closes its connection`;
       } else if (action !== "net.blackhole" && (action !== "net.close" || isOfConnection)) {
         const end = `its connection ${data.error === "ECONNRESET" ? "is reset" : "ends"}`;
         if (!causes.has("blackhole")) causes.add(action === "net.close" ? end : `${host} crashes`);
