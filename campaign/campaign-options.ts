@@ -75,6 +75,8 @@ export type ConductedOptions = CampaignOptions & {
   /** The entries of the corpus. Known ones run even if the plan does not have them. */
   readonly corpus: readonly PlannedRun[];
   readonly leftOut?: LeftOut | undefined;
+  /** It is a round of `--watch`. */
+  readonly isWatched?: boolean;
   /** The part of the time limit that is left for shrinking, once a run has failed. */
   readonly reserveMs?: number;
   /** Gets the code coverage of each run's first execution, not of traces and determinism checks. */

@@ -178,6 +178,7 @@ async function runAndShrink(
     base: chosen.base,
     seedsText: chosen.text,
     isPlanGiven: request.choice.plan !== undefined,
+    isWatched: request.choice.lastFailures !== undefined,
     isExact: chosen.isExact,
     isEndless: chosen.isEndless,
     store,

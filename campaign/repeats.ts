@@ -1,6 +1,6 @@
 /** The runs that a campaign executes again: failures for their traces, and a sample to check determinism. */
 import { originIn, ORIGINS } from "../runtime/event-hooks.ts";
-import type { CampaignOptions } from "./campaign-options.ts";
+import type { CampaignOptions, ConductedOptions } from "./campaign-options.ts";
 import type { Crew, Task } from "./workers/crew.ts";
 import type { Records } from "./store/records.ts";
 import { shownRun } from "./store/run-line.ts";
@@ -13,7 +13,7 @@ import { savedFiles } from "./workers/pinned-files.ts";
 const WAITING_MAX = 10_000;
 
 export class Repeats {
-  readonly traces: Traces = new Traces();
+  readonly traces: Traces;
   /** Seedbed itself failed in a second execution. */
   hasBug = false;
   readonly #options: Pick<CampaignOptions, "workers" | "onEvent">;
@@ -22,7 +22,8 @@ export class Repeats {
   readonly #noted: Set<string> = new Set();
   #waiting: Repeated[] = [];
 
-  constructor(options: CampaignOptions, crew: Crew, determinism: { checked: number; differed: number }) {
+  constructor(options: ConductedOptions, crew: Crew, determinism: { checked: number; differed: number }) {
+    this.traces = new Traces(options.isWatched);
     this.#options = options;
     this.#crew = crew;
     this.#determinism = determinism;

@@ -1,8 +1,7 @@
 import { expect, test } from "vitest";
 import { TRACES_MAX, Traces } from "./traces.ts";
 
-function traced(limits, failures) {
-  const traces = new Traces();
+function traced(limits, failures, traces = new Traces()) {
   for (const [index, kind, events = 1] of failures) {
     const task = { index, run: { entry: { scenario: { limits } } }, job: {} };
     const line = {
@@ -24,7 +23,7 @@ test("the first failures of the plan are traced, in whatever order they end", ()
   expect(traced(undefined, failures)).toEqual([...Array(TRACES_MAX).keys()]);
 });
 
-test("with hasBriefFollowUp, only the example of each kind is traced", () => {
+test("with hasBriefFollowUp or in a watch, only the example of each kind is traced", () => {
   const failures = [
     [0, "a", 100_000],
     [3, "a"],
@@ -32,6 +31,8 @@ test("with hasBriefFollowUp, only the example of each kind is traced", () => {
     [40, "b"],
     [41, "b"],
   ];
-  for (const order of [failures, failures.toReversed()])
+  for (const order of [failures, failures.toReversed()]) {
     expect(traced({ hasBriefFollowUp: true }, order)).toEqual([2, 40]);
+    expect(traced(undefined, order, new Traces(true))).toEqual([2, 40]);
+  }
 });

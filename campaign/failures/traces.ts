@@ -1,6 +1,6 @@
 /**
  * The failures of a campaign that are executed again for their traces: the first of the plan, in whatever order they
- * end. With `limits.hasBriefFollowUp`, only the example of each kind counts.
+ * end. With `limits.hasBriefFollowUp`, and in a round of `--watch`, only the example of each kind counts.
  */
 import type { RunInput } from "../../run/result.ts";
 import type { Task } from "../workers/crew.ts";
@@ -13,15 +13,23 @@ import { knownLoopOf } from "../../run/stuck/hangs.ts";
 export const TRACES_MAX = 20;
 
 export class Traces {
-  tasks: Repeated[] = [];
-  readonly #examples: FailureKinds = new FailureKinds();
-  readonly #lines: WeakMap<Repeated, RunLine> = new WeakMap();
+  readonly #isAlwaysBrief: boolean;
+  readonly #kinds: FailureKinds = new FailureKinds();
+  #wanted: { readonly task: Repeated; readonly line: RunLine }[] = [];
 
-  wants({ index, run }: Task, line: RunLine): boolean {
+  constructor(isAlwaysBrief: boolean = false) {
+    this.#isAlwaysBrief = isAlwaysBrief;
+  }
+
+  get tasks(): Repeated[] {
+    return this.#wanted.map(({ task }) => task);
+  }
+
+  wants(task: Task, line: RunLine): boolean {
     // Findings say more than the trace of hundreds of episodes.
     if (line.episodes !== undefined && line.episodes.findings.length > 0) return false;
-    if (run.entry.scenario.limits?.hasBriefFollowUp === true) return this.#examples.wants(line);
-    return this.tasks.length < TRACES_MAX || index < this.tasks.at(-1)!.index;
+    if (this.#isBrief(task)) return this.#kinds.wants(line);
+    return this.#wanted.length < TRACES_MAX || task.index < this.#wanted.at(-1)!.task.index;
   }
 
   add(task: Task, input: RunInput, line: RunLine): void {
@@ -31,13 +39,15 @@ export class Traces {
     // The trace and the digest end at a missed deadline, and a run that may be stopped has no overtime after it.
     const how = isTracingContents ? { isTracingContents } : { untilUs: Number.MAX_SAFE_INTEGER };
     const job = { ...task.job, input, isTracing: true, ...how, ...knownLoopOf({ properties }) };
-    const repeated = { ...task, job, digest, programs };
-    if (task.run.entry.scenario.limits?.hasBriefFollowUp === true) {
-      this.#examples.add(line);
-      this.#lines.set(repeated, line);
-    }
-    const examples = new Set([undefined, ...this.#examples.list().map(({ first }) => first)]);
-    const wanted = [...this.tasks, repeated].filter((each) => examples.has(this.#lines.get(each)));
-    this.tasks = wanted.sort((x, y) => x.index - y.index).slice(0, TRACES_MAX);
+    if (this.#isBrief(task)) this.#kinds.add(line);
+    const examples = new Set(this.#kinds.list().map(({ first }) => first));
+    this.#wanted = [...this.#wanted, { task: { ...task, job, digest, programs }, line }]
+      .filter((each) => !this.#isBrief(each.task) || examples.has(each.line))
+      .sort((x, y) => x.task.index - y.task.index)
+      .slice(0, TRACES_MAX);
+  }
+
+  #isBrief({ run }: Task): boolean {
+    return this.#isAlwaysBrief || run.entry.scenario.limits?.hasBriefFollowUp === true;
   }
 }
