@@ -59,7 +59,7 @@ function buildsIn(folder) {
 
 function hold(build) {
   try {
-    isHeld(build);
+    removeStaleMarks(build);
     fs.writeFileSync(path.join(build, `${HELD}${process.pid}`), "");
   } catch {
     // Nobody removes a build from a folder that is read-only.
@@ -67,14 +67,18 @@ function hold(build) {
   return build;
 }
 
-/** Removes the marks of processes that have ended. */
 function isHeld(build) {
-  const marks = fs.statSync(build, { throwIfNoEntry: false })?.isDirectory()
-    ? fs.readdirSync(build).filter((name) => name.startsWith(HELD))
-    : [];
-  const stale = marks.filter((name) => !isAlive(Number(name.slice(HELD.length))));
-  for (const name of stale) fs.rmSync(path.join(build, name), { force: true });
-  return stale.length < marks.length;
+  return holdersOf(build).some(isAlive);
+}
+
+function removeStaleMarks(build) {
+  for (const pid of holdersOf(build)) if (!isAlive(pid)) fs.rmSync(path.join(build, `${HELD}${pid}`), { force: true });
+}
+
+/** The ids of the processes that have marked it. Some may have ended. */
+function holdersOf(build) {
+  const names = fs.statSync(build, { throwIfNoEntry: false })?.isDirectory() ? fs.readdirSync(build) : [];
+  return names.flatMap((name) => (name.startsWith(HELD) ? Number(name.slice(HELD.length)) : []));
 }
 
 function isAlive(pid) {
