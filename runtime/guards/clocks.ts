@@ -8,6 +8,7 @@ import {
   nodeRequire,
   type Owner,
   perHost,
+  proxied,
   type Replace,
   simulate,
 } from "./kit.ts";
@@ -65,6 +66,7 @@ export function guardClocks(replace: Replace): void {
   replace(globalThis, "Date", () => simulatedDate(RealDate));
   // `new Date().constructor` leads to the guarded one, too.
   const DateNow = Date;
+  proxied.set(DateNow, RealDate);
   replace(RealDate.prototype, "constructor", () => DateNow);
   const clock = Object.getPrototypeOf(performance) as object;
   replace(clock, "now", simulate(monotonicMs));

@@ -23,6 +23,9 @@ export class GuardError extends Error {
   }
 }
 
+/** The object behind a guard that is a proxy. Both have the same properties, which a proxy lists far more slowly. */
+export const proxied: WeakMap<object, object> = new WeakMap();
+
 /** What to use instead. A guest has no `Host`, so advice that names one has a second form. */
 export type Advice = string | { readonly host: string; readonly guest: string };
 

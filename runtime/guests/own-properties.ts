@@ -4,7 +4,7 @@
  * loaded; otherwise additions to the language's objects are found by counting, and definitions by a wrapper.
  */
 import type { HostGlobals } from "../../sim/engine.ts";
-import { current } from "../guards/kit.ts";
+import { current, proxied } from "../guards/kit.ts";
 import { isOwnValue } from "../guards/own-values.ts";
 
 type Properties = Map<PropertyKey, PropertyDescriptor>;
@@ -29,7 +29,7 @@ const { keys, is } = Object;
 
 export class OwnProperties {
   readonly #shared = new Map<object, Shared>();
-  readonly #counted: { readonly shared: Shared; count: number }[] = [];
+  readonly #counted: { readonly shared: Shared; readonly listed: object; count: number }[] = [];
   readonly #ofBoots = new WeakMap<HostGlobals, Own>();
   readonly #strays: Stray[] = [];
   /** The properties that are in place: those of the boot that ran last. */
@@ -49,7 +49,7 @@ export class OwnProperties {
     const first = propertiesOf(object);
     const shared = { name, object, first, common: new Map(first), slots: new Map() };
     this.#shared.set(object, shared);
-    if (isCounted) this.#counted.push({ shared, count: keys(object).length });
+    if (isCounted) this.#counted.push({ shared, listed: proxied.get(object) ?? object, count: keys(object).length });
   }
 
   /** Returns the descriptor to define: a property that is not configurable could never be taken off. */
@@ -78,7 +78,7 @@ export class OwnProperties {
       if (!next.has(slot)) write(slot.shared.object, slot.key, slot.shared.common.get(slot.key));
     }
     for (const [{ shared, key }, descriptor] of next) write(shared.object, key, descriptor);
-    for (const each of this.#counted) each.count = keys(each.shared.object).length;
+    for (const each of this.#counted) each.count = keys(each.listed).length;
   }
 
   /** Compares all objects, and returns the strays of the run so far. */
@@ -112,7 +112,7 @@ export class OwnProperties {
     this.#hasLoaded = false;
     for (const each of this.#counted) {
       const { shared } = each;
-      const now = keys(shared.object);
+      const now = keys(each.listed);
       if (now.length === each.count && this.#own.size === 0) continue;
       each.count = now.length;
       for (const key of now) if (!shared.common.has(key)) this.#claim(shared, key);

@@ -23,14 +23,14 @@ test("a guest's replacements of built-in values reach neither other hosts nor Se
 test("what a boot adds to built-in objects, or replaces while it loads, stays its own", async () => {
   const entry = write({
     "main.js": `const [name, util, { parse }] = [process.argv[2], require("util"), JSON];
-      const read = () => [JSON.soon, [].last, {}.tag, util.own, JSON.parse("0"), Promise.late, "".late].join("");
+      const read = () => [JSON.soon, [].last, {}.tag, util.own, JSON.parse("0"), Promise.late, Date.late, "".late].join("");
       console.log("boot", read());
       if (name) {
         JSON.soon = util.own = name;
         JSON.parse = (text) => (text === "0" ? name : parse(text));
         Object.defineProperty(Array.prototype, "last", { get: () => name });
         Object.defineProperties(Object.prototype, { tag: { value: name } });
-        setTimeout(() => (Promise.late ??= name) && Reflect.defineProperty(String.prototype, "late", { value: name }), 5);
+        setTimeout(() => (Date.late ??= Promise.late ??= name) && Reflect.defineProperty(String.prototype, "late", { value: name }), 5);
       }
       setTimeout(() => console.log(read()), 10);
       setInterval(() => {}, 1000);`,
@@ -42,7 +42,7 @@ test("what a boot adds to built-in objects, or replaces while it loads, stays it
     await control.run(200_000);
     expect(doubtOfSharing(control.world.properties, true)).toBeUndefined();
   });
-  expect(lines.toSorted()).toEqual(["0", "aaaaaaa", "aaaaaaa", "bbbbbbb", ...Array(4).fill("boot 0")]);
+  expect(lines.toSorted()).toEqual(["0", "aaaaaaaa", "aaaaaaaa", "bbbbbbbb", ...Array(4).fill("boot 0")]);
   expect([JSON.soon, [].last, {}.tag, JSON.parse("0"), "".late]).toEqual([
     undefined,
     undefined,
