@@ -51,8 +51,7 @@ function addForms(forms: Set<number>, value: unknown, place: number, depth: numb
 
 function formOf(value: unknown): number {
   if (typeof value === "string") return Math.clz32(value.length) >> 3;
-  if (typeof value !== "number")
-    return value === undefined ? 5 : value === null ? 6 : 16 + (value.constructor?.name?.length ?? 0);
+  if (typeof value !== "number") return value === undefined ? 5 : value === null ? 6 : 16 + classOf(value).length;
   return value === value >>> 0
     ? 7 + (Math.clz32(value) >> 3)
     : Number.isInteger(value)
@@ -60,6 +59,11 @@ function formOf(value: unknown): number {
       : Number.isFinite(value)
         ? 13
         : 14;
+}
+
+/** To read the name of a function is slow, and most values have one of two. */
+function classOf({ constructor: type }: NonNullable<unknown>): string {
+  return type === Object ? "Object" : type === Array ? "Array" : (type?.name ?? "");
 }
 
 /** Describes the first field that does not arrive as it was sent. A decoder may add fields, such as defaults. */

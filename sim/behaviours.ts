@@ -172,6 +172,8 @@ export function isCorrectionName(name: string, isDeclaredAlike: boolean): boolea
 
 /** A registered symbol, because a program may load another copy of this module than the simulator's. */
 const CARRIED = Symbol.for("seedbed.behaviours");
+/** By the values of the settings. Some callers ask for each operation. */
+const derived = new Map<number, Behaviours>();
 const NEWEST = derive(() => true);
 const BEFORE_07 = derive((name) => NAMES.indexOf(name) < NAMES.indexOf("hasFixes07"));
 
@@ -191,8 +193,12 @@ export function behavioursOn(carrier: object): Behaviours {
 }
 
 function derive(isOn: (name: SettingName) => boolean): Behaviours {
-  const fields = NAMES.flatMap((name) => Object.keys(CORRECTIONS[name].behaviours).map((key) => [key, isOn(name)]));
-  return Object.fromEntries(fields);
+  const bits = NAMES.reduce((sum, name) => 2 * sum + Number(isOn(name)), 0);
+  if (!derived.has(bits)) {
+    const fields = NAMES.flatMap((name) => Object.keys(CORRECTIONS[name].behaviours).map((key) => [key, isOn(name)]));
+    derived.set(bits, Object.freeze(Object.fromEntries(fields)));
+  }
+  return derived.get(bits)!;
 }
 
 function declare(names: readonly SettingName[]): Declarations {

@@ -45,7 +45,12 @@ export class CallOrder {
 
   scheduled(id: EventId, insteadOf?: EventId): void {
     if (insteadOf !== undefined) this.#chains.set(id, this.#chains.get(insteadOf) ?? NO_CHAIN);
-    else this.#chains.set(id, this.#isOnHost ? { ...this.#chain, scheduled: ++this.#now } : this.#chain);
+    else if (!this.#isOnHost) this.#chains.set(id, this.#chain);
+    else {
+      // This runs for every event, and a spread is several times slower.
+      const { request, trips, host, departure } = this.#chain;
+      this.#chains.set(id, { request, trips, host, scheduled: ++this.#now, departure });
+    }
   }
 
   dropped(id: EventId): void {

@@ -128,7 +128,8 @@ function answerCalls(
     if (ticket === undefined) return socket.send(from, { type: "rpc-ticket", id, ticket: [boot, calls] });
     const reply = (result: Result): void => socket.send(from, { type: `${type}-reply`, ...result, id });
     // Clients of 0.6.0 repeat their ids, so only the ticket distinguishes the successive owners of a port.
-    const key = `${from.host} ${from.port} ${id} ${behavioursOn(host).separatesRpcClients ? ticket : ""}`;
+    const owner = behavioursOn(host).separatesRpcClients ? `${ticket[0]} ${ticket[1]}` : "";
+    const key = `${from.host} ${from.port} ${id} ${owner}`;
     const known = results.get(key);
     if (known !== undefined) return known === null ? undefined : reply(known);
     if (ticket[0] !== boot) return reply({ error: `${host.name} restarted during ${type}()`, code: "unknown" });
