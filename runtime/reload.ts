@@ -1,10 +1,10 @@
 /** Lets a process read the files of users again. What it has compiled of Seedbed and of packages stays. */
-import { getHeapStatistics } from "node:v8";
+import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { collectGarbage } from "./garbage.ts";
 import { MIB } from "./text-file.ts";
 
 /** Node never frees a module, so a process that has grown by this much should be replaced. */
-const GROWTH_BYTES_MAX = 100 * MIB;
+const GROWTH_BYTES_MAX = 150 * MIB;
 
 const listeners: (() => void)[] = [];
 let count = 0;
@@ -31,11 +31,18 @@ export function loadQuery(): string {
   return count === 0 ? "" : `?load=${count}`;
 }
 
-/** Whether the heap has grown too much since the first call. */
+/**
+ * Whether the heap has grown too much since the first call. It collects garbage only as a last resort: between runs,
+ * that frees the hidden classes of a run's objects, and V8 then discards nearly all optimized code.
+ */
 export function hasGrown(): boolean {
-  const usedBytes = (): number => getHeapStatistics().used_heap_size + getHeapStatistics().external_memory;
-  if (firstBytes !== undefined && usedBytes() < firstBytes + GROWTH_BYTES_MAX) return false;
+  firstBytes ??= oldBytes();
+  if (oldBytes() < firstBytes + GROWTH_BYTES_MAX) return false;
   collectGarbage();
-  firstBytes ??= usedBytes();
-  return usedBytes() >= firstBytes + GROWTH_BYTES_MAX;
+  return oldBytes() >= firstBytes + GROWTH_BYTES_MAX;
+}
+
+function oldBytes(): number {
+  const old = getHeapSpaceStatistics().filter(({ space_name }) => !space_name.startsWith("new_"));
+  return old.reduce((sum, { space_used_size }) => sum + space_used_size, getHeapStatistics().external_memory);
 }
