@@ -76,7 +76,7 @@ export function entryPointsOfPlain(file: string): string[] | null {
   return [...entryPoints];
 }
 
-function specifiersIn(file: string): string[] {
+export function specifiersIn(file: string): string[] {
   if (!CODE.test(file) || file.endsWith(".json")) return [];
   return specifiersOf(textOf(file) ?? "", { mayHaveJsx: !/\.[cm]?ts$/.test(file) });
 }

@@ -11,7 +11,7 @@ import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import { builtUrl, bundleUrl, isBuilt } from "./loader/build.mjs";
 import { installGuards } from "./guards.ts";
-import { entryPointsOfPlain, importsOf } from "./imports.ts";
+import { entryPointsOfPlain, importsOf, specifiersIn } from "./imports.ts";
 import { registerHooks } from "./loader/hooks.mjs";
 import { overlayFolder } from "./loader/overlay.mjs";
 import { noteRead } from "./loader/read-files.mjs";
@@ -27,9 +27,11 @@ let readyForAll: Promise<void> | null = null;
 
 /** Prepares for `file`, or without one for any file. Later calls wait for work that is already under way. */
 export async function prepareForUserFiles(file?: string): Promise<void> {
-  const mayBePlain = readyForAll === null && file !== undefined && bundleUrl !== null && overlayFolder() === null;
-  const entryPoints = mayBePlain ? entryPointsOfPlain(file) : null;
-  await (entryPoints === null ? (readyForAll ??= prepareForAll()) : (readyForPlain ??= prepareForPlain(entryPoints)));
+  const mayPreload = readyForAll === null && file !== undefined && bundleUrl !== null && overlayFolder() === null;
+  const entryPoints = mayPreload ? entryPointsOfPlain(file) : null;
+  if (entryPoints !== null) readyForPlain ??= prepareForPlain(entryPoints);
+  else readyForAll ??= prepareForAll(mayPreload ? specifiersIn(file) : []);
+  await (readyForAll ?? readyForPlain);
 }
 
 /** `require` cannot load the tool's TypeScript. Without a bundle, this imports what `file` and its imports will require. */
@@ -43,11 +45,12 @@ export async function preloadRequired(file: string): Promise<void> {
   }
 }
 
-async function prepareForAll(): Promise<void> {
+async function prepareForAll(specifiers: readonly string[]): Promise<void> {
   // Before the first of them is loaded, and for good: what a module takes at its top, such as `const later =
   // setTimeout`, is then guarded in runs, and passes through outside of them.
   installGuards();
   await readyForPlain;
+  await preload(specifiers);
   if (IS_COMPILED || isBuilt()) await registerTypeScript();
   // The last hook is asked first, so this one follows tsx even if it is already registered.
   await registerSelf();
@@ -55,13 +58,17 @@ async function prepareForAll(): Promise<void> {
 
 async function prepareForPlain(entryPoints: readonly string[]): Promise<void> {
   installGuards();
-  // Once there is a hook, each import of the bundle costs a message to the loader's thread. The hook replaces
-  // seedbed/vitest, and an entry point that cannot be loaded throws again when the user's file imports it.
-  const urls = Object.entries(entryUrls()).filter(([name]) => entryPoints.includes(name) && name !== "seedbed/vitest");
-  for (const [, url] of urls) await import(url).catch(() => {});
+  await preload(entryPoints);
   // tsx does this too, and a stack trace must not depend on whether it is there.
   process.setSourceMapsEnabled(true);
   await registerSelf();
+}
+
+/** Once there is a hook, each import of the bundle costs a message to the loader's thread. */
+async function preload(specifiers: readonly string[]): Promise<void> {
+  // The hook replaces seedbed/vitest. An entry point that cannot be loaded throws again when the user's file imports it.
+  const urls = Object.entries(entryUrls()).filter(([name]) => specifiers.includes(name) && name !== "seedbed/vitest");
+  for (const [, url] of urls) await import(url).catch(() => {});
 }
 
 function entryUrls(): Record<string, string> {
