@@ -4,10 +4,7 @@ import { run } from "../run/execute.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { DefinitionError } from "../runtime/errors.ts";
 import { sweep } from "../tests/sweep.ts";
-import { FAULTY, toy } from "./toys.fixture.ts";
-
-/** Most runs are small, and a few of the bugs need a rare fault. The search ends at the first failure. */
-const SEEDS_MAX = 160;
+import { FAULTY, SEEDS_MAX, toy } from "./toys.fixture.ts";
 
 /** The first property that does not hold in these seeds, with its reason. */
 async function firstProblem(scenario: Scenario, seeds: number): Promise<string | null> {

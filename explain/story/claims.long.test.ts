@@ -11,7 +11,7 @@ import type { RunInput } from "../../run/result.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import { guest, guestClient } from "../../servers/index.ts";
 import { sweep } from "../../tests/sweep.ts";
-import { FAULTY, toy } from "../../workloads/toys.fixture.ts";
+import { FAULTY, SEEDS_MAX, toy } from "../../workloads/toys.fixture.ts";
 import { failingIn } from "../explain-run.ts";
 import { showLines } from "../../cli/report/show.ts";
 import { claimsOf } from "./claims.fixture.ts";
@@ -63,7 +63,7 @@ async function told(subject: Scenario, input: RunInput) {
 async function expectClaims(subject: Scenario, wanted: readonly string[]): Promise<void> {
   const sorts: string[][] = [];
   const isEnough = () => sorts.length >= sweep(1, 5) && wanted.every((sort) => sorts.flat().includes(sort));
-  for (let seed = 1; seed <= 40 && !isEnough(); seed++) {
+  for (let seed = 1; seed <= SEEDS_MAX && !isEnough(); seed++) {
     const found = await told(subject, { seed: `${seed}` });
     if (found !== null) sorts.push(found.sorts);
   }
