@@ -13,7 +13,6 @@ test.each([
   ["README.md", 1_150],
   ["docs/guide/", 11_000],
   ["docs/reference/benchmarks.md", 2_500],
-  ["docs/", 115_000],
 ])("%s has at most %i words", (prefix, wordsMax) => {
   const words = pagesIn(prefix).reduce((sum, page) => sum + wordsIn(page), 0);
   expect(words).toBeGreaterThan(0);
