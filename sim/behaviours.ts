@@ -121,6 +121,16 @@ const CORRECTIONS = {
       repeatsWrites: "Each kind of write must get a response once more after the final reads.",
     },
   },
+  hasFixes09: {
+    release: "0.9.0",
+    isCommon: true,
+    behaviours: {
+      // Guests.
+      // Runs.
+      // Built-in scenarios.
+      // Workloads.
+    },
+  },
 } as const;
 
 /**
