@@ -52,7 +52,7 @@ export type Startable = {
   readonly atRest?: () => unknown;
   /**
    * Further things to do during the faults, such as a compaction. Each must preserve the guarantee. A server can have
-   * them too. See docs/simulation/workloads.md#actions.
+   * them too. See docs/simulation/workload-faults.md#actions.
    */
   readonly actions?: { readonly [name: string]: () => unknown };
 };
@@ -117,7 +117,7 @@ export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[numbe
   readonly participant: GuestFile | ((host: Host, neighbors: Neighbors) => Awaitable<Functions & Startable>);
   /** How many participants there are. Default: 3; for a `queue` with servers, 1 to 3. */
   readonly participants?: number;
-  /** What the system claims to survive. docs/simulation/workloads.md#faults has the defaults. */
+  /** What the system claims to survive. docs/simulation/workload-faults.md#faults has the defaults. */
   readonly faults?: Survived;
   /**
    * The system keeps working while a minority of its servers stays down, which half of the runs then require. Without

@@ -139,7 +139,7 @@ export class Participant<Functions> {
   /** The error for a mistake in the user's functions. Thrown in a task, it ends the command with exit code 64. */
   mistake(what: string): ScenarioError {
     const { workload, loader } = this.#contract;
-    const message = `${workload}(): ${loader.name}: ${what}\n${loader.page ?? "docs/simulation/workloads.md"} describes the functions.`;
+    const message = `${workload}(): ${loader.name}: ${what}\n${loader.page ?? "docs/simulation/workload-kinds.md"} describes the functions.`;
     return new ScenarioError("participant", null, new DefinitionError(message));
   }
 

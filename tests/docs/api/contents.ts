@@ -39,7 +39,7 @@ export const PAGES: { readonly [name: string]: Page } = {
   },
   workloads: {
     title: "Workloads",
-    intro: "Import these from `seedbed/workloads`. docs/simulation/workloads.md describes their faults and checks.",
+    intro: "Import these from `seedbed/workloads`. docs/simulation/workloads.md describes how to use them.",
     exports: {
       "workloads/index.ts": `Definition Survived Startable keyValue replicas lock election queue pubSub rateLimit membership
         set counter uniqueIds transactions workload WorkloadDefinition Generators GeneratorContext RecordedCall PlainModel
