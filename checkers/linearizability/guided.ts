@@ -146,6 +146,7 @@ export function followHint<S>({ problem, model, states, meter }: Tables<S>, hint
       model.distance?.(states.stateOf(state), operations[failing]!, meter) ?? 0;
     let [end, distance] = [from, distanceOf(from.state)];
     for (const operation of inTurns(from.open)) {
+      if (operation === failing) continue;
       if (f !== undefined && (operations[operation]!.f !== f || !isPending(operation))) continue;
       const limit = f === undefined ? distance - 1 : distance;
       const closer = states.after(end.state, classOf[operation]!).find((state) => distanceOf(state) <= limit);

@@ -1,6 +1,6 @@
 /**
  * Decides one partition with the help of hints. The guided and the complete search take turns, with growing limits.
- * A hint cannot make a verdict wrong: an order is verified against the definition, and only the complete search refutes.
+ * A hint cannot make a verdict wrong: an illegal order is discarded, and only the complete search refutes.
  */
 import { BudgetSpent, Meter } from "../budget.ts";
 import type { Operation } from "../history.ts";
@@ -67,8 +67,11 @@ export function decideWithHints<S>(
     for (const { patience, share } of ROUNDS) {
       for (const hint of hints) {
         const found = withinBudget(() => followHint({ problem, model, states, meter }, hint, patience));
-        if (found !== undefined && found.at > (best?.at ?? -1)) best = found;
-        if (best?.at === problem.returns) return verified(problem, states, stepsTo(best));
+        if (found === undefined || found.at <= (best?.at ?? -1)) continue;
+        const isWhole = found.at === problem.returns;
+        if (faultIn(problem, states, stepsTo(found), isWhole) !== undefined) continue;
+        if (isWhole) return validBy(problem, stepsTo(found));
+        best = found;
       }
       if (share === 0) continue;
       const result = searchLinearization(problem, model, meterFor(share));
@@ -87,15 +90,30 @@ export function decideWithHints<S>(
   return decision ?? { kind: "unknown", reason };
 }
 
+/** Throws for an illegal order, because the refutations of the same search could not be trusted either. */
+function verified<S>(problem: Problem, states: StateTable<S>, steps: readonly Step[]): Decision<S> {
+  const fault = faultIn(problem, states, steps, true);
+  if (fault !== undefined) throw new Error(`the search returned an order that is not a linearization: ${fault}`);
+  return validBy(problem, steps);
+}
+
 /** Checks an order against real time, and each of its steps against what the model has returned for it. */
-function verified<S>({ operations, classOf }: Problem, states: StateTable<S>, steps: readonly Step[]): Decision<S> {
+function faultIn<S>(
+  problem: Problem,
+  states: StateTable<S>,
+  steps: readonly Step[],
+  isWhole: boolean,
+): string | undefined {
+  const { operations, classOf } = problem;
   const order = steps.map(({ operation }) => operations[operation]!);
   const isLegal = steps.every(({ operation, state }, i) =>
     states.after(steps[i - 1]?.state ?? 0, classOf[operation]!).includes(state),
   );
-  const fault = isLegal ? findMisplaced(order, operations) : "the model does not allow one of its steps";
-  if (fault !== undefined) throw new Error(`the search returned an order that is not a linearization: ${fault}`);
-  return { kind: "valid", linearization: order.map(({ id }) => id) };
+  return isLegal ? findMisplaced(order, isWhole ? operations : []) : "the model does not allow one of its steps";
+}
+
+function validBy({ operations }: Problem, steps: readonly Step[]): Decision<never> {
+  return { kind: "valid", linearization: steps.map(({ operation }) => operations[operation]!.id) };
 }
 
 function stepsTo(end: Prefix): Prefix[] {
