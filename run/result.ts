@@ -117,6 +117,8 @@ export type Tested = {
   readonly emptyReads?: number;
   /** The nodes that are not Seedbed's own servers, each with the number of its runs. */
   readonly nodes?: Counts;
+  /** The runs that had each value of a setting with `isCovered`, as "NAME=VALUE". */
+  readonly values?: Counts;
   /** The runs that had a fault, and those that had one between the workload's first call and its last. */
   readonly runsWithFaults: number;
   readonly runsWithOverlap: number;

@@ -32,6 +32,8 @@ export type Setting =
       readonly inProfile?: boolean;
       /** The values in some runs of a campaign, by the number at the end of their seed, as in "base/2". Default: drawn. */
       readonly inRuns?: { readonly [run: number]: boolean };
+      /** It selects the code under test. A campaign adds seeds for the values that its first runs lack. */
+      readonly isCovered?: boolean;
       /**
        * Makes it a feature: the values of other settings that it needs. One that has drawn another value gets the
        * first. With `[]`, the seed enables the feature only if `--set` does not fix that setting.
@@ -48,6 +50,8 @@ export type Setting =
       readonly inOlderRepros?: SettingValue;
       /** The values in some runs of a campaign, by the number at the end of their seed, as in "base/2". Default: drawn. */
       readonly inRuns?: { readonly [run: number]: SettingValue };
+      /** It selects the code under test. A campaign adds seeds for the values that its first runs lack. */
+      readonly isCovered?: boolean;
       /**
        * Its values multiply the number of operations. With `timing: "auto"`, a drawn value is lowered to what runs can
        * afford. Shrinking keeps it.
@@ -176,6 +180,15 @@ export function olderSettings(scenario: Declaration): { [name: string]: SettingV
   for (const [name, setting] of Object.entries(settingsSpec(scenario)))
     if (setting.kind !== "integer" && setting.inOlderRepros !== undefined) values[name] = setting.inOlderRepros;
   return values;
+}
+
+/** The settings with `isCovered`, each with the values that a seed can draw. */
+export function coveredSettings({ settings = {} }: Declaration): { name: string; values: SettingValue[] }[] {
+  return Object.entries(settings).flatMap(([name, setting]) => {
+    if (setting.kind === "integer" || setting.isCovered !== true) return [];
+    if (setting.kind === "choice") return { name, values: [...new Set(setting.of)] };
+    return { name, values: [false, true].filter((value) => setting.truePerMillion !== (value ? 0 : 1_000_000)) };
+  });
 }
 
 function drawSetting(setting: Setting, random: Random): SettingValue {

@@ -3,7 +3,7 @@ import { Part } from "../run/compose/part.ts";
 import { CORE_STORMS } from "../run/definition/storm-settings.ts";
 import { linkOf } from "../run/environment.ts";
 import { type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
-import { COMMON_SETTINGS, type Setting, type Settings } from "../run/settings.ts";
+import { COMMON_SETTINGS, type Setting, type Settings, type SettingsSpec } from "../run/settings.ts";
 
 export type Feature = Extract<Setting, { readonly kind: "boolean" }>;
 
@@ -13,6 +13,12 @@ export const CORE_DISK_POINTS: readonly string[] = ["sync", "sync-done", "write"
 /** A setting that is on in this share of the runs that allow it (run/definition/features.ts). */
 export function feature(truePerMillion: number, about: string, requires: Feature["requires"] = {}): Feature {
   return { kind: "boolean", truePerMillion, inOlderRepros: false, requires, about };
+}
+
+/** The same settings, for a scenario whose campaigns need not draw each of their values. */
+export function withoutCovering(settings: SettingsSpec = {}): SettingsSpec {
+  const plain = (setting: Setting): Setting => ("isCovered" in setting ? { ...setting, isCovered: false } : setting);
+  return Object.fromEntries(Object.entries(settings).map(([name, setting]) => [name, plain(setting)]));
 }
 
 /** Adds storms to a share of the seeds. Declaring `chaosUs` avoids long runs, which short timeouts make needless. */

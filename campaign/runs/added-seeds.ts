@@ -1,4 +1,9 @@
 /**
+ * The seeds that a campaign adds to those that it was asked for. `run --seed` repeats each of them.
+ *
+ * A seed decides its settings, so the campaign knows beforehand which wanted settings its first seeds lack. It begins
+ * with those of `<base>/cover/0`, `<base>/cover/1` and so on that have them. These are ordinary runs of the plan.
+ *
  * A scenario with generated faults does not pass unless one had an effect. If none had in its counted seeds, the campaign
  * adds `<base>/added/0`, `<base>/added/1` and so on. It runs them one at a time, after all others, so their number does
  * not depend on the workers. A shard adds seeds of its own, because it cannot know what the others saw.
@@ -6,18 +11,69 @@
 import { allKindsOf } from "../../nemesis/reach.ts";
 import { resolvePlan } from "../../run/resolve.ts";
 import type { RunInput } from "../../run/result.ts";
+import type { Given } from "../../run/definition/features.ts";
+import type { Scenario } from "../../run/scenario.ts";
 import { ScenarioError } from "../../run/definition/scenario-error.ts";
-import { resolveSettings, settingsSpec } from "../../run/settings.ts";
+import { coveredSettings, resolveSettings, type SettingValue, settingsSpec } from "../../run/settings.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import type { Cataloged } from "../catalog.ts";
 import type { RunLine } from "../store/run-line.ts";
-import { numberedSeeds, type RunPlan, type RunSelection } from "./run-plan.ts";
+import { numberedSeeds, type PlannedRun, type RunPlan, type RunSelection, type SeedList } from "./run-plan.ts";
 import { isInShard, shardNumber } from "./shard.ts";
 
 /** For each scenario. If half of its runs have no fault, chance makes one campaign in two million unknown. */
 export const ADDED_SEEDS_MAX: number = 20;
 /** More than the shards of any campaign can add together. */
 const NUMBERS_MAX = 100_000_000;
+/** A time limit may end a campaign at any point, so only its first seeds count as covering a value. */
+const EARLY_SEEDS = 20;
+/** Enough to find a value that one seed in a hundred draws. */
+const CANDIDATES_MAX = 1_000;
+
+/** Settings that one run of a campaign should have together. */
+type Wish = { readonly [name: string]: SettingValue };
+
+export type Covering = {
+  /** The scenario's own seeds, as far as they are known beforehand. */
+  readonly seeds: SeedList;
+  /** The base of counted seeds, or the first seed of a range. */
+  readonly prefix: string;
+  readonly isRange: boolean;
+  /** The values of `--set`. */
+  readonly fixed: { readonly [name: string]: string };
+  readonly given: Given;
+  readonly inputOf: RunSelection["inputOf"];
+};
+
+/** A range asks for exact seeds, so its summary only names the values that it lacks. */
+function wishesOf(scenario: Scenario, { isRange }: Covering): Wish[] {
+  const covered = isRange ? [] : coveredSettings(scenario);
+  return covered.flatMap(({ name, values }) => values.map((value) => ({ [name]: value })));
+}
+
+/** The runs for the wishes that neither `--set` overrides nor an early seed fulfils. */
+export function coveringRuns(entry: Cataloged, covering: Covering): PlannedRun[] {
+  const { seeds, prefix, fixed, given, inputOf } = covering;
+  const isFree = (wish: Wish): boolean => Object.keys(wish).every((name) => fixed[name] === undefined);
+  const open = new Set(wishesOf(entry.scenario, covering).filter(isFree));
+  const fulfil = (seed: string): boolean => {
+    const settings = resolveSettings(entry.scenario, seed, fixed, given);
+    const met = [...open].filter((wish) => Object.keys(wish).every((name) => settings[name] === wish[name]));
+    for (const wish of met) open.delete(wish);
+    return met.length > 0;
+  };
+  for (let i = 0; i < Math.min(seeds.length, EARLY_SEEDS) && open.size > 0; i++) fulfil(seeds.at(i));
+  const runs: PlannedRun[] = [];
+  for (let i = 0; i < CANDIDATES_MAX && open.size > 0; i++) {
+    const seed = `${prefix}/cover/${i}`;
+    if (fulfil(seed)) runs.push({ entry, input: inputOf(entry, seed), isCorpus: false });
+  }
+  return runs;
+}
+
+export function isCoveringRun({ seed, isCorpus }: RunLine): boolean {
+  return !isCorpus && /\/cover\/\d+$/.test(seed);
+}
 
 /** What the runs of one scenario say about its faults. */
 export class FaultEvidence {

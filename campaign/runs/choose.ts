@@ -8,7 +8,7 @@ import type { RunInput } from "../../run/result.ts";
 import { ScenarioError } from "../../run/definition/scenario-error.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { installGuards } from "../../runtime/guards.ts";
-import { withAddedSeeds } from "./added-seeds.ts";
+import { coveringRuns, withAddedSeeds } from "./added-seeds.ts";
 import { type Cataloged, requirePackagesOf, scenariosIn, selectScenarios } from "../catalog.ts";
 import type { LeftOut } from "../summary/campaign-report.ts";
 import { corpusRuns, knownRuns, lastFailureRuns } from "../corpus/corpus.ts";
@@ -21,7 +21,7 @@ import { directedRuns, narrowToKinds } from "./directed-runs.ts";
 import { realTimeChoice } from "../workers/real-time.ts";
 import { listedSeeds, numberedSeeds, type PlannedRun, planRuns, type RunPlan, type SeedList } from "./run-plan.ts";
 import type { GuidedSelection } from "../search/guided-plan.ts";
-import { isAimable } from "../search/aimed.ts";
+import { aimedSeeds, isAimable } from "../search/aimed.ts";
 import { scheduleRuns } from "../search/schedule.ts";
 import { type GuidedStrategy, isGuided, type SearchStrategy } from "../search/strategy.ts";
 import type { Shard } from "./shard.ts";
@@ -141,8 +141,9 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
     );
   const shard = choice.shard === undefined ? {} : { shard: choice.shard };
   const rows = choice.episodes === "only" ? listedSeeds([]) : seedList;
-  const selection = { first, seeds: rows, scenarios: selected, inputOf: input, ...shard };
   const mayAim = plan === undefined && kinds === null && strategy === undefined;
+  first.push(...selected.flatMap((entry) => coveringRunsOf(entry, choice, { rows, base: usedBase, mayAim })));
+  const selection = { first, seeds: rows, scenarios: selected, inputOf: input, ...shard };
   const planned = isGuided(strategy)
     ? await guidedRuns({ ...choice, strategy }, usedBase, { first, scenarios: selected, runCount: seedList.length })
     : usedBase === null
@@ -156,11 +157,30 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
   const isRange = seeds.kind === "exact" && seeds.seeds.isConsecutive;
   const aimed = selected.filter(({ scenario }) => isRange && mayAim && isAimable(scenario));
   const defaultSeeds = choice.seeds === null && choice.episodes !== "only" ? count : undefined;
+  const fixed = rows.isConsecutive ? Object.keys(choice.settings) : undefined;
   return {
     ...{ selected, runs, base: usedBase, text, isEndless, isExact: seeds.kind === "exact", corpus },
     ...(isDefault ? { corpusRunsMax: CORPUS_RUNS_SHARED } : {}),
-    leftOut: { ...leftOut, ...orphans, aimed: aimed.map(({ ref }) => ref.name), defaultSeeds },
+    leftOut: { ...leftOut, ...orphans, aimed: aimed.map(({ ref }) => ref.name), defaultSeeds, fixed },
   };
+}
+
+/** Listed seeds and a given plan get none. A guided search chooses its seeds later, so none of those counts. */
+function coveringRunsOf(
+  entry: Cataloged,
+  choice: RunChoice,
+  { rows, base, mayAim }: { readonly rows: SeedList; readonly base: string | null; readonly mayAim: boolean },
+): PlannedRun[] {
+  if (!rows.isConsecutive || choice.plan !== undefined) return [];
+  const own = base !== null && mayAim && isAimable(entry.scenario) ? aimedSeeds(base, rows.length) : rows;
+  return coveringRuns(entry, {
+    seeds: isGuided(choice.strategy) ? listedSeeds([]) : own,
+    prefix: base ?? rows.at(0),
+    isRange: base === null,
+    fixed: choice.settings,
+    given: choice.kinds === null ? "nothing" : "plan",
+    inputOf: inputOf(choice),
+  });
 }
 
 /** Flags that fix the seeds or the input of the runs leave out the corpus, except for its known failures. */

@@ -4,7 +4,7 @@ import { distinctWarnings } from "../../run/warnings.ts";
 import { episodeNumber } from "../../run/episodes/episodes.ts";
 import type { FaultCounts } from "../../run/result.ts";
 import { quoted } from "../../runtime/errors.ts";
-import { FaultEvidence } from "../runs/added-seeds.ts";
+import { FaultEvidence, isCoveringRun } from "../runs/added-seeds.ts";
 import { type AimedReport, PairCoverage } from "../search/aimed.ts";
 import type { Account } from "../../run/service.ts";
 import { episodesOf, type EpisodesReport } from "./episodes.ts";
@@ -72,6 +72,8 @@ export type ScenarioReport = {
   readonly runs: number;
   /** How many of `runs` were added because no fault had had an effect; absent if none. */
   readonly addedRuns?: number;
+  /** How many of `runs` were added for settings that the first seeds lacked; absent if none. */
+  readonly coveringRuns?: number;
   readonly corpusRuns: number;
   readonly held: number;
   /** Without the runs whose failures are all known; `known` counts those, and is absent if there are none. */
@@ -165,6 +167,7 @@ export type CampaignTotals = {
 type Sum = {
   warnings?: readonly string[];
   lines: number;
+  coveringRuns: number;
   corpusRuns: number;
   held: number;
   failed: number;
@@ -225,6 +228,7 @@ export class Aggregate {
     this.#sums.set(line.scenario, sum);
     if (line.isCorpus) sum.corpusRuns++;
     else sum.lines++;
+    if (isCoveringRun(line)) sum.coveringRuns++;
     sum[isKnown(line) ? "known" : line.verdict]++;
     this.kinds.add(line);
     this.samples.add(line);
@@ -290,6 +294,7 @@ export class Aggregate {
       name,
       runs: sum.lines,
       ...(sum.faultEvidence.addedRuns === 0 ? {} : { addedRuns: sum.faultEvidence.addedRuns }),
+      ...(sum.coveringRuns > 0 && { coveringRuns: sum.coveringRuns }),
       corpusRuns: sum.corpusRuns,
       held: sum.held,
       failed: sum.failed,
@@ -488,6 +493,7 @@ function specificationOf(sum: NonNullable<Sum["specification"]>): SpecificationR
 function emptySum(): Sum {
   return {
     lines: 0,
+    coveringRuns: 0,
     corpusRuns: 0,
     held: 0,
     failed: 0,

@@ -80,6 +80,8 @@ export type LeftOut = {
   readonly orphans?: readonly string[];
   readonly moved?: CorpusReport["moved"];
   readonly aimed?: readonly string[];
+  /** The settings that `--set` has fixed. Absent for listed seeds, which are not meant to cover any values. */
+  readonly fixed?: readonly string[] | undefined;
   /** The number of seeds, if it is the default. */
   readonly defaultSeeds?: number | undefined;
 };

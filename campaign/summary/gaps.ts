@@ -18,6 +18,7 @@ import { ADDED_SEEDS_MAX } from "../runs/added-seeds.ts";
 import type { Gap, ScenarioReport } from "./aggregate.ts";
 import type { Conclusion } from "./campaign-report.ts";
 import type { NeverReport, TestedReport } from "./tested.ts";
+import { undrawnValues } from "./undrawn.ts";
 import { runLabel } from "../runs/run-name.ts";
 import { isWarnedOf, kindWarnings } from "../../run/obstacles.ts";
 import { ACTION_ROW } from "../../run/actions/actions.ts";
@@ -44,7 +45,7 @@ const HELD_MIN = 100;
 /** The rules, by what they need. Their gaps are printed in this order, after those that make the campaign unknown. */
 const RULES = {
   /** These also hold for an application, and for stored results that have no counts. */
-  always: [idleFaults, belowFloors, idleMonitors, knownFailures],
+  always: [idleFaults, belowFloors, idleMonitors, knownFailures, undrawnValues],
   counts: [errors, openCalls, rareError],
   /** A run that fails or reaches a limit ends early, so what it left out means nothing. */
   wholeRuns: [workload, operations, thinRuns],

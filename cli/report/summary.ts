@@ -119,9 +119,13 @@ function oneLine(lines: readonly string[]): string[] {
 }
 
 function testedLine(scenario: ScenarioReport): string {
-  const { name, runs, corpusRuns, addedRuns, failed, unknown, operations, faults } = scenario;
+  const { name, runs, corpusRuns, addedRuns, coveringRuns, failed, unknown, operations, faults } = scenario;
   const effective = Object.values(faults).reduce((sum, each) => sum + each.effective, 0);
-  const added = addedRuns === undefined ? "" : ` (${grouped(addedRuns)} added in search of an effective fault)`;
+  const purposes = [
+    ...(coveringRuns === undefined ? [] : [`${grouped(coveringRuns)} added to cover its settings`]),
+    ...(addedRuns === undefined ? [] : [`${grouped(addedRuns)} added in search of an effective fault`]),
+  ];
+  const added = purposes.length === 0 ? "" : ` (${purposes.join(", ")})`;
   // A few large runs can make up most of the sum.
   const { completedMedian } = scenario.floors;
   const isSkewed = runs >= 5 && operations.ok > 3 * Math.max(1, completedMedian) * (runs + corpusRuns);

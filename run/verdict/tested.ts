@@ -8,6 +8,7 @@ import { lacksOf, isGiven } from "../definition/optional-parts.ts";
 import { LEAK_PROPERTY } from "../leaks.ts";
 import type { Counts, FaultCounts, FaultWindow, Happened, OperationRow, RunResult, Tested } from "../result.ts";
 import { OUTSIDERS } from "../outsiders.ts";
+import { coveredSettings } from "../settings.ts";
 import type { Run } from "../run.ts";
 import type { Judgement } from "./judge.ts";
 import { readData } from "./read-data.ts";
@@ -97,12 +98,14 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
   // The log also has the calls that belong to no operation, and those before a run's first fault.
   const logged = [...calls.throws.values()].map(({ call: { f }, lines: [error = ""], times }) => ({ f, error, times }));
   const writes = own.filter(({ isOk, operation }) => isOk && isWrite(operation)).length;
+  const values = coveredSettings(scenario).map(({ name }) => `${name}=${context.settings[name]}`);
   return {
     operations: operationRows(run, [...own, ...actions], windows, writes > 0),
     writes,
     reads: workload.fates.filter(({ isOk, hasResult, operation }) => isOk && (hasResult || !isWrite(operation))).length,
     ...readData(history, { isWrite, isRead: readTest(scenario) }, work.endUs),
     nodes: Object.fromEntries(countsOf(run.testedNodes)),
+    ...(values.length > 0 && { values: Object.fromEntries(countsOf(values)) }),
     runsWithFaults: Number(windows.length > 0),
     runsWithOverlap: Number(windows.some((window) => overlap(window, work))),
     faults: { nodes: kindsOn(context.nodes, effective), clients: kindsOn(context.clients, effective) },

@@ -50,6 +50,7 @@ const OWN_SETTINGS = {
   mode: {
     kind: "choice",
     of: ["deltas", "deltas", "operations"],
+    isCovered: true,
     about: "whether replicas exchange deltas or operations",
   },
   logCountMax: {
@@ -117,7 +118,12 @@ const OWN_SETTINGS = {
 
 type CrdtSettings = typeof OWN_SETTINGS & {
   readonly pace: typeof PACE_SETTING;
-  readonly type: { readonly kind: "choice"; readonly of: readonly string[]; readonly about: string };
+  readonly type: {
+    readonly kind: "choice";
+    readonly of: readonly string[];
+    readonly isCovered: true;
+    readonly about: string;
+  };
 };
 
 export type CrdtContext = ScenarioContext<CrdtSettings>;
@@ -127,6 +133,6 @@ export function crdtSettings(types: readonly string[]): CrdtSettings {
   return {
     ...OWN_SETTINGS,
     pace: PACE_SETTING,
-    type: { kind: "choice", of: types, about: "the CRDT type under test" },
+    type: { kind: "choice", of: types, isCovered: true, about: "the CRDT type under test" },
   };
 }

@@ -9,6 +9,7 @@ import { behavioursOf } from "../../sim/behaviours.ts";
 import type { MembershipOptions } from "../../systems/membership/options.ts";
 import { productionOptions } from "../../systems/membership/production.ts";
 import { crdtSets } from "../crdt/sets.ts";
+import { withoutCovering } from "../features.ts";
 import { kvScenario } from "../kv/base.ts";
 import { KV_FEATURES } from "../kv/features.ts";
 import { FREQUENT_INPUT_CHECKS } from "../kv/settings.ts";
@@ -69,9 +70,10 @@ const membership: Scenario = {
   },
 };
 
-/** A replica has no connections, so their faults do not affect it. */
+/** A replica has no connections, so their faults do not affect it. `crdt-sets` covers its types more cheaply. */
 const crdt: Scenario = {
   ...crdtSets,
+  settings: withoutCovering(crdtSets.settings),
   faults: { ...crdtSets.faults, kinds: [...crdtSets.faults.kinds, "reader-stall", ...CONNECTION_KINDS] },
 };
 

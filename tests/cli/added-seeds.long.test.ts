@@ -25,6 +25,10 @@ export const calmKinds = define("calm-kinds", { kinds: [] });
 export const calmSetting = define("calm-setting", { kinds: ["kill"] }, { hasFaults: only(false) });
 export const calmIntensity = define("calm-intensity", { kinds: ["kill"], intensityPerMille: 0 });
 export const calmPlan = define("calm-plan", { kinds: ["kill"] }, plan([]));
+export const typed = define("typed", { kinds: [] }, { settings: {
+  type: { kind: "choice", of: ["a", "a", "b", "c", "d"], isCovered: true, about: "type" },
+  isRare: { kind: "boolean", truePerMillion: 20000, isCovered: true, about: "rare" },
+} });
 `;
 
 let cwd = "";
@@ -82,4 +86,24 @@ test("each shard adds seeds of its own, and merge counts them without hiding a m
   ]);
   expect(await tool("merge part-0 part-1")).toMatchObject({ code: 0, runs: parts[0].runs + parts[1].runs, notRun: 0 });
   expect(await tool("merge part-0 --partial")).toMatchObject({ added: parts[0].added, notRun: 1 });
+});
+
+test("seeds that `run` repeats cover every value of a setting, also over shards", async () => {
+  const whole = await campaign("-g typed --seeds 1 --base b --out all");
+  const results = resultsOf("all");
+  const values = new Set(results.flatMap(({ tested }) => Object.keys(tested.values)));
+  expect([...values].sort().join(" ")).toBe("isRare=false isRare=true type=a type=b type=c type=d");
+  expect(whole.runs).toBeLessThanOrEqual(5);
+  const [{ seed, digest }] = results;
+  expect(seed).toMatch(/^b\/cover\/\d+$/);
+  const { stdout } = await inProcess(["run", "s.mjs#typed", "--seed", seed, "--json"], { cwd });
+  expect(JSON.parse(stdout).digest).toBe(digest);
+  for (const index of [0, 1]) await campaign(`-g typed --seeds 1 --base b --shard ${index}/2 --out part-${index}`);
+  expect(await tool("merge part-0 part-1")).toEqual(whole);
+});
+
+test("a range gets no seeds, and names the values that it lacks, unless they are fixed", async () => {
+  const { stdout } = await inProcess("campaign s.mjs -g typed -j 1 --seeds 1..2 --set type=a".split(" "), { cwd });
+  expect(stdout).toContain("tested typed: 2 runs,");
+  expect(stdout.match(/typed with \w+=\w+/g)).toEqual(["typed with isRare=true"]);
 });
