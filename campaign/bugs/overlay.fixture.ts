@@ -11,8 +11,8 @@ import type { Patch } from "../../scenarios/bug.ts";
 import { patchText } from "./mutant.ts";
 import { applyPatch } from "./patch.ts";
 
-/** Imports that exist at run time; those of types are erased. */
-const IMPORT = /^(?:import|export)(?! type\b)[^"]*?"(\.[^"]+\.ts)"/gm;
+/** Imports that exist at run time; those of types are erased. The catalogue imports its scenarios lazily. */
+const IMPORT = /(?:^(?:import|export)(?! type\b)[^"]*?|await import\()"(\.[^"]+\.ts)"/gm;
 
 /** For each file those that import it, all relative to the root. */
 export type Importers = ReadonlyMap<string, readonly string[]>;
