@@ -27,7 +27,7 @@ function rewinding(others = {}, fields = {}) {
 }
 
 test.each([
-  [{}, {}, true, /^failed \| note: set hasActions: false/],
+  [{}, {}, true, /^failed \| note: .* set hasActions to true if .* or else to false/],
   [{ add: (item) => item }, {}, false, /^held \| actions are not called, because "add" needs arguments/],
   [{ generate() {} }, {}, false, /^held \| .* "generate" is a call of the tested API/],
   [{ add: (item) => item }, { hasActions: true }, true, /^failed \| (?!note)/],
@@ -43,7 +43,7 @@ test.each([
 test("a plan still calls an action of a foreign table, and the failure begins with the field", async () => {
   expect((await run(rewinding({ add: (item) => item }), REWINDING)).verdict).toBe("failed");
   const lines = failureLines(await execute(rewinding(), REWINDING), [], new Chalk({ level: 0 }));
-  expect(lines[2]).toContain("hasActions: false");
+  expect(lines[2]).toContain("set hasActions to true");
 });
 
 test("a stored entry cannot run once its action is gone", async () => {

@@ -71,6 +71,7 @@ const unsynced = {
       (await disk.open("/log", { create: true })).write(0, new Uint8Array(1)),
   faults: { kinds: ["kill"], clientKinds: ["kill", "power-loss"] },
 };
+const mayLosePower = { ...unsynced, faults: { kinds: ["power-loss"], clientKinds: ["kill"] } };
 const onlyReading = {
   checks: passing,
   operations: () => ["r", "w"].map((verb) => ({ ...steps("txn")[0], value: [[verb]] })),
@@ -150,6 +151,7 @@ test.each([
   ["faults on clients alone", [onClients], /^held\n.*none hit n1/],
   ["faults on the clients of Redis", [{ ...onClients, nodeNames: ["db"], node: () => guest(redisServer) }], /^held$/],
   ["a file that is never synced", [unsynced], /^held\n.*n1, n2, n3 of s wrote to a disk/],
+  ["a power loss that no run drew", times(20, mayLosePower), /with a power loss \(run more seeds/],
   ["transactions that throw if they write", [onlyReading], /^unknown\nno write succeeded.*missing is not a function/],
   ["the same with declared writes", [{ ...onlyReading, floors: { writes: ["txn"] } }], /^unknown\nno write succeeded/],
   ["a participant's function that always throws", times(8, unremovable), /^unknown\nno "remove\(\)".*TypeError/],

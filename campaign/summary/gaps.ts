@@ -188,14 +188,21 @@ function untouchedNodes({ name, tested, scenario: { faults }, minds }: Account):
 
 /** A kill keeps the page cache, so only a power loss tests a sync. */
 function disks({ name, tested, scenario: { faults, nodesAreClients }, minds }: Account): Gap[] {
-  const hosts = Object.keys(tested.disks).filter((host) => {
+  const mayLosePower = (host: string): boolean => {
     const isOnlyNode = !nodesAreClients && Object.hasOwn(tested.nodes ?? {}, host);
-    const kinds = isOnlyNode ? faults.kinds : allKindsOf(faults);
-    if (tested.runsWithFaults < (kinds.includes("power-loss") ? RUNS_FOR_KINDS_MIN : 1)) return false;
+    return (isOnlyNode ? faults.kinds : allKindsOf(faults)).includes("power-loss");
+  };
+  const hosts = Object.keys(tested.disks).filter((host) => {
+    if (tested.runsWithFaults < (mayLosePower(host) ? RUNS_FOR_KINDS_MIN : 1)) return false;
     return tested.disks[host] === 0 && minds("crashes", host) && !isSpared(faults.spared, "power-loss", host);
   });
+  const hasFault = (host: string): boolean =>
+    (Object.hasOwn(tested.nodes ?? {}, host) ? faults.kinds : (faults.clientKinds ?? [])).includes("power-loss");
   const what = `${hosts.join(", ")} of ${name} wrote to a disk, and never crashed with a power loss`;
-  return hosts.length === 0 ? [] : [gap(what, 'give these hosts the fault "power-loss"', "crashes")];
+  const remedy = hosts.every(hasFault)
+    ? "run more seeds, without a --set that narrows the faults"
+    : 'give these hosts the fault "power-loss"';
+  return hosts.length === 0 ? [] : [gap(what, remedy, "crashes")];
 }
 
 function faultKinds({ name, tested, faults: injected, scenario, minds, warnings = [] }: Account): Gap[] {

@@ -20,7 +20,9 @@ export function withPresumedExports({ control }: Run, outcome: RunOutcome): RunO
     control.hosts.some(({ offers }) => offers.some(({ isStatePresumed }) => isStatePresumed));
   const notes = [
     ...(hasCompared ? ["set hasState: false if the exported state() need not be equal on all replicas"] : []),
-    ...(hasActed ? ["set hasActions: false if the exported actions are not meant for Seedbed, which called some"] : []),
+    ...(hasActed
+      ? ["Seedbed called exported actions: set hasActions to true if they are meant for it, or else to false"]
+      : []),
   ];
   const reason = [...notes.map((note) => `${NOTE}${note}.`), deciding.reason].join("\n");
   const properties = result.properties.map((each) => (each === deciding ? { ...each, reason } : each));
