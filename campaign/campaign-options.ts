@@ -3,13 +3,14 @@ import type { ValidationMode } from "../run/specification/validation.ts";
 import type { LeftOut } from "./summary/campaign-report.ts";
 import type { Cataloged } from "./catalog.ts";
 import type { Measurement } from "./coverage/measurement.ts";
-import type { Elsewhere } from "./workers/crew.ts";
+import type { Elsewhere } from "./workers/executor.ts";
 import type { EpisodesReport } from "./summary/episodes.ts";
 import type { FailureDetails } from "./workers/protocol.ts";
 import type { RunLine } from "./store/run-line.ts";
 import type { PlannedRun, RunPlan } from "./runs/run-plan.ts";
 import type { ScenarioPlace } from "./scenario-place.ts";
 import type { Store } from "./store/store.ts";
+import type { Origin } from "./runs/run-name.ts";
 
 export type CampaignOptions = {
   /** The scenarios that the runs belong to, from `selectScenarios`. */
@@ -136,6 +137,8 @@ export type CampaignEvent =
       readonly scenario: string;
       readonly seed: string;
       readonly isCorpus?: true;
+      /** Absent for a seed, and for an entry of the corpus. */
+      readonly origin?: Origin;
       readonly difference: string;
     }
   | { readonly type: "notice"; readonly message: string };

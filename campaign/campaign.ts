@@ -8,12 +8,11 @@ import { isSampled } from "../run/execute.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { assertInvariant } from "../sim/invariant.ts";
 import { Aggregate } from "./summary/aggregate.ts";
-import { type CampaignReport, conclude, type StopReason } from "./summary/campaign-report.ts";
+import type { CampaignReport, StopReason } from "./summary/campaign-report.ts";
 import type { ConductedOptions } from "./campaign-options.ts";
-import { earlyRunsOf, isLongLived } from "../runtime/spawn.ts";
 import { ENTRY_PROPERTY } from "./corpus/report.ts";
 import { CorpusSearch, isSearchable } from "./corpus/search.ts";
-import { Crew, type Task } from "./workers/crew.ts";
+import { Executor, type Task } from "./workers/executor.ts";
 import { ExcusedRuns } from "./corpus/excused-runs.ts";
 import { IndexSet } from "./store/index-set.ts";
 import { campaignJobOf } from "./workers/job.ts";
@@ -30,6 +29,8 @@ import { scenarioPlace } from "./scenario-place.ts";
 import { TimeLimit } from "./runs/time-limit.ts";
 import { sharedStateOf } from "./verify.ts";
 import { KilledRuns } from "./workers/killed-runs.ts";
+import { conclude } from "./summary/conclude.ts";
+import { seedRunners } from "./workers/seed-runners.ts";
 
 const DEADLY = "together with its worker, repeatedly, even when run alone";
 
@@ -38,7 +39,7 @@ export class Campaign {
   readonly #plan: RunPlan;
   readonly aggregate: Aggregate;
   readonly #records: Records;
-  readonly #crew: Crew;
+  readonly #executor: Executor;
   readonly #finished: IndexSet = new IndexSet();
   readonly #counted: IndexSet = new IndexSet();
   #nextId = 0;
@@ -55,20 +56,19 @@ export class Campaign {
   #nextLook: number;
   #failed = 0;
 
-  constructor(options: ConductedOptions) {
-    const { runs, scenarios, failuresMax, timeLimitMs, runMsMax, residentMbMax, execPath } = options;
+  constructor(options: ConductedOptions, executor: Executor = new Executor(options)) {
+    const { runs, scenarios } = options;
     this.#options = options;
     this.#plan = "corpusLength" in runs ? runs : listedRuns(runs);
     this.#nextLook = this.#plan.corpusLength + ESTIMATE_RUNS_MIN * scenarios.length;
     this.aggregate = new Aggregate(scenarios.map(({ scenario }) => scenario.name));
     const files = scenarios.map(({ ref }) => ref.file);
     this.#records = new Records(options.store, files, options.bug);
-    const mayStop = [failuresMax, timeLimitMs, options.newPerRunMin].some((limit) => limit !== undefined);
-    this.#crew = new Crew({ mayStop, runMsMax, residentMbMax, execPath });
-    this.#repeats = new Repeats(options, this.#crew, this.aggregate.determinism);
+    this.#executor = executor;
+    this.#repeats = new Repeats(options, this.#executor, this.aggregate.determinism);
     const refusal = (): string | null => this.#refusalToRepeat();
-    this.#killed = new KilledRuns({ ...options, crew: this.#crew, refusal, onResult: this.#onResult });
-    this.#excused = new ExcusedRuns(options, this.#crew, this.#records, () => this.#search.known);
+    this.#killed = new KilledRuns({ ...options, executor: this.#executor, refusal, onResult: this.#onResult });
+    this.#excused = new ExcusedRuns(options, this.#executor, this.#records, () => this.#search.known);
   }
 
   async run(): Promise<{ report: CampaignReport; exitCode: number }> {
@@ -77,7 +77,7 @@ export class Campaign {
     const stop = (): void => this.#stop("interrupted");
     signal?.addEventListener("abort", stop);
     if (signal?.aborted === true) stop();
-    const cutSearch = (): unknown => this.#search && this.#crew.withdraw(this.#search.cut());
+    const cutSearch = (): unknown => this.#search && this.#executor.withdraw(this.#search.cut());
     this.#timeLimit = new TimeLimit(timeLimitMs, cutSearch, () => this.#stop("time"));
     try {
       await this.#takeFinished();
@@ -104,7 +104,7 @@ export class Campaign {
       setAside: [...this.#killed.waiting],
       hasBug: this.#hasBug || this.#repeats.hasBug,
       wallMs: performance.now() - startMs,
-      residentBytesPeak: this.#crew.residentBytesPeak,
+      residentBytesPeak: this.#executor.residentBytesPeak,
     });
   }
 
@@ -142,15 +142,12 @@ export class Campaign {
     this.#stopAtFailures();
   }
 
-  /** All that are left, or as many as can be looked after at once. */
+  /** Executes rounds until the plan ends, or pauses because too many runs wait to be executed again. */
   async #someRuns(rounds: Iterable<Iterable<Task>>): Promise<void> {
-    const { elsewhere, workers, scenarios, timeLimitMs, measurement, failuresMax } = this.#options;
-    const load = { runs: this.#plan.size - this.#done, scenarios: scenarios.length, runners: workers, timeLimitMs };
-    const earlyRuns = failuresMax === undefined ? 0 : Math.max(0, earlyRunsOf(load) - this.#done);
-    const tuning = isLongLived({ ...load, runs: load.runs - earlyRuns }) && { isLongLived: true, earlyRuns };
+    const { elsewhere } = this.#options;
+    const runners = seedRunners(this.#options, { planned: this.#plan.size, done: this.#done });
     const take = this.#onResult;
-    if (elsewhere === undefined)
-      await this.#crew.runRounds({ workers, ...tuning, measurement, use: "seeds" }, rounds, take);
+    if (elsewhere === undefined) await this.#executor.runRounds(runners, rounds, take);
     else
       for (const tasks of rounds)
         await elsewhere.run(tasks, {
@@ -196,8 +193,8 @@ export class Campaign {
   #stop(reason: StopReason): void {
     if (this.#stopReason === null || reason === "interrupted") this.#stopReason = reason;
     this.#options.elsewhere?.stop(reason);
-    if (reason === "interrupted") this.#crew.close();
-    else this.#crew.dropWaiting();
+    if (reason === "interrupted") this.#executor.close();
+    else this.#executor.dropWaiting();
   }
 
   readonly #onResult = (task: Task, result: PoolResult): void => {
@@ -246,7 +243,7 @@ export class Campaign {
       this.#options.onEvent?.({ type: "failure", line, details, ...(place === null ? {} : { place }) });
       if (this.#repeats.traces.wants(task, line)) this.#repeats.traces.add(task, details.result.input, line);
     }
-    if (this.#repeatedError(task.job.scenario) !== null) this.#crew.withdraw((each) => this.#leavesOut(each));
+    if (this.#repeatedError(task.job.scenario) !== null) this.#executor.withdraw((each) => this.#leavesOut(each));
     this.#stopAtFailures();
   }
 

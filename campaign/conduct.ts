@@ -8,8 +8,8 @@ import type { RealTimeOptions } from "../run/real-time/real-time.ts";
 import { EXIT, worstExit } from "../runtime/errors.ts";
 import { Aggregate } from "./summary/aggregate.ts";
 import { Campaign } from "./campaign.ts";
-import type { CampaignEvent, RunningOptions } from "./campaign-options.ts";
-import { type CampaignReport, conclude } from "./summary/campaign-report.ts";
+import type { CampaignEvent, ConductedOptions, RunningOptions } from "./campaign-options.ts";
+import type { CampaignReport } from "./summary/campaign-report.ts";
 import type { Cataloged, ScenarioRef } from "./catalog.ts";
 import { type ChosenRuns, chooseRuns, type RunChoice } from "./runs/choose.ts";
 import { chooseLastFailed } from "./runs/choose-failed.ts";
@@ -18,20 +18,21 @@ import { Controls } from "./failures/controls.ts";
 import { Measurement } from "./coverage/measurement.ts";
 import type { Coordinator } from "./queue/coordinator.ts";
 import { withQueue } from "./queue/with-queue.ts";
-import { validationNotices } from "./workers/job.ts";
+import { validationNotices } from "./summary/validation-notices.ts";
 import type { FailureKind } from "./failures/kinds.ts";
-import type { Elsewhere } from "./workers/crew.ts";
+import { type Elsewhere, Executor } from "./workers/executor.ts";
 import { realTimeCrewOf } from "./workers/real-time.ts";
 import { configOf, demandKnownLines, demandSameConfig, demandSameNode } from "./store/resume.ts";
 import type { RunLine } from "./store/run-line.ts";
 import { withSpareRunner } from "./workers/runner-process.ts";
-import { type FailureLimits, isFailureOf, type ShrunkFailure, shrinkFailures } from "./shrink/failures.ts";
+import { type FailureLimits, isFailureOf, shrinkFailures, type Shrinking } from "./shrink/failures.ts";
 import { campaignIn, linkLatest, outputFolder, Store } from "./store/store.ts";
 import { COVERAGE_FOLDER } from "./store/store-files.ts";
 import { type ReportFiles, storeReport } from "./store/store-report.ts";
 import type { StoredFlags } from "./store/stored-campaign.ts";
 import { comparisonEndMs, shrinkMs, shrinkReserveMs } from "./runs/time-limit.ts";
 import { savedFiles, withPinnedFiles } from "./workers/pinned-files.ts";
+import { conclude } from "./summary/conclude.ts";
 
 export type CampaignRequest = {
   readonly choice: RunChoice;
@@ -75,9 +76,8 @@ export type CampaignStep =
   | { readonly type: "reported"; readonly folder: string; readonly report: CampaignReport }
   | { readonly type: "shrinking" };
 
-export type CampaignResult = {
+export type CampaignResult = Shrinking & {
   readonly exitCode: number;
-  readonly shrunk: readonly ShrunkFailure[];
   /** Absent when there was nothing to run. */
   readonly stored?: {
     readonly folder: string;
@@ -86,7 +86,7 @@ export type CampaignResult = {
   };
 };
 
-const NOTHING_MATCHED: CampaignResult = { exitCode: EXIT.nothingMatched, shrunk: [] };
+const NOTHING_MATCHED: CampaignResult = { exitCode: EXIT.nothingMatched, shrunk: [], unshrunk: new Map() };
 
 /** Throws UsageError for an invalid request, before anything is written. */
 export function conductCampaign(request: CampaignRequest): Promise<CampaignResult> {
@@ -148,15 +148,17 @@ function emptyReport({ selected, runs, base, text }: ChosenRuns): CampaignReport
   return conclude({ ...idle, base, seedsText: text, plan: runs, aggregate }).report;
 }
 
+type Means = {
+  readonly coordinator: Coordinator | undefined;
+  readonly measurement: Measurement | undefined;
+  readonly crew: Elsewhere | undefined;
+};
+
 async function runAndShrink(
   request: CampaignRequest,
   chosen: ChosenRuns,
   { store, lines }: OpenStore,
-  {
-    coordinator,
-    measurement,
-    crew,
-  }: { coordinator: Coordinator | undefined; measurement: Measurement | undefined; crew: Elsewhere | undefined },
+  { coordinator, measurement, crew }: Means,
 ): Promise<CampaignResult> {
   const { running, signal, onStep } = request;
   const { folder } = store;
@@ -164,9 +166,10 @@ async function runAndShrink(
   const startMs = performance.now();
   // The repro of real processes has only the failing episodes already.
   const shrinkBudgetMs = crew ? 0 : (request.shrinking?.budgetMs ?? 0);
-  const controls = new Controls(chosen.selected, (event) => request.onEvent?.(event), signal);
+  const executor = new Executor({ runMsMax: running.runMsMax, signal });
+  const controls = new Controls(chosen.selected, (event) => request.onEvent?.(event), executor);
   let needsLink = request.out === undefined && request.resume === undefined;
-  const campaign = new Campaign({
+  const options: ConductedOptions = {
     ...(chosen.corpusRunsMax === undefined ? {} : { corpusRunsMax: chosen.corpusRunsMax }),
     ...running,
     reserveMs: shrinkReserveMs(running.timeLimitMs, shrinkBudgetMs),
@@ -195,7 +198,8 @@ async function runAndShrink(
       }
       controls.onEvent(event);
     },
-  });
+  };
+  const campaign = new Campaign(options, executor);
   const ended = await campaign.run().finally(() => controls.settled());
   noteOmissions(request, chosen, ended.report);
   await coordinator?.close();
@@ -214,8 +218,9 @@ async function runAndShrink(
   storeReport(store, report, request.reportFiles);
   await onStep?.({ type: "reported", folder, report });
   const budgetMs = shrinkMs(running.timeLimitMs, shrinkBudgetMs, performance.now() - startMs);
-  const shrunk = await shrinkAfterwards(request, campaign.aggregate.kinds.open(), chosen.selected, budgetMs);
-  return { exitCode, shrunk, stored: { folder, report, scenarios: chosen.selected.map(({ ref }) => ref) } };
+  const failures = campaign.aggregate.kinds.open();
+  const shrinking = await shrinkAfterwards(request, failures, chosen.selected, { executor, budgetMs });
+  return { exitCode, ...shrinking, stored: { folder, report, scenarios: chosen.selected.map(({ ref }) => ref) } };
 }
 
 function noteOmissions({ running, onNotice }: CampaignRequest, { selected }: ChosenRuns, report: CampaignReport): void {
@@ -229,27 +234,34 @@ async function shrinkAfterwards(
   { shrinking, running, signal, onStep, onShrinking, onShrinkRun, onNotice }: CampaignRequest,
   failures: readonly FailureKind[],
   scenarios: readonly Cataloged[],
-  budgetMs: number,
-): Promise<readonly ShrunkFailure[]> {
+  { executor, budgetMs }: Pick<FailureLimits, "executor" | "budgetMs">,
+): Promise<Shrinking> {
   const wanted = failures.filter((kind) => isFailureOf(kind, running.failuresOf));
   const kinds = wanted.length > 0 ? wanted.slice(0, 1) : failures;
-  if (kinds.length === 0 || budgetMs <= 0 || signal?.aborted === true) return [];
+  const results: Shrinking = { shrunk: [], unshrunk: new Map() };
+  const withReason = (reason: string): Shrinking => {
+    for (const { first } of failures) if (!results.unshrunk.has(first.repro)) results.unshrunk.set(first.repro, reason);
+    return results;
+  };
+  if (kinds.length === 0) return results;
+  if (signal?.aborted === true) return withReason("interrupted");
+  if (budgetMs <= 0) return withReason(shrinking?.budgetMs ? "real processes" : "--no-shrink");
   await onStep?.({ type: "shrinking" });
-  const shrunk: ShrunkFailure[] = [];
   try {
     const limits = {
       ...shrinking,
       budgetMs,
       ...(running.timeLimitMs !== undefined && { firstStepsMs: budgetMs, isProcessorTime: false }),
       workers: running.workers,
-      signal,
+      executor,
       onProgress: onShrinking,
       onRun: onShrinkRun,
     };
-    await shrinkFailures(kinds, scenarios, limits, (failure) => shrunk.push(failure));
+    await shrinkFailures(kinds, scenarios, limits, results);
+    return withReason(`only ${running.failuresOf} was sought`);
   } catch (error) {
     // An error here must not change the verdict of the campaign.
     onNotice(`Shrinking ended early: ${error instanceof Error ? error.message : String(error)}`);
+    return withReason("an error ended the shrinking");
   }
-  return shrunk;
 }

@@ -1,15 +1,16 @@
 /** The runs that a campaign executes again: failures for their traces, and a sample to check determinism. */
 import { originIn, ORIGINS } from "../runtime/event-hooks.ts";
 import type { CampaignOptions, ConductedOptions } from "./campaign-options.ts";
-import type { Crew, Task } from "./workers/crew.ts";
+import type { Executor, Task } from "./workers/executor.ts";
 import type { Records } from "./store/records.ts";
 import { shownRun } from "./store/run-line.ts";
 import { nameOf } from "./runs/run-plan.ts";
 import { Traces } from "./failures/traces.ts";
 import { inOrderOfVerification, type Programs, type Repeated, TRACES_AGREE, verify } from "./verify.ts";
 import { savedFiles } from "./workers/pinned-files.ts";
+import { referenceTo } from "./runs/run-name.ts";
 
-/** So many runs wait to be executed again before that is done in the midst of a campaign. */
+/** Second executions come at the end of a campaign, or as soon as this many are waiting. */
 const WAITING_MAX = 10_000;
 
 export class Repeats {
@@ -17,15 +18,15 @@ export class Repeats {
   /** Seedbed itself failed in a second execution. */
   hasBug = false;
   readonly #options: Pick<CampaignOptions, "workers" | "onEvent">;
-  readonly #crew: Crew;
+  readonly #executor: Executor;
   readonly #determinism: { checked: number; differed: number };
   readonly #noted: Set<string> = new Set();
   #waiting: Repeated[] = [];
 
-  constructor(options: ConductedOptions, crew: Crew, determinism: { checked: number; differed: number }) {
+  constructor(options: ConductedOptions, executor: Executor, determinism: { checked: number; differed: number }) {
     this.traces = new Traces(options.isWatched);
     this.#options = options;
-    this.#crew = crew;
+    this.#executor = executor;
     this.#determinism = determinism;
   }
 
@@ -42,7 +43,7 @@ export class Repeats {
     const tasks = inOrderOfVerification(this.#waiting);
     this.#waiting = [];
     await verify(tasks, {
-      crew: this.#crew,
+      executor: this.#executor,
       workers: this.#options.workers,
       onChecked: () => this.#determinism.checked++,
       onError: () => {
@@ -60,7 +61,7 @@ export class Repeats {
     const origins = new Set<string>();
     const hasOrigin = (lines: readonly string[]): boolean => lines.includes(ORIGINS.rejection);
     const tasks = this.traces.tasks.slice(0, isLate ? 1 : undefined);
-    return this.#crew.runRounds<Repeated>({ workers: 1, use: "repeats" }, [tasks], (task, result) => {
+    return this.#executor.runRounds<Repeated>({ workers: 1, sentMax: 1, use: "repeats" }, [tasks], (task, result) => {
       if (result.type !== "done" || result.details === null) return;
       records.writeTrace(task, result.details);
       if (result.summary.digest !== task.digest) this.diverged(task, null, result.summary);
@@ -98,8 +99,7 @@ export class Repeats {
     this.#options.onEvent?.({
       type: "divergence",
       scenario: job.scenario.name,
-      seed: nameOf(run).seed,
-      ...(run.isCorpus && { isCorpus: true }),
+      ...referenceTo({ ...run, ...nameOf(run) }),
       difference: difference ?? TRACES_AGREE,
     });
     return true;

@@ -3,10 +3,11 @@ import { isSampled } from "../run/execute.ts";
 import { nameOf } from "./runs/run-plan.ts";
 import { SYSTEM_PROPERTY } from "../run/verdict/run-error.ts";
 import { SHARED_STATE_MARK } from "../runtime/event-hooks.ts";
-import type { Crew, Task } from "./workers/crew.ts";
+import type { Executor, Task } from "./workers/executor.ts";
 import { firstDifference } from "./divergence.ts";
-import { familyOf, type PoolResult } from "./workers/pool.ts";
+import type { PoolResult } from "./workers/pool.ts";
 import type { RunSummary } from "./workers/protocol.ts";
+import { familyOf } from "./workers/job.ts";
 
 export type Programs = { readonly programs?: RunSummary["programs"] };
 
@@ -14,7 +15,7 @@ export type Programs = { readonly programs?: RunSummary["programs"] };
 export type Repeated = Task & Programs & { readonly digest: string | null };
 
 export type Verification = {
-  readonly crew: Crew;
+  readonly executor: Executor;
   readonly workers: number;
   /** Hears of each run that was executed again. */
   readonly onChecked: () => void;
@@ -26,7 +27,7 @@ export type Verification = {
 };
 
 export async function verify(tasks: readonly Repeated[], verification: Verification): Promise<void> {
-  const { crew, workers, onChecked, onError, onDiverged, onSharedState } = verification;
+  const { executor, workers, onChecked, onError, onDiverged, onSharedState } = verification;
   const differing = new Map<Repeated, Programs>();
   const shared = new Set<string>();
   // A new process compiles each system that it runs, so further processes pay off for other systems or for many runs.
@@ -34,7 +35,7 @@ export async function verify(tasks: readonly Repeated[], verification: Verificat
   const few = Math.min(workers, Math.max(1, families, Math.floor(tasks.length / 8)));
   const sampled = tasks.map((task) => ({ ...task, job: { ...task.job, isSampling: true } }));
   const sharing = new Map<string, Repeated>();
-  await crew.runRounds<Repeated>({ workers: few, use: "repeats" }, [sampled], (task, result) => {
+  await executor.runRounds<Repeated>({ workers: few, sentMax: 1, use: "repeats" }, [sampled], (task, result) => {
     if (result.type === "error") onError(task, result);
     if (result.type !== "done") return;
     onChecked();
@@ -43,12 +44,16 @@ export async function verify(tasks: readonly Repeated[], verification: Verificat
     if (leak !== undefined) onDiverged(task, `The second execution ended with ${leak.name}: ${leak.reason}`);
     else if (result.summary.digest !== task.digest) differing.set(task, result.summary);
   });
-  for (const [task, second] of differing) onDiverged(task, await explain(task, crew), second);
+  for (const [task, second] of differing) onDiverged(task, await explain(task, executor), second);
   // What made them differ may be state that guests share. Only a comparison after each event names who changed it.
   for (const task of new Set([...sharing.values(), ...differing.keys()]))
-    await crew.run(1, [{ ...task, job: { ...task.job, isDeepChecking: true, isSampling: false } }], (_task, result) => {
-      if (result.type === "done") for (const line of sharedStateOf(result.summary)) shared.add(line);
-    });
+    await executor.run(
+      1,
+      [{ ...task, job: { ...task.job, isDeepChecking: true, isSampling: false } }],
+      (_task, result) => {
+        if (result.type === "done") for (const line of sharedStateOf(result.summary)) shared.add(line);
+      },
+    );
   for (const line of shared) onSharedState(line);
 }
 
@@ -58,11 +63,11 @@ export function sharedStateOf({ scenario, marks }: Pick<RunSummary, "scenario" |
 }
 
 /** Runs a differing seed twice more with traces, in two processes, to name the first event that differs. */
-async function explain(task: Task, crew: Crew): Promise<string | null> {
+async function explain(task: Task, executor: Executor): Promise<string | null> {
   const traces: (readonly string[])[] = [];
   for (let i = 0; i < 2; i++) {
     const job = { ...task.job, isTracing: true, isDeepChecking: i === 1 && task.job.isDeepChecking };
-    await crew.run(1, [{ ...task, job }], (_task, result) => {
+    await executor.run(1, [{ ...task, job }], (_task, result) => {
       if (result.type === "done") traces.push(result.details?.trace ?? []);
     });
   }

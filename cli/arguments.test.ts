@@ -24,7 +24,6 @@ test.each<[string, () => unknown, RegExp]>([
   ["no seed at all", () => seedsOf([], "0", 1), /at least 1, found "0"/],
   ["seeds that no number holds exactly", () => seedsOf([], "1..99999999999999999999", 1), /expected numbers up to/],
   ["an empty seed", () => seedsOf(["a", ""], undefined, 1), /cannot be empty/],
-  ["a directed run", () => seedsOf(["b/directed-kill"], undefined, 1), /not a seed.*--base b,/s],
   ["a range beside seeds", () => seedsOf(["a"], "1..2", 1), /cannot be given together/],
   ["a number with a fraction", () => integerOf("--x", "1.5", 0), /--x: expected an integer/],
   ["no worker", () => workerCount("0"), /--workers: expected/],

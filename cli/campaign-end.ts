@@ -5,7 +5,7 @@ import type { CampaignReport } from "../campaign/summary/campaign-report.ts";
 import { loadScenario, type ScenarioRef } from "../campaign/catalog.ts";
 import type { FailureKindReport } from "../campaign/failures/kinds.ts";
 import { numberedRepros } from "../campaign/failures/numbered-failures.ts";
-import type { ShrunkFailure } from "../campaign/shrink/failures.ts";
+import type { Shrinking } from "../campaign/shrink/failures.ts";
 import { latestFolder } from "../campaign/store/store.ts";
 import { COVERAGE_FOLDER } from "../campaign/store/store-files.ts";
 import { shellFlag, shellPath } from "../runtime/shell.ts";
@@ -21,7 +21,7 @@ export type CampaignEnd = {
   readonly report: CampaignReport;
   readonly scenarios: readonly ScenarioRef[];
   /** Null after a merge, whose shards did the shrinking. */
-  readonly shrunk: readonly ShrunkFailure[] | null;
+  readonly shrinking: Shrinking | null;
   /** The properties that held in a run. Stored results do not name them, so a merge has none. */
   readonly checked: ReadonlySet<string>;
   readonly isPlanGiven: boolean;
@@ -39,7 +39,7 @@ export async function printEnd(end: CampaignEnd, { names, reporters, terminal }:
   const { folder, report, scenarios, isPlanGiven } = end;
   const { style, command, isVerbose } = terminal;
   const hasSummary = reporters.some(({ onSummary }) => onSummary !== undefined);
-  const examples = hasSummary || names.includes("github") ? await examplesOf(report, scenarios, end.shrunk) : [];
+  const examples = hasSummary || names.includes("github") ? await examplesOf(report, scenarios, end.shrinking) : [];
   if (names.includes("github"))
     writeGithub(report, { scenarios, examples, terminal, isBesideJson: names.includes("json") });
   if (names.includes("html"))
@@ -51,10 +51,12 @@ export async function printEnd(end: CampaignEnd, { names, reporters, terminal }:
   const repros = isNumbered ? numberedRepros(report) : [];
   const nameOf = (repro: string): string =>
     repros.includes(repro) ? `${repros.indexOf(repro) + 1}` : shellPath(shortPath(smallestFile(repro)!));
-  const replayCommand: Terminal["replayCommand"] = (repro, scenario, seed) =>
-    repro === null ? terminal.replayCommand(null, scenario, seed) : command(`replay ${nameOf(repro)}`);
+  const replayCommand: Terminal["replayCommand"] = (repro, ...run) =>
+    repro === null ? terminal.replayCommand(null, ...run) : command(`replay ${nameOf(repro)}`);
   const nextOf = ({ repro, scenario, ...run }: FailureKindReport): string[] => [
-    ...(repro !== null && isSeed(run) ? [] : [`replay: ${style.bold(replayCommand(repro, scenario, run.seed))}`]),
+    ...(repro !== null && isSeed(run)
+      ? []
+      : [`replay: ${style.bold(replayCommand(repro, scenario, run.seed, run.origin))}`]),
     ...(repro === null ? [] : [`explain: ${style.bold(command(`explain ${nameOf(repro)}`))}`]),
   ];
   const blocks = blockLines(report, examples, { style, isNumbered, nextOf });

@@ -22,7 +22,7 @@ export async function explainShrunk(
 ): Promise<ExplainResult | null> {
   const isFile = typeof given === "string";
   if (isFile ? !isReproFile(given) : failingIn(given.outcome) === null) return null;
-  const repro = isFile ? readRepro(given) : failureRepro(given.as.scenario, given.outcome, new Provenance());
+  const repro = isFile ? readRepro(given) : failureRepro(given.as, given.outcome, new Provenance());
   const { seed, plan, workload = [] } = repro.input;
   const isScripted = workload.length === 0 && plan?.faults.every(({ step }) => step !== undefined);
   if (repro.shrunk !== undefined || episodeNumber(seed) !== null || isScripted) return null;

@@ -29,7 +29,7 @@ export function writeGithub(
   const { replayCommand, command } = terminal;
   const wish: GithubWish = {
     command,
-    replayCommand: (repro, scenario, seed) => replayCommand(smallestFile(repro), scenario, seed),
+    replayCommand: (repro, ...run) => replayCommand(smallestFile(repro), ...run),
     placeOf: (name) => placeIn(scenarios, name, env["GITHUB_WORKSPACE"]),
     smallestOf: (repro) => {
       const found = examples.find(({ kinds: [first], run }) => run !== null && first.repro === repro);

@@ -14,7 +14,6 @@ import { describeSignature } from "../campaign/failures/signature.ts";
 import { leadingWith } from "./report/leading-kind.ts";
 import { demandInput, reproPlaces } from "../run/definition/demand-input.ts";
 import { execute } from "../run/execute.ts";
-import type { RunOptions } from "../run/run-options.ts";
 import { hashSpecification } from "../run/specification/specification-files.ts";
 import { hasSpecification, SPECIFICATION_PROPERTY } from "../run/specification/validation.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
@@ -22,6 +21,8 @@ import { hashSources } from "../runtime/sources.ts";
 import { GO_PROGRAM } from "../runtime/undecided.ts";
 import { toolVersion } from "../runtime/version.ts";
 import { isSameHash } from "../runtime/line-endings.ts";
+import { recordedAs } from "../campaign/workers/job.ts";
+import type { RunsAs } from "../campaign/shrink/laboratory.ts";
 
 export type OpenedRepro = {
   readonly repro: Repro;
@@ -92,10 +93,11 @@ export function describing({ execute: run, kind }: Pick<OpenedRepro, "execute" |
  * How the run of a repro was recorded. The hunt lets runs of a mutant go on when a monitor fires, to see what clients
  * would see; a shrunk one ended there.
  */
-export function recordedOptions({ repro, entry }: OpenedRepro): RunOptions {
+export function recordedOptions({ repro, entry }: OpenedRepro): Omit<RunsAs, "scenario"> {
+  const { scenario: _, ...options } = recordedAs(repro, entry);
   const goesOn = repro.bug !== undefined && repro.shrunk === undefined;
   return {
-    isValidating: repro.isValidated === true && hasSpecification(entry.scenario),
+    ...options,
     ...(goesOn ? { goesOnAfterMonitors: true } : {}),
     ...soleOf(repro),
   };

@@ -2,7 +2,7 @@
 import { SCENARIO_FILE } from "../campaign/catalog.ts";
 import { shellFlag, shellPath } from "../runtime/shell.ts";
 import type { Terminal } from "./report/reporters.ts";
-import { derivedRun } from "../campaign/runs/run-name.ts";
+import { baseOf, type Named } from "../campaign/runs/run-name.ts";
 
 /** The flags that change what a seed does. */
 type RunFlags = {
@@ -15,6 +15,7 @@ type RunFlags = {
 export type CampaignFlags = RunFlags & {
   readonly scenarios?: readonly string[] | undefined;
   readonly seeds?: string | undefined;
+  readonly baseline?: string | undefined;
   readonly grep?: string | undefined;
   readonly nemesis?: string | undefined;
   readonly all?: boolean | undefined;
@@ -35,24 +36,25 @@ export function runFlags({ set = [], plan, strategy, validate }: RunFlags): stri
 export function campaignTerminal(terminal: Terminal, flags: CampaignFlags): Terminal {
   return {
     ...terminal,
-    replayCommand: (repro, name, seed) =>
+    replayCommand: (repro, name, seed, origin) =>
       repro === null
-        ? terminal.command(wordsOf(flags, name, seed).join(" "))
+        ? terminal.command(wordsOf(flags, name, { seed, origin }).join(" "))
         : terminal.replayCommand(repro, name, seed),
   };
 }
 
-function wordsOf(flags: CampaignFlags, name: string, seed: string): string[] {
+function wordsOf(flags: CampaignFlags, name: string, { seed, origin }: Named): string[] {
   const { scenarios = [], nemesis, seeds, all, monitors } = flags;
   const campaignOnly = [...flag("--nemesis", nemesis), ...(monitors === false ? ["--no-monitors"] : [])];
   if (flags.designRules === false) campaignOnly.push("--no-design-rules");
   const campaign = ["campaign", ...scenarios.map(shellPath), ...(all === true ? ["--all"] : []), ...campaignOnly];
-  const base = derivedRun(seed)?.base;
-  if (base !== undefined)
+  const base = baseOf({ seed, origin });
+  if (origin === "baseline") campaign.push(...flag("--baseline", flags.baseline));
+  if (base !== undefined || origin === "baseline")
     return [
       ...campaign,
       ...flag("--grep", flags.grep),
-      shellFlag("--base", base),
+      ...flag("--base", base),
       ...flag("--seeds", seeds),
       ...runFlags(flags),
     ];

@@ -6,7 +6,7 @@ import { failingIn as failingLike } from "../campaign/shrink/candidates.ts";
 import type { ControlFinding } from "../campaign/failures/control-findings.ts";
 import { kindsOf } from "../campaign/failures/signature.ts";
 import { type Failing, failingOf } from "../campaign/shrink/failing.ts";
-import { type Laboratory, RunnerLaboratory, type RunsAs } from "../campaign/shrink/laboratory.ts";
+import type { Laboratory, RunsAs } from "../campaign/shrink/laboratory.ts";
 import type { execute } from "../run/execute.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import type { RunInput, RunOutcome } from "../run/result.ts";
@@ -22,6 +22,7 @@ import { unplannedIn } from "../run/unplanned-faults.ts";
 import { scriptCaveats, withScriptSteps } from "./story/script-steps.ts";
 import { failsLike } from "../run/script/records.ts";
 import { knownLoopOf } from "../run/stuck/hangs.ts";
+import { Executor } from "../campaign/workers/executor.ts";
 
 /** A run with its trace, and how others are run like it. */
 export type ExplainableRun = {
@@ -59,7 +60,8 @@ export function failingIn({ result, history, verdicts, faultWindows }: RunOutcom
 
 /** `run` is one for which `failingIn` is not null. Null when it was stopped before the end. */
 export async function explainRun(run: ExplainableRun, options: AskOptions): Promise<Explanation | null> {
-  const laboratory = new RunnerLaboratory(options, run.runnerEntry);
+  const { workers, signal } = options;
+  const laboratory = new Executor({ entry: run.runnerEntry, signal }).laboratory({ workers });
   try {
     return await explainIn(laboratory, run, options);
   } finally {

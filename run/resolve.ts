@@ -29,7 +29,14 @@ import { versionsOf } from "./upgrade/upgrade.ts";
 import { drawPatterns } from "../nemesis/draw/generate.ts";
 import { PATTERNS, type Pattern } from "../nemesis/draw/patterns.ts";
 
-export type WholeInput = Required<ResolvedInput> & Pick<RunInput, "designRules">;
+export type WholeInput = Required<ResolvedInput> & Switches;
+
+/** The fields of an input that choose its checks. Every variant of a failure must keep them. */
+type Switches = Pick<RunInput, "designRules" | "hasMonitors">;
+
+export function switchesOf({ designRules, hasMonitors }: RunInput): Switches {
+  return { ...(designRules !== undefined && { designRules }), ...(hasMonitors === false && { hasMonitors }) };
+}
 
 /**
  * Generates the parts that the input omits. Each part has its own random stream, so fixing one does not change the
@@ -83,7 +90,7 @@ export function resolveParts(scenario: Scenario, input: RunInput): Parts {
   const settings = settingsOf(scenario, input);
   const context = contextOf(settings, scenario);
   let parts: ResolvedInput = { seed: input.seed, settings, choices: input.choices ?? [], reseeds: input.reseeds ?? [] };
-  if (input.designRules !== undefined) Object.assign(parts, { designRules: input.designRules });
+  Object.assign(parts, switchesOf(input));
   try {
     parts = { ...parts, plan: planOf(scenario, input, context) };
     parts = { ...parts, workload: workloadOf(scenario, input, context) };

@@ -33,6 +33,8 @@ export type RunInput = {
   readonly workload?: readonly PlannedOperation[];
   readonly choices?: readonly Choice[];
   readonly reseeds?: readonly Reseed[];
+  /** Switches off the monitors, like the option of that name. The resolved input keeps it, and so does a repro. */
+  readonly hasMonitors?: false;
   /** Switches off the design rules of built-in systems, or applies the current ones to the input of an older repro. */
   readonly designRules?: "current" | "off";
 };

@@ -127,7 +127,8 @@ export class Run {
     this.context = context;
     this.limits = { ...limits, eventsMax: Math.min(limits.eventsMax, options.eventsMax ?? limits.eventsMax) };
     this.untilUs = options.untilUs ?? Number.POSITIVE_INFINITY;
-    this.hasMonitors = (options.hasMonitors ?? true) && options.isSpecificationAlone !== true && !isCheckSought;
+    this.hasMonitors =
+      (input.hasMonitors ?? options.hasMonitors ?? true) && options.isSpecificationAlone !== true && !isCheckSought;
 
     // The world, and the hosts in it.
     const control = callScenario(

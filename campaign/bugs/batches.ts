@@ -1,8 +1,8 @@
 /** The inputs of one start of a hunt, some at a time. */
 import type { RunSummary } from "../workers/protocol.ts";
-import { aimedSeeds, isAimable, PairCoverage } from "../search/aimed.ts";
+import { aimedSeeds, isAimable, isAimedAt, PairCoverage } from "../search/aimed.ts";
 import { type Candidate, GuidedSearch } from "../search/search.ts";
-import { isAimedRun, isGuided, type SearchStrategy } from "../search/strategy.ts";
+import { isGuided, type SearchStrategy } from "../search/strategy.ts";
 import type { Strategy } from "../../nemesis/index.ts";
 import type { RunInput } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
@@ -26,8 +26,8 @@ export function batchesOf(
     let ordinal = 0;
     return (runsMax, last) => {
       for (const summary of last) if (summary !== undefined) pairs.add(summary);
-      const batch = Array.from({ length: Math.min(BATCH, runsMax) }, () => seeds.at(ordinal++));
-      return batch.map((seed) => ({ seed, settings, ...(isAimedRun(seed) ? { aim: pairs.hits() } : {}) }));
+      const batch = Array.from({ length: Math.min(BATCH, runsMax) }, () => ordinal++);
+      return batch.map((i) => ({ seed: seeds.at(i), settings, ...(isAimedAt(i) ? { aim: pairs.hits() } : {}) }));
     };
   }
   const strategy = wanted ?? "swarm";

@@ -8,7 +8,7 @@
  */
 import { loadScenario } from "../catalog.ts";
 import { UsageError } from "../../runtime/errors.ts";
-import { Pool, type PoolResult } from "../workers/pool.ts";
+import type { Pool, PoolResult } from "../workers/pool.ts";
 import type { Job, RunSummary } from "../workers/protocol.ts";
 import { isGuided, type SearchStrategy } from "../search/strategy.ts";
 import { installGuards } from "../../runtime/guards.ts";
@@ -21,7 +21,7 @@ import { batchesOf, type NextBatch } from "./batches.ts";
 import type { Patch } from "../../scenarios/bug.ts";
 import type { Mutant } from "./mutant.ts";
 import { kaplanMeierMedian } from "./statistics.ts";
-import { RESIDENT_MB_MAX } from "../../runtime/capacity.ts";
+import { Executor } from "../workers/executor.ts";
 
 export type HuntJudge = "checks" | "specification";
 
@@ -142,17 +142,14 @@ class Search {
   constructor(bug: Patch, mutant: Mutant, options: HuntOptions) {
     this.#bug = bug;
     this.#options = options;
-    this.#pool = new Pool({
-      workers: options.workers,
-      residentMbMax: RESIDENT_MB_MAX,
-      sentMax: 1,
-      entry: mutant.runnerEntry,
-      onResult: (job, result) => {
+    this.#pool = new Executor({ entry: mutant.runnerEntry }).open(
+      { workers: options.workers, sentMax: 1 },
+      (job, result) => {
         this.#take(job, result);
         // Jobs are handed out in order: every earlier one still comes back.
         if (this.#isOver) this.#pool.dropWaiting();
       },
-    });
+    );
   }
 
   close(): void {

@@ -2,7 +2,7 @@
 import type { RunInput } from "../../run/result.ts";
 import { neighbourOf, type Origin } from "./neighbours.ts";
 import { brokenOperation } from "./operations.ts";
-import type { Task } from "../workers/crew.ts";
+import type { Task } from "../workers/executor.ts";
 import type { PoolResult } from "../workers/pool.ts";
 import { type Kinds, namesOf } from "../failures/kinds.ts";
 import type { Repro } from "../failures/repro.ts";

@@ -18,7 +18,6 @@ import {
 } from "./file.ts";
 import { corpusFilesFor, isSeedbed } from "./folders.ts";
 import { type Repro, soleOf } from "../failures/repro.ts";
-import { LAST_FAILURE } from "../runs/run-name.ts";
 import { NEIGHBOURS_DEFAULT } from "./neighbours.ts";
 import type { PlannedRun } from "../runs/run-plan.ts";
 
@@ -60,14 +59,21 @@ export function knownRuns(selected: readonly Cataloged[]): { readonly runs: Plan
   return { runs, skipped: count - runs.length };
 }
 
-/** The runs for failures of the previous round of `--watch`. */
-export function lastFailureRuns(selected: readonly Cataloged[], repros: readonly Repro[]): PlannedRun[] {
+/** The runs for failures of the previous round of `--watch`, unless the corpus has `kept` them since. */
+export function lastFailureRuns(
+  selected: readonly Cataloged[],
+  repros: readonly Repro[],
+  kept: readonly PlannedRun[],
+): PlannedRun[] {
   return selected.flatMap((entry) => {
-    const own = repros.filter(({ scenario }) => scenario === entry.scenario.name);
+    const keptIds = kept.flatMap((run) => (run.entry === entry ? run.corpusId : []));
+    const own = repros.filter(
+      (repro) => repro.scenario === entry.scenario.name && !keptIds.includes(corpusIdOf(repro)),
+    );
     const entries = own.map((repro) => ({ repro, corpusId: corpusIdOf(repro), line: 0, where: "its repro" }));
     return runsOf(entry, entries, selected, () => {}).map((run) => ({
       ...run,
-      name: run.input.seed + LAST_FAILURE,
+      origin: "last-failure",
       neighboursDefault: NEIGHBOURS_DEFAULT,
     }));
   });

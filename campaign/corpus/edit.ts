@@ -111,7 +111,12 @@ function isSame(one: Repro, other: Repro): boolean {
 /** A replay adds the settings that did not exist when its run was recorded. */
 function isSameRun(one: Repro["input"], other: Repro["input"]): boolean {
   const hash = (input: typeof one, { settings }: typeof one): string =>
-    hashJson({ ...input, designRules: undefined, settings: { ...settings, ...input.settings } });
+    hashJson({
+      ...input,
+      designRules: undefined,
+      hasMonitors: undefined,
+      settings: { ...settings, ...input.settings },
+    });
   return one.seed === other.seed && hash(one, other) === hash(other, one);
 }
 

@@ -5,7 +5,7 @@
  */
 import type { CampaignOptions } from "../campaign-options.ts";
 import type { StopReason } from "../summary/campaign-report.ts";
-import type { Crew, Task } from "../workers/crew.ts";
+import type { Executor, Task } from "../workers/executor.ts";
 import { isKnown } from "../failures/kinds.ts";
 import { type KnownFailures, withoutFaults } from "./known-failures.ts";
 import type { PoolResult } from "../workers/pool.ts";
@@ -28,15 +28,15 @@ type EndedRun = {
 
 export class ExcusedRuns {
   readonly #options: Pick<CampaignOptions, "workers" | "timeLimitMs">;
-  readonly #crew: Crew;
+  readonly #executor: Executor;
   readonly #records: Records;
   readonly #known: () => KnownFailures;
   readonly #repeated: Map<string, number> = new Map();
   readonly #waiting: EndedRun[] = [];
 
-  constructor(options: CampaignOptions, crew: Crew, records: Records, known: () => KnownFailures) {
+  constructor(options: CampaignOptions, executor: Executor, records: Records, known: () => KnownFailures) {
     this.#options = options;
-    this.#crew = crew;
+    this.#executor = executor;
     this.#records = records;
     this.#known = known;
   }
@@ -84,7 +84,7 @@ export class ExcusedRuns {
       return { index, run: { ...run, name: ended.line.seed, input }, job: { ...job, input }, at: runs.indexOf(ended) };
     });
     if (tasks.length > 0)
-      await this.#crew.run(workers, tasks, (task, result) => {
+      await this.#executor.run(workers, tasks, (task, result) => {
         const first = runs[task.at]!;
         runs[task.at] = { ...first, line: { ...first.line, withoutFaults: "excused" } };
         if (result.type !== "done" || result.summary.verdict !== "failed") return;

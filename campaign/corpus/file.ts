@@ -132,5 +132,5 @@ export function corpusFolder(folder: string = CORPUS_FOLDER): string[] {
 
 /** Campaigns choose the design rules of an entry's run, so its failure is still the same entry. */
 export function corpusIdOf({ input }: Repro): string {
-  return hashJson({ ...input, designRules: undefined });
+  return hashJson({ ...input, designRules: undefined, hasMonitors: undefined });
 }

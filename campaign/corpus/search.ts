@@ -6,7 +6,7 @@
  *
  * Known entries come first: until they are done, it is not known which failures they excuse.
  */
-import { episodeNumber } from "../../run/episodes/episodes.ts";
+import { runsEpisodes } from "../../run/episodes/episodes.ts";
 import type { StopReason } from "../summary/campaign-report.ts";
 import {
   type Attempt,
@@ -21,7 +21,7 @@ import {
   shownAs,
 } from "./attempts.ts";
 import { NEIGHBOURS_DEFAULT } from "./neighbours.ts";
-import type { Task } from "../workers/crew.ts";
+import type { Task } from "../workers/executor.ts";
 import { isOwnKind, KnownFailures } from "./known-failures.ts";
 import type { PoolResult } from "../workers/pool.ts";
 import type { EntryResult } from "../store/run-line.ts";
@@ -44,7 +44,7 @@ const ROUND_RUNS_PER_WORKER = 4;
 
 /** An entry of episodes has no schedule to vary, and runs like any other run of the plan. */
 export function isSearchable(run: PlannedRun): run is PlacedEntry["run"] {
-  return run.kept !== undefined && (run.refusal !== undefined || episodeNumber(run.input.seed) === null);
+  return run.kept !== undefined && (run.refusal !== undefined || !runsEpisodes(run.entry.scenario, run.input.seed));
 }
 
 export class CorpusSearch {
@@ -223,7 +223,7 @@ export class CorpusSearch {
     const hasOwn = (each: Attempt): boolean =>
       each.kinds.flatMap((kind) => namesOf(each, kind)).some((kind) => isOwnKind(kept, kind));
     const hasSame = kept.kinds?.some((kind) => shownAs(attempt, kind).length > 0) ?? hasOwn(attempt);
-    const isOtherKind = this.#isNew(attempt) && kept.verdict === "failed" && !hasSame;
+    const isOtherKind = this.#isNew(attempt) && !hasSame;
     // If a recorded run has a known kind, that may be its own under a new description.
     const isExcused = [...search.attempts].some(
       ([at, each]) =>

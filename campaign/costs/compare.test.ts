@@ -61,7 +61,7 @@ test("a campaign keeps its first seeds in any order of results, and no aimed, fa
   const usual = { scenario: "s", verdict: "held", operations: { ok: 1 }, costs: {}, inputHash: 1 };
   const line = (seed, more) => ({ ...usual, seed, marks: { "net.lost": 1, own: 2 }, ...more });
   const seeds = Array.from({ length: 100 }, (_, i) => `b/${i}`);
-  const others = [line("/aimed/0"), line("f", { verdict: "failed" }), line("c", { isCorpus: true })];
+  const others = [line("a", { origin: "aimed" }), line("f", { verdict: "failed" }), line("c", { isCorpus: true })];
   const samples = new Samples();
   for (const each of new Random("order", "costs").shuffle([...seeds.map((seed) => line(seed)), ...others]))
     samples.add(each);

@@ -5,24 +5,7 @@
 import { type CostKind, costNamed } from "../../run/costs/kinds.ts";
 import type { Pair } from "./pairs.ts";
 import type { Sample } from "./samples.ts";
-
-/** One cost of one scenario. */
-export type CostRow = {
-  readonly scenario: string;
-  /** Its name in `RunResult.costs`, or "marks" and the name of a mark. */
-  readonly cost: string;
-  /** The number of seeds that have this cost. */
-  readonly seeds: number;
-  /** The means over those seeds, for each successful operation if the cost grows with their number. */
-  readonly before: number;
-  readonly after: number;
-  /** The geometric mean of the seeds' ratios. */
-  readonly ratio: number;
-  /** The seed that shows the change best. */
-  readonly seed: string;
-  /** Absent if chance may explain the ratio. "new": the baseline has no cost of this subject, which may be renamed. */
-  readonly change?: "more" | "less" | "new";
-};
+import type { CostRow } from "./cost-report.ts";
 
 /** With fewer seeds, most changes would pass unnoticed. */
 export const SEEDS_MIN = 8;

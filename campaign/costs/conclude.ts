@@ -7,20 +7,9 @@ import type { StoredFlags } from "../store/stored-campaign.ts";
 import type { Baseline } from "../summary/baseline.ts";
 import type { CampaignReport } from "../summary/campaign-report.ts";
 import { type BaselineFile, formatBaselineFile, INPUT_FLAGS } from "./baseline-file.ts";
-import { type CostRow, compareCosts, SEEDS_MIN } from "./compare.ts";
+import { compareCosts, SEEDS_MIN } from "./compare.ts";
 import { type Pair, type Pairing, pairUp } from "./pairs.ts";
-
-/** The comparison of costs with a baseline (docs/campaigns/costs.md). */
-export type CostReport = {
-  /** The path of the baseline. */
-  readonly baseline: string;
-  /** With --cost-limit. */
-  readonly limit?: number;
-  /** `seeds` were compared: none if too few were comparable. `omission` says why some or all were not. */
-  readonly scenarios: readonly { readonly name: string; readonly seeds: number; readonly omission?: string }[];
-  /** The largest changes come first. */
-  readonly rows: readonly CostRow[];
-};
+import { type CostReport, isOverLimit } from "./cost-report.ts";
 
 export type CostRequest = {
   readonly baseline?: Baseline | undefined;
@@ -31,10 +20,6 @@ export type CostRequest = {
 
 type Ended = { readonly report: CampaignReport; readonly exitCode: number };
 type Context = Pairing & CostRequest & { store: Store; flags: StoredFlags; selected: readonly Cataloged[] };
-
-export function isOverLimit({ change, ratio }: CostRow, limit: number | undefined): boolean {
-  return limit !== undefined && change === "more" && ratio > limit;
-}
 
 export async function concludeCosts(ended: Ended, context: Context): Promise<Ended> {
   const { store, selected, samples, baseline, limit, saveTo } = context;

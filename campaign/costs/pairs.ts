@@ -8,8 +8,8 @@ import type { RunningOptions } from "../campaign-options.ts";
 import { loadScenario, type ScenarioRef } from "../catalog.ts";
 import { inputOf, narrowed, type RunChoice } from "../runs/choose.ts";
 import type { PlannedRun } from "../runs/run-plan.ts";
-import { Crew, type Task } from "../workers/crew.ts";
-import { jobOf } from "../workers/job.ts";
+import { Executor, type Task } from "../workers/executor.ts";
+import { plannedJobOf } from "../workers/job.ts";
 import { type SavedScenario, samplesIn } from "./baseline-file.ts";
 import { type Sample, type Samples, sampleOf } from "./samples.ts";
 
@@ -38,13 +38,13 @@ export async function pairUp(ref: ScenarioRef, saved: SavedScenario, pairing: Pa
       if (pair.after !== undefined || performance.now() > endMs) continue;
       const run = draw(pair.before);
       if (run === null) pair.lack = "input";
-      else yield { index, run, job: { id: index, ...jobOf(run, { ...running, validation: "none" }, false) } };
+      else yield { index, run, job: { id: index, ...plannedJobOf(run, { ...running, validation: "none" }, false) } };
     }
   }
-  const crew = new Crew({ mayStop: true, runMsMax: running.runMsMax });
-  const close = (): void => crew.close();
+  const executor = new Executor({ runMsMax: running.runMsMax });
+  const close = (): void => executor.close();
   signal?.addEventListener("abort", close);
-  await crew.run(running.workers, tasks(), ({ index }, result) => {
+  await executor.run(running.workers, tasks(), ({ index }, result) => {
     const after = result.type === "done" ? sampleOf(result.summary) : null;
     Object.assign(pairs[index]!, after === null ? { lack: "failure" } : { after });
   });

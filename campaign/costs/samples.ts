@@ -2,7 +2,6 @@
 import type { Counts } from "../../run/result.ts";
 import { isSeed } from "../runs/run-name.ts";
 import type { RunLine } from "../store/run-line.ts";
-import { episodeNumber } from "../../run/episodes/episodes.ts";
 
 export type Sample = {
   readonly seed: string;
@@ -34,7 +33,7 @@ export class Samples {
 
   /** Leaves out the runs whose input depends on the campaign, such as aimed ones. */
   add(line: RunLine): void {
-    if (!isSeed(line) || line.withoutFaults === "failed" || episodeNumber(line.seed) !== null) return;
+    if (!isSeed(line) || line.withoutFaults === "failed" || line.origin === "episodes") return;
     const kept = this.of(line.scenario);
     if (kept.length === SAMPLES_MAX && inOrder(line, kept.at(-1)!) > 0) return;
     const sample = sampleOf(line);

@@ -1,6 +1,6 @@
 /** What a control run has shown about a failure (controls.ts), as data and as text. */
 import type { HostDiskOptions } from "../../sim/disk/host-disk.ts";
-import { runLabel } from "../runs/run-name.ts";
+import { type Origin, runLabel } from "../runs/run-name.ts";
 import type { FaultWindow, RunOutcome } from "../../run/result.ts";
 import { provenAtUs } from "../../run/verdict/violation-time.ts";
 
@@ -8,12 +8,13 @@ import { provenAtUs } from "../../run/verdict/violation-time.ts";
 export type ControlFinding = {
   readonly scenario: string;
   readonly seed: string;
+  readonly origin?: Origin;
   readonly properties: readonly string[];
   readonly disk?: Pick<HostDiskOptions, "tearPerMillion" | "syncCommitsNames">;
 };
 
-export function controlText({ scenario, seed, properties, disk }: ControlFinding): string {
-  const what = `(${runLabel({ seed })}): ${properties.join(", ")}.`;
+export function controlText({ scenario, properties, disk, ...run }: ControlFinding): string {
+  const what = `(${runLabel(run)}): ${properties.join(", ")}.`;
   if (disk === undefined)
     return [
       `${scenario} fails without any fault ${what}`,

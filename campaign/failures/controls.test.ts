@@ -5,7 +5,6 @@ import { failureLines } from "../../cli/report/failure.ts";
 import { execute } from "../../run/execute.ts";
 import { resolveSettings } from "../../run/settings.ts";
 import { scenario } from "../../run/scenario.ts";
-import { RunnerLaboratory } from "../shrink/laboratory.ts";
 import { Controls } from "./controls.ts";
 
 afterEach(() => vi.restoreAllMocks());
@@ -24,11 +23,13 @@ const roles = scenario({
 const keptDown = () => execute(roles, { seed: "1", settings: { healing: "core" }, plan: { format: 1, faults: [] } });
 
 async function findingsOf(details, marks, summaryOf) {
-  vi.spyOn(RunnerLaboratory.prototype, "run").mockImplementation(async (as, inputs) => {
+  const run = vi.fn(async (as, inputs) => {
     const summaries = await Promise.all(inputs.map((input) => summaryOf(as, input)));
     return summaries.map((summary) => (summary ? { type: "done", summary } : { type: "killed" }));
   });
-  const controls = new Controls([{ ref: { name: "roles", file: "roles.ts" }, scenario: roles }], () => {});
+  const controls = new Controls([{ ref: { name: "roles", file: "roles.ts" }, scenario: roles }], () => {}, {
+    laboratory: () => ({ run, close: () => {} }),
+  });
   controls.onEvent({ type: "failure", line: { ...details.result, marks }, details });
   await controls.settled();
   return controls.findings;

@@ -11,10 +11,12 @@ import type { Cataloged } from "../catalog.ts";
 import { type ControlFinding, hasNoFault } from "./control-findings.ts";
 import { type FailureKindReport, kindsOfLine } from "./kinds.ts";
 import type { RunSummary } from "../workers/protocol.ts";
-import { RunnerLaboratory, type RunsAs } from "../shrink/laboratory.ts";
+import type { RunsAs } from "../shrink/laboratory.ts";
 import { unplannedIn } from "../../run/unplanned-faults.ts";
 import { knownLoopOf } from "../../run/stuck/hangs.ts";
 import { compareSeeds } from "../runs/seed-order.ts";
+import type { Executor } from "../workers/executor.ts";
+import { referenceTo } from "../runs/run-name.ts";
 
 type Failure = Extract<CampaignEvent, { type: "failure" }>;
 
@@ -35,17 +37,17 @@ export class Controls {
   readonly findings: ControlFinding[] = [];
   readonly #scenarios: readonly Cataloged[];
   readonly #onEvent: (event: CampaignEvent) => void;
-  readonly #signal: AbortSignal | undefined;
+  readonly #executor: Executor;
   readonly #rerunWithoutFaults: Set<string> = new Set();
   readonly #rerunOnDisks: Set<string> = new Set();
   /** By scenario and kind, the first run that failed and had no fault. */
   readonly #calm: Map<string, Failure["line"]> = new Map();
   #reported: Promise<void> = Promise.resolve();
 
-  constructor(scenarios: readonly Cataloged[], onEvent: (event: CampaignEvent) => void, signal?: AbortSignal) {
+  constructor(scenarios: readonly Cataloged[], onEvent: (event: CampaignEvent) => void, executor: Executor) {
     this.#scenarios = scenarios.filter(({ ref }) => ref.file !== null);
     this.#onEvent = onEvent;
-    this.#signal = signal;
+    this.#executor = executor;
   }
 
   onEvent(event: CampaignEvent): void {
@@ -63,7 +65,7 @@ export class Controls {
     const line = this.#calm.get(`${row.scenario} ${row.kind}`);
     if (!line?.repro || line.repro === row.repro || row.known !== undefined) return row;
     const { reason } = line.properties.find(({ name }) => name === row.property) ?? row;
-    return { ...row, withoutFaults: { seed: line.seed, reason, repro: line.repro } };
+    return { ...row, withoutFaults: { ...referenceTo(line), reason, repro: line.repro } };
   }
 
   #noteCalm({ line, details }: Failure): void {
@@ -74,11 +76,11 @@ export class Controls {
 
   async #check(failure: Failure): Promise<void> {
     this.#noteCalm(failure);
-    const { scenario, seed, isCorpus, episodes } = failure.line;
+    const { scenario, isCorpus, episodes } = failure.line;
     const entry = this.#scenarios.find(({ ref }) => ref.name === scenario);
     if (entry === undefined || isCorpus || episodes !== undefined) return;
     const found = (await this.#withoutFaults(entry, failure)) ?? (await this.#onLenientDisks(entry, failure));
-    if (found !== null) this.findings.push({ scenario, seed, ...found });
+    if (found !== null) this.findings.push({ scenario, ...referenceTo(failure.line), ...found });
   }
 
   async #withoutFaults({ ref, scenario }: Cataloged, { details }: Failure): Promise<Found | null> {
@@ -91,7 +93,7 @@ export class Controls {
     if (!hadNone && this.#rerunWithoutFaults.has(ref.name)) return null;
     this.#rerunWithoutFaults.add(ref.name);
     const settings = { ...result.input.settings, healing: "all" };
-    const as = { scenario: ref, ...knownLoopOf(result) };
+    const as = runsAs(ref, result);
     const input = { ...result.input, settings, plan: { format: 1, faults: [] }, choices: [] };
     const properties = (hadNone ? [result] : await this.#run(as, [input])).flatMap(violated);
     return properties.length === 0 ? null : { properties };
@@ -105,7 +107,7 @@ export class Controls {
     this.#rerunOnDisks.add(key);
     const [{ input }, properties] = [details.result, violated(line)];
     const variants = OTHER_SEEDS.map((i) => ({ ...input, seed: `${input.seed}/disk-${i}` }));
-    const as = { scenario: ref, ...knownLoopOf(line) };
+    const as = runsAs(ref, details.result);
     const failsAlike = (run: RunSummary): boolean => violated(run).some((name) => properties.includes(name));
     for (const disk of disks.length === 1 ? disks : [...disks, Object.assign({}, ...disks) as HostDiskOptions]) {
       const [summary] = await this.#run({ ...as, disk }, [input]);
@@ -124,11 +126,7 @@ export class Controls {
   async #run(as: RunsAs, inputs: readonly RunInput[]): Promise<RunSummary[]> {
     // If this failure ends the campaign, its runner is free after this turn, and has the scenario compiled.
     await setImmediate();
-    const laboratory = new RunnerLaboratory({
-      workers: 1,
-      use: "any",
-      ...(this.#signal && { signal: this.#signal }),
-    });
+    const laboratory = this.#executor.laboratory({ workers: 1, use: "any" });
     try {
       return (await laboratory.run(as, inputs)).flatMap((result) => (result?.type === "done" ? result.summary : []));
     } finally {
@@ -138,6 +136,10 @@ export class Controls {
 }
 
 type Found = Pick<ControlFinding, "properties" | "disk">;
+
+function runsAs(scenario: Cataloged["ref"], failure: RunSummary): RunsAs {
+  return { scenario, isValidating: failure.specification !== undefined, ...knownLoopOf(failure) };
+}
 
 function violated(run: Pick<RunSummary, "properties">): string[] {
   return run.properties.flatMap(({ name, verdict }) => (verdict === "invalid" ? name : []));

@@ -2,6 +2,7 @@
 import { compareText } from "../../checkers/values.ts";
 import type { RunLine } from "../store/run-line.ts";
 import { compareSeeds } from "../runs/seed-order.ts";
+import type { Origin } from "../runs/run-name.ts";
 
 /** The failures of one kind in one scenario. */
 export type FailureKind = {
@@ -34,9 +35,16 @@ export type FailureKindReport = {
   readonly reason: string;
   readonly repro: string | null;
   /** Another run of this kind, which had no fault. Its cause may be a different one. */
-  readonly withoutFaults?: { readonly seed: string; readonly reason: string; readonly repro: string };
+  readonly withoutFaults?: {
+    readonly seed: string;
+    readonly origin?: Origin;
+    readonly reason: string;
+    readonly repro: string;
+  };
   /** That run came from the corpus. */
   readonly isCorpus?: true;
+  /** Absent for a seed, and for an entry of the corpus. */
+  readonly origin?: Origin;
   /** The command that replays the repro. Only the command line adds it. */
   readonly replay?: string;
   /** The reason given to `keep --known`; absent if these failures are not known. */
@@ -150,6 +158,7 @@ function isBetter(line: RunLine, than: RunLine): boolean {
     Number(line.knownWithFaults === undefined) - Number(than.knownWithFaults === undefined) ||
     costOf(line) - costOf(than) ||
     compareSeeds(line.seed, than.seed) ||
-    compareText(line.corpusId ?? "", than.corpusId ?? "");
+    compareText(line.corpusId ?? "", than.corpusId ?? "") ||
+    compareText(line.origin ?? "", than.origin ?? "");
   return order < 0;
 }

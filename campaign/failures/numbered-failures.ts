@@ -31,7 +31,9 @@ export function kindGroups({ failureKinds = [], scenarios }: Report): KindGroup[
 
 /** The kinds of a group that also occurred without any fault, each with that run as its example. */
 export function calmExamples(group: KindGroup): FailureKindReport[] {
-  return group.flatMap(({ isCorpus: _, ...row }) => (row.withoutFaults ? { ...row, ...row.withoutFaults } : []));
+  return group.flatMap(({ isCorpus: _, origin: __, ...row }) =>
+    row.withoutFaults ? { ...row, ...row.withoutFaults } : [],
+  );
 }
 
 /**

@@ -32,6 +32,7 @@ const input = z.strictObject({
   workload: z.array(planned).optional(),
   choices: z.array(z.strictObject({ at: z.string(), bits: z.int().min(0).max(0xffffffff) })),
   reseeds: z.array(z.strictObject({ atEvent: z.int().nonnegative(), seed: z.string().min(1) })),
+  hasMonitors: z.literal(false).optional(),
   designRules: z.enum(["current", "off"]).optional(),
 });
 
@@ -57,6 +58,7 @@ export const reproSchema: z.ZodType = z.strictObject({
   kinds: z.array(z.string()).optional(),
   /** The run was validated against its specification, which ends it at the first mismatch. */
   isValidated: z.boolean().optional(),
+  runMsMax: z.number().positive().optional(),
   /** A hash of the project's own specification that it was validated against. */
   specificationHash: z.string().optional(),
   /** A SHA-256 for each part of what was recorded: tells an edit by hand from a run that is not deterministic. */

@@ -36,6 +36,8 @@ export type Repro = {
   /** The kinds of its failure; absent in repros of earlier releases, and in those of `makeRepro`. */
   readonly kinds?: readonly string[];
   readonly isValidated?: boolean;
+  /** The `--run-timeout` of its campaign. Runs that repeat or vary it get at least this much time. */
+  readonly runMsMax?: number;
   readonly specificationHash?: string;
   readonly recorded?: { readonly [part: string]: string };
   readonly programs?: { readonly [name: string]: string };
@@ -145,13 +147,17 @@ export function makeRepro(
 
 /** The repro of a run with its evidence, which also has the kinds of its failure. */
 export function failureRepro(
-  ref: ScenarioRef,
+  { scenario: ref, runMsMax }: { readonly scenario: ScenarioRef; readonly runMsMax?: number | undefined },
   run: JudgedRun & { readonly result: RunResult },
   from: Provenance,
   bug?: Repro["bug"],
 ): Repro {
   const kinds = describeKinds(run);
-  return { ...makeRepro(ref, run.result, from, bug), ...(kinds.length === 0 ? {} : { kinds }) };
+  return {
+    ...makeRepro(ref, run.result, from, bug),
+    ...(kinds.length === 0 ? {} : { kinds }),
+    ...(Number.isFinite(runMsMax) && runMsMax && { runMsMax }),
+  };
 }
 
 /** The parts that decide what a replay must come to, each by its own hash. */

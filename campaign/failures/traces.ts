@@ -3,7 +3,7 @@
  * end. With `limits.hasBriefFollowUp`, and in a round of `--watch`, only the example of each kind counts.
  */
 import type { RunInput } from "../../run/result.ts";
-import type { Task } from "../workers/crew.ts";
+import type { Task } from "../workers/executor.ts";
 import type { RunLine } from "../store/run-line.ts";
 import { FailureKinds } from "./kinds.ts";
 import type { Repeated } from "../verify.ts";

@@ -3,7 +3,7 @@ import { setMaxListeners } from "node:events";
 import * as path from "node:path";
 import { UsageError } from "../../runtime/errors.ts";
 import { writeOverlay } from "../../runtime/loader/overlay.mjs";
-import { jobOf } from "../workers/job.ts";
+import { plannedJobOf } from "../workers/job.ts";
 import { Baseline, type BaselineEntry, demandSameRuns, extendBaseline, runsBeyond, runUnmutated } from "./baseline.ts";
 import { type Bench, inParallel } from "./bench.ts";
 import type { Mutant } from "./mutant.ts";
@@ -66,7 +66,7 @@ class MutationTest {
     this.#bench = {
       runs,
       budgetMs: choice.budgetMs,
-      jobAt: (index) => jobOf(runs.at(index), { workers: 1, validation: choice.validate }, false),
+      jobAt: (index) => plannedJobOf(runs.at(index), { validation: choice.validate }, false),
       subject: (active) => new Subject({ ...shared, active }),
       notice: (message) => {
         if (!noticed.has(message)) conduct.onEvent({ type: "notice", message });

@@ -11,7 +11,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { UsageError } from "../../runtime/errors.ts";
 import { portable } from "../../runtime/sources.ts";
 import type { StopReason } from "../summary/campaign-report.ts";
-import { Crew, type Elsewhere, type RemoteListener, type Task } from "../workers/crew.ts";
+import { Executor, type Elsewhere, type RemoteListener, type Task } from "../workers/executor.ts";
 import type { Job, RunSummary } from "../workers/protocol.ts";
 import {
   ALIVE_SECONDS,
@@ -53,7 +53,7 @@ export class Coordinator implements Elsewhere {
   readonly #campaign: Announcement;
   readonly #queue: ChunkQueue;
   readonly #options: CoordinatorOptions;
-  readonly #crew: Crew;
+  readonly #executor: Executor;
   /** What was handed out and is not answered. */
   readonly #waiting: Map<string, readonly Task[]> = new Map();
   readonly #stop: AbortController = new AbortController();
@@ -71,7 +71,7 @@ export class Coordinator implements Elsewhere {
     this.#connection = connection;
     this.#campaign = campaign;
     this.#options = options;
-    this.#crew = new Crew({ mayStop: true, runMsMax: campaign.runMsMax });
+    this.#executor = new Executor({ runMsMax: campaign.runMsMax });
     this.#queue = new connection.bullmq.Queue(queueName(campaign.id), connection.queueOptions);
     // It connects again by itself.
     this.#queue.on("error", () => {});
@@ -147,7 +147,7 @@ export class Coordinator implements Elsewhere {
   }
 
   async #complete(listener: RemoteListener): Promise<void> {
-    await this.#crew.run(this.#options.workers, this.#open.splice(0), (task, result) => {
+    await this.#executor.run(this.#options.workers, this.#open.splice(0), (task, result) => {
       if (result.type === "done") {
         this.#guests.confirm(result.summary, task.remote);
         compare(task, task.remote?.digest, result.summary.digest, listener);
@@ -158,7 +158,7 @@ export class Coordinator implements Elsewhere {
 
   stop(reason: StopReason): void {
     this.#stop.abort();
-    if (reason === "interrupted" || reason === "failures") this.#crew.close();
+    if (reason === "interrupted" || reason === "failures") this.#executor.close();
   }
 
   /** Sends the workers home. */

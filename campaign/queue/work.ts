@@ -5,10 +5,9 @@ import { setTimeout as delay } from "node:timers/promises";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { changedSources, type Sources } from "../../runtime/sources.ts";
 import { toolVersion } from "../../runtime/version.ts";
-import { Pool, type PoolOptions, type PoolResult } from "../workers/pool.ts";
+import type { Pool, PoolOptions, PoolResult } from "../workers/pool.ts";
 import type { Job } from "../workers/protocol.ts";
 import { sourcesOf } from "../store/resume.ts";
-import { RESIDENT_MB_MAX } from "../../runtime/capacity.ts";
 import { errorText } from "./address.ts";
 import {
   announced,
@@ -31,6 +30,7 @@ import {
   readDigests,
 } from "./messages.ts";
 import { isReply } from "./probe.ts";
+import { Executor } from "../workers/executor.ts";
 
 export type WorkOptions = {
   /** Processes. */
@@ -155,7 +155,7 @@ class Chunks {
   constructor(campaign: Announcement, workers: number) {
     this.#campaign = campaign;
     const onResult = (job: Job, result: PoolResult): void => this.#onResult(job, result);
-    this.#pool = new Pool({ workers, runMsMax: campaign.runMsMax, residentMbMax: RESIDENT_MB_MAX, onResult });
+    this.#pool = new Executor({ runMsMax: campaign.runMsMax }).open({ workers }, onResult);
   }
 
   /**

@@ -66,13 +66,9 @@ export function coveringRuns(entry: Cataloged, covering: Covering): PlannedRun[]
   const runs: PlannedRun[] = [];
   for (let i = 0; i < CANDIDATES_MAX && open.size > 0; i++) {
     const seed = `${prefix}/cover/${i}`;
-    if (fulfil(seed)) runs.push({ entry, input: inputOf(entry, seed), isCorpus: false });
+    if (fulfil(seed)) runs.push({ entry, input: inputOf(entry, seed), isCorpus: false, origin: "covering" });
   }
   return runs;
-}
-
-export function isCoveringRun({ seed, isCorpus }: RunLine): boolean {
-  return !isCorpus && /\/cover\/\d+$/.test(seed);
 }
 
 /** What the runs of one scenario say about its faults. */

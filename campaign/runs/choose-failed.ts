@@ -8,8 +8,8 @@ import { directedRuns } from "./directed-runs.ts";
 import { readRepro } from "../failures/repro.ts";
 import { type RunLine, shownRun } from "../store/run-line.ts";
 import { listedRuns, type PlannedRun, type RunPlan } from "./run-plan.ts";
-import { isAimedRun, isGuidedRun } from "../search/strategy.ts";
 import { type CampaignConfig, StoredCampaign } from "../store/stored-campaign.ts";
+import { isSeed, originOf } from "./run-name.ts";
 
 type Notice = (message: string) => void;
 
@@ -28,8 +28,14 @@ export async function chooseLastFailed(choice: RunChoice, notice: Notice): Promi
   for (const line of failed) {
     const entry = selected.find(({ scenario }) => scenario.name === line.scenario);
     if (entry === undefined || special.indexOf(line) >= 0 || line.isCorpus) continue;
-    if ((isGuidedRun(line.seed) || isAimedRun(line.seed)) && line.repro !== null) {
-      runs.push({ entry, name: line.seed, input: readRepro(line.repro).input, isCorpus: false });
+    if (!isSeed(line) && line.repro !== null) {
+      runs.push({
+        entry,
+        name: line.seed,
+        input: readRepro(line.repro).input,
+        origin: originOf(line),
+        isCorpus: false,
+      });
       continue;
     }
     const wanted = input(entry, line.seed);

@@ -127,7 +127,7 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
     if (ref.file !== null) for (const warning of kindWarnings(scenario, asked)) notice(`${scenario.name}: ${warning}.`);
   }
   const { corpus: kept, leftOut, isWhole } = corpusOf({ ...choice, seeds }, selected, notice);
-  const corpus = [...lastFailureRuns(selected, choice.lastFailures ?? []), ...kept];
+  const corpus = [...lastFailureRuns(selected, choice.lastFailures ?? [], kept), ...kept];
   const orphans = isWhole ? await orphansOf(selected) : {};
   const first = [...corpus];
   if (isWhole) {

@@ -2,7 +2,6 @@
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { isKnown } from "../failures/kinds.ts";
 import { type RunLine, readLines } from "../store/run-line.ts";
-import { isAimedRun, isGuidedRun } from "../search/strategy.ts";
 import { latestFolder } from "../store/store.ts";
 import { type CampaignConfig, StoredCampaign } from "../store/stored-campaign.ts";
 
@@ -46,14 +45,17 @@ export function compareFlags(
     strategy: strategy !== undefined,
   };
   const hasFlags = Object.values(given).includes(true);
-  if (failed.some(({ seed }) => isGuidedRun(seed))) {
+  if (failed.some(({ origin }) => origin === "guided")) {
     if (!hasFlags) return;
     throw new UsageError(
       "--last-failed: failures of a guided search run with the input of their repros. Remove --set, --plan, --nemesis and --strategy.",
     );
   }
-  if (hasFlags && failed.some(({ seed, isCorpus }) => !isCorpus && isAimedRun(seed)))
-    notice("--last-failed: aimed runs use the input of their repros, without --set, --plan, --nemesis or --strategy.");
+  for (const origin of hasFlags ? ["aimed", "baseline"] : [])
+    if (failed.some((line) => line.origin === origin))
+      notice(
+        `--last-failed: ${origin} runs use the input of their repros, without --set, --plan, --nemesis or --strategy.`,
+      );
   for (const flag of ["set", "plan", "nemesis", "strategy"] as const) {
     const then = quoted(campaign.flags[flag] ?? []);
     if (then !== "[]" && !given[flag])

@@ -3,7 +3,7 @@
  * search near the corpus, and last the added seeds (added-seeds.ts). The order decides no result.
  */
 import type { CorpusSearch } from "../corpus/search.ts";
-import type { Task } from "../workers/crew.ts";
+import type { Task } from "../workers/executor.ts";
 import type { RunPlan } from "./run-plan.ts";
 import type { TimeLimit } from "./time-limit.ts";
 

@@ -7,14 +7,17 @@ import type { RunInput } from "../../run/result.ts";
 import type { Cataloged } from "../catalog.ts";
 import type { Repro } from "../failures/repro.ts";
 import { type EntryResult, type RunLine, runKey } from "../store/run-line.ts";
-import type { RunName } from "./run-name.ts";
+import type { Origin, RunName } from "./run-name.ts";
 import { isInShard, type Shard } from "./shard.ts";
+import { runsEpisodes } from "../../run/episodes/episodes.ts";
 
 export type PlannedRun = {
   readonly entry: Cataloged;
   readonly input: RunInput;
   /** For a guided or aimed run, its name in results. Mutations of one run share its seed. */
   readonly name?: string;
+  /** Why the campaign has this run. Default: "corpus" with `isCorpus`, and otherwise "seed". */
+  readonly origin?: Origin;
   readonly isCorpus: boolean;
   /** A seed that was added because no fault had had an effect. */
   readonly isAdded?: true;
@@ -128,7 +131,7 @@ export function planRuns({ first, seeds, seedsOf, scenarios, inputOf, shard = WH
   const counts = new Map(scenarios.map(({ scenario: { name } }, i) => [name, countInShard(name, lists[i]!, shard)]));
   for (const { entry } of first) counts.set(entry.scenario.name, counts.get(entry.scenario.name) ?? 0);
   for (const { entry } of ofFirst) counts.set(entry.scenario.name, counts.get(entry.scenario.name)! + 1);
-  const places = new Map(first.map((run, index) => [keyOf(run), index]));
+  const places = new Map(first.map((run, index) => [runKey(nameOf(run)), index]));
   const columns = new Map(scenarios.map(({ scenario }, column) => [scenario.name, column]));
   /** Of a run behind the first ones. */
   const drawnAt = (index: number): { readonly entry: Cataloged; readonly seed: string } => {
@@ -140,7 +143,7 @@ export function planRuns({ first, seeds, seedsOf, scenarios, inputOf, shard = WH
     if (index < first.length) return first[index]!;
     const { entry, seed } = drawnAt(index);
     const input = inputOf(entry, seed);
-    return { entry, input, ...(input.aim === undefined ? {} : { name: seed }), isCorpus: false };
+    return { entry, input, ...(input.aim === undefined ? {} : { name: seed, origin: "aimed" }), isCorpus: false };
   };
   const has = (index: number): boolean => {
     if (index >= length || shard.count === 1) return index < length;
@@ -159,7 +162,7 @@ export function planRuns({ first, seeds, seedsOf, scenarios, inputOf, shard = WH
     indexOf: (run) => {
       if (!isInShard(run, shard)) return -1;
       const { scenario, seed, corpusId } = run;
-      const place = places.get(runKey(scenario, seed, corpusId));
+      const place = places.get(runKey(run));
       if (place !== undefined) return place;
       const column = columns.get(scenario);
       const row = corpusId === undefined && column !== undefined ? lists[column]!.indexOf(seed) : -1;
@@ -186,11 +189,19 @@ export function listedRuns(runs: readonly PlannedRun[]): RunPlan {
   return planRuns({ first: runs, seeds: listedSeeds([]), scenarios: [], inputOf: (_entry, seed) => ({ seed }) });
 }
 
-function keyOf(run: PlannedRun): string {
-  const { scenario, seed, corpusId } = nameOf(run);
-  return runKey(scenario, seed, corpusId);
+export function nameOf(run: PlannedRun): RunName & { readonly origin: Origin } {
+  const { entry, input, name, corpusId, origin = impliedOrigin(run) } = run;
+  return {
+    scenario: entry.scenario.name,
+    seed: name ?? input.seed,
+    origin,
+    ...(corpusId !== undefined && { corpusId }),
+  };
 }
 
-export function nameOf({ entry, input, name, corpusId }: PlannedRun): RunName {
-  return { scenario: entry.scenario.name, seed: name ?? input.seed, ...(corpusId === undefined ? {} : { corpusId }) };
+function impliedOrigin({ entry, input, isCorpus, isAdded }: PlannedRun): Origin {
+  if (isCorpus) return "corpus";
+  if (isAdded) return "added";
+  if (input.aim !== undefined) return "aimed";
+  return runsEpisodes(entry.scenario, input.seed) ? "episodes" : "seed";
 }

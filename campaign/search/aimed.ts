@@ -18,6 +18,11 @@ export function isAimable({ aimsFaults, faults }: Scenario): boolean {
   return aimsFaults === true && faults.intensityPerMille !== 0 && hasKinds;
 }
 
+/** Whether the run at this place of `aimedSeeds` is aimed. */
+export function isAimedAt(index: number): boolean {
+  return index % PERIOD === PERIOD - 1;
+}
+
 /** `<base>/0`, `<base>/1`, `<base>/aimed/0`, `<base>/2` and so on. */
 export function aimedSeeds(base: string, length: number): SeedList {
   const aimed = numberedSeeds(`${base}/aimed/`, 0, Math.floor(length / PERIOD));
@@ -28,7 +33,7 @@ export function aimedSeeds(base: string, length: number): SeedList {
     parts: [plain, aimed],
     at: (index) => {
       const aimedBefore = Math.floor(index / PERIOD);
-      return index % PERIOD === PERIOD - 1 ? aimed.at(aimedBefore) : plain.at(index - aimedBefore);
+      return isAimedAt(index) ? aimed.at(aimedBefore) : plain.at(index - aimedBefore);
     },
     indexOf: (seed) => {
       const [inPlain, inAimed] = [plain.indexOf(seed), aimed.indexOf(seed)];

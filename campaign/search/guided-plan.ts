@@ -82,7 +82,13 @@ export class GuidedPlan implements RunPlan {
     // Each scenario in turn: a campaign that is cut short has seen all of them.
     this.#slots = slots.sort((x, y) => x.place - y.place);
     this.#round = listedRuns(
-      slots.map(({ lane: { entry }, candidate: { name, input } }) => ({ entry, name, input, isCorpus: false })),
+      slots.map(({ lane: { entry }, candidate: { name, input } }) => ({
+        entry,
+        name,
+        input,
+        isCorpus: false,
+        origin: "guided",
+      })),
     );
   }
 }

@@ -10,8 +10,7 @@ import type { Cataloged } from "../catalog.ts";
 import { Novelty } from "../summary/novelty.ts";
 import type { RunLine } from "../store/run-line.ts";
 import { planRuns, type RunPlan, type RunSelection, type Schedule } from "../runs/run-plan.ts";
-import { aimedSeeds, isAimable, PairCoverage } from "./aimed.ts";
-import { isAimedRun } from "./strategy.ts";
+import { aimedSeeds, isAimable, isAimedAt, PairCoverage } from "./aimed.ts";
 
 /** The runs of one scenario, which are numbered from 0 as rows. */
 type Lane = {
@@ -39,11 +38,12 @@ export function scheduleRuns(selection: RunSelection, base: string, mayAim: bool
   const { first, seeds, scenarios, inputOf } = selection;
   const lanes = new Map(scenarios.map((entry) => [entry, emptyLane(mayAim && isAimable(entry.scenario))]));
   const laneOf = (entry: Cataloged): Lane => lanes.get(entry)!;
+  const mixed = aimedSeeds(base, seeds.length);
   const plan = planRuns({
     ...selection,
-    seedsOf: (entry) => (laneOf(entry).isAimed ? aimedSeeds(base, seeds.length) : seeds),
+    seedsOf: (entry) => (laneOf(entry).isAimed ? mixed : seeds),
     inputOf: (entry, seed) => {
-      const isAimed = laneOf(entry).isAimed && isAimedRun(seed.slice(base.length));
+      const isAimed = laneOf(entry).isAimed && isAimedAt(mixed.indexOf(seed));
       return { ...inputOf(entry, seed), ...(isAimed ? { aim: laneOf(entry).hits } : {}) };
     },
   });

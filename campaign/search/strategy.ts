@@ -9,13 +9,3 @@ export const GUIDED_STRATEGIES: readonly GuidedStrategy[] = ["coverage", "portfo
 export function isGuided(strategy: string | undefined): strategy is GuidedStrategy {
   return GUIDED_STRATEGIES.some((name) => name === strategy);
 }
-
-/** `<base>/<strategy>/<round>/<n>` names a run of a guided search, which only its repro can make again. */
-export function isGuidedRun(name: string): boolean {
-  return isGuided(/\/(\w+)\/\d+\/\d+$/.exec(name)?.[1]);
-}
-
-/** `<base>/aimed/<n>` names an aimed run. It depends on earlier runs, so it too needs its repro. */
-export function isAimedRun(name: string): boolean {
-  return /\/aimed\/\d+$/.test(name);
-}

@@ -3,19 +3,19 @@
  * time.
  */
 import * as path from "node:path";
-import { hasSpecification } from "../../run/specification/validation.ts";
 import type { Cataloged } from "../catalog.ts";
 import type { FailureKind } from "../failures/kinds.ts";
 import type { FailureDetails } from "../workers/protocol.ts";
 import { failureRepro, Provenance, readRepro, type ShrinkRecord } from "../failures/repro.ts";
 import { writeWhole } from "../store/store.ts";
 import { StoredFailure } from "../store/stored-failure.ts";
-import { type LaboratoryOptions, RunnerLaboratory } from "./laboratory.ts";
-import { keptFirst, reproduce } from "./recorded.ts";
+import { keptFirst, reproduce, unshrunkText } from "./recorded.ts";
 import { firstFailing, smallInputs } from "./small-runs.ts";
 import { everyPass } from "./passes.ts";
 import { type ShrinkProgress, shrink } from "./shrink.ts";
 import { knownLoopOf } from "../../run/stuck/hangs.ts";
+import type { Executor, LaboratoryOptions } from "../workers/executor.ts";
+import { recordedAs } from "../workers/job.ts";
 
 export type ShrunkFailure = FailureKind & {
   readonly file: string;
@@ -24,7 +24,15 @@ export type ShrunkFailure = FailureKind & {
   readonly details: FailureDetails;
 };
 
+/** What became of the failures of a campaign. */
+export type Shrinking = {
+  readonly shrunk: ShrunkFailure[];
+  /** Why a failure was not shrunk, by the path of its repro. */
+  readonly unshrunk: Map<string | null, string>;
+};
+
 export type FailureLimits = {
+  readonly executor: Executor;
   readonly workers: number;
   readonly budgetMs: number;
   /** The first step of each failure may go on until this much time has passed. Default: `budgetMs`. */
@@ -33,7 +41,6 @@ export type FailureLimits = {
   readonly isProcessorTime?: boolean;
   /** For each failure. */
   readonly attemptsMax?: number;
-  readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((kind: FailureKind, progress: ShrinkProgress) => void) | undefined;
   /** Called for each attempt. */
   readonly onRun?: LaboratoryOptions["onRun"];
@@ -57,21 +64,16 @@ export async function shrinkFailures(
     firstStepsMs = budgetMs,
     isProcessorTime,
     attemptsMax,
-    signal,
+    executor,
     onProgress,
     onRun,
   }: FailureLimits,
-  onShrunk: (failure: ShrunkFailure) => void,
+  results: Shrinking,
 ): Promise<void> {
   const timeout = AbortSignal.timeout(firstStepsMs);
   const provenance = new Provenance();
-  const laboratory = new RunnerLaboratory({
-    workers,
-    use: "any",
-    onRun,
-    signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
-  });
-  const nowMs = (): number => (isProcessorTime ? laboratory.processorMs : performance.now());
+  const laboratory = executor.laboratory({ workers, use: "any", onRun, signals: [timeout] });
+  const nowMs = (): number => (isProcessorTime ? laboratory.processorMs() : performance.now());
   const endMs = nowMs() + budgetMs;
   const firstUntilMs = nowMs() + firstStepsMs;
   try {
@@ -79,11 +81,14 @@ export async function shrinkFailures(
       const entry = entries.find(({ scenario }) => scenario.name === kind.first.scenario);
       if (entry === undefined || kind.first.repro === null) continue;
       const repro = readRepro(kind.first.repro);
-      const isValidating = repro.isValidated === true && hasSpecification(entry.scenario);
-      const as = { scenario: entry.ref, isValidating, ...knownLoopOf(kind.first) };
+      const as = { ...recordedAs(repro, entry), ...knownLoopOf(kind.first) };
       const startMs = nowMs();
       const found = await reproduce(laboratory, as, repro, true);
-      if (found.kind !== "failing") continue;
+      if (found.kind !== "failing") {
+        const reason = timeout.aborted ? "no time was left" : unshrunkText(found, repro.property).replace(/\.$/, "");
+        results.unshrunk.set(kind.first.repro, reason);
+        continue;
+      }
       // What one failure leaves of its share is for those after it.
       const untilMs = nowMs() + (endMs - nowMs()) / (kinds.length - i);
       const limits = {
@@ -105,12 +110,12 @@ export async function shrinkFailures(
       const record = small === null ? own : { ...own, originalSeed: repro.input.seed };
       const file = new StoredFailure(path.dirname(kind.first.repro)).path("shrunk");
       const shrunk = {
-        ...failureRepro(entry.ref, smallest.details, provenance),
+        ...failureRepro(as, smallest.details, provenance),
         sources: repro.sources,
         shrunk: record,
       };
       writeWhole(file, `${JSON.stringify(shrunk, null, 1)}\n`);
-      onShrunk({ ...kind, file, record, details: smallest.details });
+      results.shrunk.push({ ...kind, file, record, details: smallest.details });
     }
   } finally {
     laboratory.close();

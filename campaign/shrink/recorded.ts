@@ -44,3 +44,17 @@ export function keptFirst(signatures: readonly Signature[], kind: string | undef
   const isOwn = (each: Signature): number => Number(describeSignature(each) === kind);
   return signatures.toSorted((x, y) => isOwn(y) - isOwn(x));
 }
+
+/** Why the recorded failure was not shrunk, as a sentence. */
+export function unshrunkText(found: Exclude<Reproduced, { kind: "failing" }>, recorded: string | null): string {
+  switch (found.kind) {
+    case "held":
+      return "the run no longer fails.";
+    case "unknown":
+      return `${found.reason}.`;
+    case "another":
+      return `the run now fails differently (${found.property}, recorded ${recorded ?? "none"}).`;
+    case "diverged":
+      return "the digest differs although code and input are the same: this run is not deterministic.";
+  }
+}

@@ -6,6 +6,7 @@ import type { Signature } from "../failures/signature.ts";
 import { failingIn } from "./candidates.ts";
 import { calledIn, type Failing } from "./failing.ts";
 import type { Laboratory, RunsAs } from "./laboratory.ts";
+import { switchesOf } from "../../run/resolve.ts";
 
 /** A failure with fewer calls is cut at once. */
 const LARGE_CALLS = 150;
@@ -32,7 +33,11 @@ export function smallInputs(scenario: Scenario, failing: Failing): RunInput[] {
     const own = sizes.flatMap(({ name, smaller }) =>
       smaller.length === 0 ? [] : [[name, smaller[i % smaller.length]]],
     );
-    return { seed: `${seed}~small-${i}`, settings: Object.fromEntries([...kept, ...own]) };
+    return {
+      seed: `${seed}~small-${i}`,
+      settings: Object.fromEntries([...kept, ...own]),
+      ...switchesOf(failing.input),
+    };
   });
 }
 

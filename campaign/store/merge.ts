@@ -8,7 +8,7 @@ import { UsageError } from "../../runtime/errors.ts";
 import { Aggregate } from "../summary/aggregate.ts";
 import { readBaselineFile } from "../costs/baseline-file.ts";
 import { TRACES_MAX } from "../failures/traces.ts";
-import type { CampaignReport, Conclusion, StopReason } from "../summary/campaign-report.ts";
+import type { CampaignReport, StopReason } from "../summary/campaign-report.ts";
 import type { ChosenRuns } from "../runs/choose.ts";
 import { IndexSet } from "./index-set.ts";
 import { type RunLine, shownRun } from "./run-line.ts";
@@ -18,6 +18,7 @@ import type { Store } from "./store.ts";
 import { FAILURE_FILES } from "./store-files.ts";
 import { type CampaignConfig, StoredCampaign } from "./stored-campaign.ts";
 import { StoredFailure } from "./stored-failure.ts";
+import type { Conclusion } from "../summary/conclude.ts";
 
 export type Part = { readonly folder: string; readonly campaign: CampaignConfig; readonly shard: Shard };
 

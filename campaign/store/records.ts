@@ -1,7 +1,7 @@
 /** What a campaign keeps of its runs: a line for each, and a folder with the details of the first that did not hold. */
 import { countsOf } from "../../checkers/values.ts";
 import type { RunInput } from "../../run/result.ts";
-import type { Task } from "../workers/crew.ts";
+import type { Task } from "../workers/executor.ts";
 import { FORMAT_VERSIONS } from "./formats.ts";
 import type { Killed, PoolResult } from "../workers/pool.ts";
 import type { FailureDetails } from "../workers/protocol.ts";
@@ -101,7 +101,7 @@ export class Records {
   }
 
   lineOfBug(task: Task, { message, stack }: Extract<PoolResult, { type: "error" }>): RunLine {
-    const reason = `a bug in Seedbed: ${task.job.scenario.name}, ${runLabel({ ...task.run, ...nameOf(task.run) }, String)}: ${message}\n${stack}`;
+    const reason = `a bug in Seedbed: ${task.job.scenario.name}, ${runLabel(nameOf(task.run), String)}: ${message}\n${stack}`;
     return this.lineWithout(task, { name: "internal-error", reason });
   }
 
@@ -120,7 +120,7 @@ export class Records {
       this.#detailsWritten++;
       const { result, verdicts, faultWindows, history } = details;
       const verdict = { format: FORMAT_VERSIONS.verdict, properties: result.properties, verdicts, faultWindows };
-      const repro = failureRepro(job.scenario, details, this.#provenance, this.#bug);
+      const repro = failureRepro(job, details, this.#provenance, this.#bug);
       this.#store?.writeFailure(nameOf(run), {
         [FAILURE_FILES.repro]: `${JSON.stringify(repro, null, 1)}\n`,
         [FAILURE_FILES.history]: history.map((event) => `${JSON.stringify(event)}\n`).join(""),
@@ -150,9 +150,10 @@ export class Records {
   }
 }
 
-function originOf(run: PlannedRun): Pick<RunLine, "isCorpus" | "isAdded" | "corpusId" | "entry"> {
+function originOf(run: PlannedRun): Pick<RunLine, "origin" | "isCorpus" | "isAdded" | "corpusId" | "entry"> {
   const { isCorpus, isAdded, corpusId, entryResult: entry } = run;
   return {
+    origin: nameOf(run).origin,
     isCorpus,
     ...(isAdded && { isAdded }),
     ...(corpusId === undefined ? {} : { corpusId }),

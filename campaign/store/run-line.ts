@@ -17,7 +17,7 @@ import type { FaultCounts, OperationCounts, PropertyResult, RunResult, RunVerdic
 import type { StateVisit } from "../../run/states.ts";
 import type { ValidationResult } from "../../run/specification/validation.ts";
 import { episodesSchema, testedSchema } from "./stored-schemas.ts";
-import { type RunName, runLabel } from "../runs/run-name.ts";
+import { type Origin, originByName, runLabel, type RunName } from "../runs/run-name.ts";
 
 /** The result of one run: a line of results.jsonl. */
 export type RunLine = {
@@ -59,6 +59,8 @@ export type RunLine = {
   readonly node?: string;
   /** The hash of the files of each guest. */
   readonly programs?: { readonly [name: string]: string };
+  /** Why the campaign had this run. Absent before 0.9.0. */
+  readonly origin?: Origin;
   /** The run came from the corpus. Such runs are counted separately. */
   readonly isCorpus: boolean;
   /** The campaign added this seed, because no fault had had an effect in its scenario. */
@@ -176,6 +178,7 @@ const lineSchema = z.looseObject({
     .optional(),
   node: z.string().optional(),
   programs: z.record(z.string(), z.string()).optional(),
+  origin: z.string().optional(),
   isCorpus: z.boolean(),
   isAdded: z.literal(true).optional(),
   corpusId: z.string().optional(),
@@ -195,8 +198,9 @@ const lineSchema = z.looseObject({
 });
 
 /** What tells one run of a campaign from every other. */
-export function runKey(scenario: string, seed: string, corpusId: string | undefined): string {
-  return JSON.stringify([scenario, seed, corpusId ?? null]);
+export function runKey({ scenario, seed, corpusId, origin }: RunName): string {
+  // A seed of the baseline runs again if the campaign has drawn another input for it.
+  return JSON.stringify([scenario, seed, corpusId ?? null, origin === "baseline"]);
 }
 
 export function formatLine(line: unknown): string {
@@ -248,7 +252,7 @@ export function readLines(
   for (const { line, number, end } of eachLine(file, notice)) {
     bytes = end;
     if (!isWanted(line)) continue;
-    const key = runKey(line.scenario, line.seed, line.corpusId);
+    const key = runKey(line);
     const before = seen.get(key);
     if (before !== undefined) throw twice(file, line, number, before);
     seen.set(key, number);
@@ -258,9 +262,9 @@ export function readLines(
 }
 
 /** A run as messages name it; the file may have been edited, and its names may be of any length. */
-export function shownRun({ scenario, seed, corpusId }: RunName): string {
+export function shownRun({ scenario, seed, corpusId, origin }: RunName): string {
   const name = /^[\w.-]{1,80}$/.test(scenario) ? scenario : quoted(scenario);
-  return `${name}, ${runLabel({ seed, isCorpus: corpusId !== undefined }, quoted)}`;
+  return `${name}, ${runLabel({ seed, origin, isCorpus: corpusId !== undefined }, quoted)}`;
 }
 
 export function twice(file: string, line: RunLine, number: number, before: number): UsageError {
@@ -275,5 +279,6 @@ function parseLine(json: string, where: string): RunLine {
   demandVersion("results", value, where);
   demandDocument(lineSchema, value, where, next);
   const { format: _format, ...line } = value as RunLine & { readonly format?: number };
-  return line;
+  const origin = line.origin ?? originByName(line);
+  return { ...line, ...(origin && { origin }) };
 }

@@ -32,10 +32,10 @@ export const COVERAGE_FOLDER = "coverage";
 const SEED_NAME_MAX = 120;
 
 /** Where the campaign in `folder` keeps the files of a failure. */
-export function failureFolderIn(folder: string, { scenario, seed, corpusId }: RunName): string {
+export function failureFolderIn(folder: string, { scenario, seed, corpusId, origin }: RunName): string {
   const corpus = corpusId === undefined ? "" : `@corpus-${corpusId.slice(0, 8)}`;
   const failures = path.join(folder, FAILURES_FOLDER);
-  const name = `${scenario}-${seedName(seed)}${corpus}`;
+  const name = `${scenario}-${seedName(seed)}${corpus}${origin === "baseline" ? "@baseline" : ""}`;
   // Windows refuses some names, and like macOS confuses those that differ only in case.
   const other = path.join(failures, `${name.replaceAll("*", "_")}~${hashOf(name)}`);
   const isRefused = process.platform === "win32" && /\*|\.$/.test(name);

@@ -1,10 +1,9 @@
 /** What a campaign adds up to: the document that `--json` prints, from the lines of its runs. */
 import { Samples } from "../costs/samples.ts";
 import { distinctWarnings } from "../../run/warnings.ts";
-import { episodeNumber } from "../../run/episodes/episodes.ts";
 import type { FaultCounts } from "../../run/result.ts";
 import { quoted } from "../../runtime/errors.ts";
-import { FaultEvidence, isCoveringRun } from "../runs/added-seeds.ts";
+import { FaultEvidence } from "../runs/added-seeds.ts";
 import { type AimedReport, PairCoverage } from "../search/aimed.ts";
 import type { Account } from "../../run/service.ts";
 import { episodesOf, type EpisodesReport } from "./episodes.ts";
@@ -23,7 +22,7 @@ import { compareSeeds } from "../runs/seed-order.ts";
 import { Tally } from "./tally.ts";
 import { type NeverReport, type TestedReport, TestedSum, type UntestedReport } from "./tested.ts";
 import { RepeatedError } from "../failures/repeated-error.ts";
-import { runLabel } from "../runs/run-name.ts";
+import { type Origin, referenceTo, runLabel } from "../runs/run-name.ts";
 import { NOTE } from "../../run/verdict/denials.ts";
 
 export type FailureReport = {
@@ -39,6 +38,8 @@ export type FailureReport = {
   readonly repro: string | null;
   /** The run came from the corpus. */
   readonly isCorpus?: true;
+  /** Absent for a seed, and for an entry of the corpus. */
+  readonly origin?: Origin;
 };
 
 /** Runs that are unknown for the same reason, apart from numbers in its text. */
@@ -53,6 +54,8 @@ export type UnknownReport = {
   readonly seed: string;
   /** That run came from the corpus. */
   readonly isCorpus?: true;
+  /** Absent for a seed, and for an entry of the corpus. */
+  readonly origin?: Origin;
   readonly repro: string | null;
 };
 
@@ -228,7 +231,7 @@ export class Aggregate {
     this.#sums.set(line.scenario, sum);
     if (line.isCorpus) sum.corpusRuns++;
     else sum.lines++;
-    if (isCoveringRun(line)) sum.coveringRuns++;
+    if (line.origin === "covering") sum.coveringRuns++;
     sum[isKnown(line) ? "known" : line.verdict]++;
     this.kinds.add(line);
     this.samples.add(line);
@@ -257,7 +260,7 @@ export class Aggregate {
     sum.tested.add(line);
     sum.faultEvidence.add(line);
     sum.repeatedError.add(line);
-    if (line.episodes !== undefined || episodeNumber(line.seed) !== null) sum.ofEpisodes.push(line);
+    if (line.episodes !== undefined || line.origin === "episodes") sum.ofEpisodes.push(line);
     if (line.verdict !== "held" && !isKnown(line)) addFailure(sum, line);
   }
 
@@ -326,7 +329,7 @@ export class Aggregate {
   failureKinds(): FailureKindReport[] {
     const all = this.kinds.list();
     return all.map(({ kind, formerKinds, first, runs, corpusRuns, known }) => {
-      const { scenario, seed, isCorpus, repro, properties, signature } = first;
+      const { scenario, repro, properties, signature } = first;
       const found = properties.find(({ name, verdict }) => verdict === "invalid" && isKindOf(kind, name));
       const { property, reason } = failureOf(found === undefined ? first : { ...first, properties: [found] });
       const counts = { count: runs, corpusCount: corpusRuns, share: runs / this.done(scenario) };
@@ -343,8 +346,7 @@ export class Aggregate {
         ...(formerKinds && { formerKinds }),
         property,
         ...counts,
-        seed,
-        ...(isCorpus && { isCorpus }),
+        ...referenceTo(first),
         reason,
         repro,
         ...state,
@@ -439,16 +441,15 @@ function addUnknown(unknowns: Map<string, UnknownReport>, line: RunLine): void {
   const before = unknowns.get(key);
   // Lines come in any order: the first seed by number keeps the report the same for any number of workers.
   const isFirst = before === undefined || (compareSeeds(line.seed, before.seed) || (line.isCorpus ? 1 : -1)) < 0;
-  const { seed, isCorpus, repro } = isFirst ? line : before;
+  const first = isFirst ? line : before;
   const wallMs = (before?.wallMs ?? 0) + line.wallMs;
   unknowns.set(key, {
     property,
     reason: isFirst ? reason : before.reason,
     runs: (before?.runs ?? 0) + 1,
     wallMs,
-    seed,
-    ...(isCorpus && { isCorpus }),
-    repro,
+    ...referenceTo(first),
+    repro: first.repro,
   });
 }
 
@@ -460,7 +461,7 @@ function failureOf(line: RunLine): FailureReport {
   const property = decided.find((name) => open.some((kind) => isKindOf(kind, name))) ?? decided[0] ?? "unknown";
   const reason = line.properties.map(({ name, reason: why }) => `${name}: ${why}`).join("\n") || (line.reason ?? "");
   return {
-    seed: line.seed,
+    ...referenceTo(line),
     property,
     ...(line.signature === undefined ? {} : { signature: line.signature }),
     ...(line.kinds === undefined ? {} : { kinds: line.kinds }),
@@ -468,7 +469,6 @@ function failureOf(line: RunLine): FailureReport {
     digest: line.digest,
     wallMs: line.wallMs,
     repro: line.repro,
-    ...(line.isCorpus ? { isCorpus: true as const } : {}),
   };
 }
 

@@ -1,7 +1,7 @@
 /** Compares a campaign with an earlier one: which kinds of failure are new or gone, and which marks were lost. */
 import * as fs from "node:fs";
 import { type BaselineFile, RUN_FLAGS, readBaselineFile } from "../costs/baseline-file.ts";
-import type { CampaignReport } from "./campaign-report.ts";
+import type { AbsentKind, CampaignReport } from "./campaign-report.ts";
 import type { FailureKindReport } from "../failures/kinds.ts";
 import { type EarlierReport, type Share, shareIn, withHigherShares } from "../corpus/known-shares.ts";
 import { StoredCampaign, type StoredFlags } from "../store/stored-campaign.ts";
@@ -15,29 +15,6 @@ export type Baseline = {
   readonly file?: BaselineFile;
   /** How many runs of the baseline reached a mark. The report only counts how often they did. */
   readonly runsWith?: (scenario: string, mark: string) => number;
-};
-
-/** A kind of the baseline that this campaign does not have. */
-export type AbsentKind = {
-  readonly scenario: string;
-  readonly kind: string;
-  /** In how many runs of the baseline it occurred. */
-  readonly count: number;
-  /** "not seen": its absence may be chance. "not run": this campaign does not have its scenario. */
-  readonly status: "gone" | "not seen" | "not run";
-  /** How many runs without it make it gone. Absent if no number would: only the corpus had it, or the flags differ. */
-  readonly runsNeeded?: number;
-};
-
-export type BaselineReport = {
-  readonly folder: string;
-  /** The flags that change the runs, and that the two campaigns do not share. */
-  readonly otherFlags: readonly string[];
-  /** An earlier release wrote the baseline, which has only signatures. They separate fewer causes than kinds. */
-  readonly isBySignature: boolean;
-  readonly absentKinds: readonly AbsentKind[];
-  /** The marks that the baseline reached `count` times, and whose absence from this campaign is hardly chance. */
-  readonly lostMarks: readonly { readonly scenario: string; readonly mark: string; readonly count: number }[];
 };
 
 /** The accepted chance of calling a kind gone although its rate has not changed. */

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { EXIT } from "../../runtime/errors.ts";
 import { Aggregate } from "./aggregate.ts";
-import { type Conclusion, conclude } from "./campaign-report.ts";
 import type { Cataloged } from "../catalog.ts";
 import type { RunLine } from "../store/run-line.ts";
 import { numberedSeeds, type PlannedRun, planRuns } from "../runs/run-plan.ts";
+import { conclude, type Conclusion } from "./conclude.ts";
 
 const entry = (name: string): Cataloged => ({ ref: { name, file: null }, scenario: { name } as Cataloged["scenario"] });
 const [a, b] = [entry("a"), entry("b")];

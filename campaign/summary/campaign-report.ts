@@ -1,23 +1,10 @@
-/** What a campaign came to: its document and its exit code. */
-import { assertInvariant } from "../../sim/invariant.ts";
-import { EXIT, exitOfVerdict, worstExit } from "../../runtime/errors.ts";
-import { toolVersion } from "../../runtime/version.ts";
-import type { Aggregate, CampaignTotals, ScenarioReport } from "./aggregate.ts";
-import type { BaselineReport } from "./baseline.ts";
-import type { CostReport } from "../costs/conclude.ts";
+import type { CampaignTotals, ScenarioReport } from "./aggregate.ts";
 import type { ControlFinding } from "../failures/control-findings.ts";
-import { type CorpusReport, corpusReport, outdatedKnown, uncheckedEntries } from "../corpus/report.ts";
+import type { CorpusReport } from "../corpus/report.ts";
 import type { CodeCoverage } from "../coverage/summary.ts";
-import { type EpisodesReport, episodesLeftOut, episodesPlanned } from "./episodes.ts";
-import { FORMAT_VERSIONS } from "../store/formats.ts";
 import type { FailureKindReport } from "../failures/kinds.ts";
 import type { Unreached } from "./reachability.ts";
-import { gapsOf } from "./gaps.ts";
-import { nameOf, type PlannedRun, type RunPlan } from "../runs/run-plan.ts";
-import { shownRun } from "../store/run-line.ts";
-import type { Task } from "../workers/crew.ts";
-import type { Killed } from "../workers/pool.ts";
-import { type Share, withHigherShares } from "../corpus/known-shares.ts";
+import type { CostReport } from "../costs/cost-report.ts";
 
 /** The result of a campaign, as stored in report.json. */
 export type CampaignReport = {
@@ -86,156 +73,25 @@ export type LeftOut = {
   readonly defaultSeeds?: number | undefined;
 };
 
-export type Conclusion = {
-  readonly base: string | null;
-  readonly seedsText: string;
-  readonly workers: number;
-  /** The seeds were asked for one by one. */
-  readonly isExact?: boolean | undefined;
-  /** Of each scenario one run was promised, and no more. */
-  readonly isEndless?: boolean | undefined;
-  readonly isPlanGiven?: boolean | undefined;
-  readonly earlierEpisodes?: EpisodesReport | undefined;
-  readonly leftOut?: LeftOut | undefined;
-  /** The entries of the corpus in all shards. */
-  readonly corpus?: readonly PlannedRun[];
-  readonly timeLimitMs?: number | undefined;
-  readonly plan: RunPlan;
-  readonly aggregate: Aggregate;
-  readonly stopReason: StopReason | null;
-  readonly setAside?: readonly (Task & { readonly killed: Killed })[];
-  readonly lacksShards?: boolean;
-  readonly hasMonitors?: boolean;
-  readonly hasDesignRules?: boolean;
-  readonly validation?: unknown;
-  /** The tool itself failed in a run. */
-  readonly hasBug: boolean;
-  readonly wallMs: number;
-  readonly residentBytesPeak: number;
+/** A kind of the baseline that this campaign does not have. */
+export type AbsentKind = {
+  readonly scenario: string;
+  readonly kind: string;
+  /** In how many runs of the baseline it occurred. */
+  readonly count: number;
+  /** "not seen": its absence may be chance. "not run": this campaign does not have its scenario. */
+  readonly status: "gone" | "not seen" | "not run";
+  /** How many runs without it make it gone. Absent if no number would: only the corpus had it, or the flags differ. */
+  readonly runsNeeded?: number;
 };
 
-export function conclude(conclusion: Conclusion): { report: CampaignReport; exitCode: number } {
-  const { plan, aggregate, isEndless = false } = conclusion;
-  const notRun = new Map<string, number>();
-  for (const [name, planned] of plan.counts) {
-    const done = aggregate.done(name) - aggregate.addedRuns(name);
-    notRun.set(name, Math.max(0, (isEndless ? 1 : planned) - done));
-  }
-  const missing = [...notRun.values()].reduce((sum, count) => sum + count, 0);
-  const scenarios = aggregate
-    .scenarios(notRun, (name) => episodesPlanned(plan, name))
-    .map((each) => withAccount(withoutAdvice(each, plan), conclusion))
-    .map((each) => ({ ...each, gaps: gapsOf(each, conclusion) }));
-  const stopReason = conclusion.stopReason ?? (scenarios.some((each) => each.hasRepeatedError) ? "failures" : null);
-  const totals = aggregate.totals(conclusion.wallMs, missing);
-  const { determinism } = aggregate;
-  const unreached = aggregate.reachability.missed();
-  const isInterrupted = stopReason === "interrupted";
-  const objections =
-    totals.failed > 0 || isInterrupted
-      ? []
-      : scenarios.flatMap((each) => [...episodesLeftOut(plan, each), ...(each.account?.objections ?? [])]);
-  const { corpus: skipped, orphans = [], moved = [], aimed = [], defaultSeeds } = conclusion.leftOut ?? {};
-  const inOtherShards = (conclusion.corpus?.length ?? 0) - plan.corpusLength;
-  // Without its monitors or its specification, an entry may only look fixed, or its property gone.
-  const hasAllMonitors = conclusion.hasMonitors !== false && conclusion.hasDesignRules !== false;
-  const checksAll = hasAllMonitors && conclusion.validation !== "none";
-  const corpus = {
-    ...corpusReport(aggregate.corpusLines, skipped, hasAllMonitors ? conclusion.corpus : []),
-    ...(inOtherShards > 0 && { inOtherShards }),
-    ...(moved.length > 0 && { moved }),
-  };
-  const outdated = [...uncheckedEntries(corpus), ...(checksAll ? outdatedKnown(corpus) : [])];
-  const gaps = scenarios.flatMap(({ gaps }) => gaps.flatMap(({ text, isUnknown }) => (isUnknown ? text : [])));
-  const vacuous = [...gaps, ...objections, ...entriesNotRun(conclusion), ...outdated, ...orphans];
-  const isEarly = defaultSeeds !== undefined && conclusion.timeLimitMs !== undefined && stopReason === null;
-  const isUnsound = determinism.differed > 0 || conclusion.hasBug;
-  const setAside = (conclusion.setAside ?? []).map(({ run, killed }) => `${shownRun(nameOf(run))} (${killed.reason})`);
-  const isUnknown =
-    isUnsound ||
-    totals.unknown + setAside.length > 0 ||
-    vacuous.length > 0 ||
-    isPromiseOpen(conclusion, missing, scenarios);
-  const verdict = totals.failed > 0 ? "failed" : isUnknown ? "unknown" : "held";
-  const report: CampaignReport = {
-    tool: "seedbed",
-    version: toolVersion(),
-    format: FORMAT_VERSIONS.report,
-    verdict,
-    base: conclusion.base,
-    seeds: conclusion.seedsText,
-    workers: conclusion.workers,
-    determinism: { checked: determinism.checked, differed: determinism.differed },
-    sometimesMissed: [...new Set(unreached.map(({ name }) => name))],
-    unreached,
-    newPerRun: aggregate.newPerRun(),
-    ...(vacuous.length === 0 ? {} : { vacuous }),
-    ...((missing > 0 || isEndless) && stopReason !== null ? { stopped: stopReason } : {}),
-    ...(isInterrupted ? { interrupted: true as const } : {}),
-    ...(setAside.length > 0 && { setAside }),
-    failureKinds: aggregate.failureKinds(),
-    corpus,
-    ...(aimed.length === 0 ? {} : { aimedSkipped: aimed }),
-    ...(isEarly ? { endedByDefaultSeeds: defaultSeeds } : {}),
-    scenarios,
-    totals,
-    residentMbPeak: Math.round(conclusion.residentBytesPeak / 1048576),
-  };
-  const codes: number[] = [exitOfVerdict(verdict)];
-  if (isInterrupted) codes.push(EXIT.interrupted);
-  if (conclusion.hasBug) codes.push(EXIT.internal);
-  if (corpus.refused.length > 0) codes.push(EXIT.usage);
-  if (determinism.differed > 0) codes.push(EXIT.nondeterminism);
-  if (scenarios.every(({ runs, corpusRuns }) => runs + corpusRuns === 0) && !isInterrupted)
-    codes.push(EXIT.nothingMatched);
-  const marked = withHigherShares(report, "shareAtKeep", (kind) => shareAtKeep(conclusion, kind));
-  const exitCode = worstExit(codes);
-  const isPass = totals.failed + totals.unknown + determinism.differed === 0 && !isInterrupted;
-  assertInvariant(exitCode !== EXIT.held || isPass, "a campaign passes only if no run failed, was unknown or differed");
-  return { report: marked, exitCode };
-}
-
-/** The highest one, if several entries have the kind. */
-function shareAtKeep({ corpus = [] }: Conclusion, row: FailureKindReport): Share | undefined {
-  // The share of one former name among several is not comparable.
-  const names = [row.kind, ...(row.formerKinds?.length === 1 ? row.formerKinds : [])];
-  const shares = corpus.flatMap(({ kept }) =>
-    kept?.scenario === row.scenario ? names.flatMap((name) => kept.kept?.shares?.[name] ?? []) : [],
-  );
-  return shares.sort((x, y) => y.count / y.runs - x.count / x.runs)[0];
-}
-
-function entriesNotRun({ plan, aggregate, stopReason, lacksShards }: Conclusion): string[] {
-  const count = plan.corpusLength - aggregate.corpusLines.length;
-  if (count <= 0 || !(lacksShards || stopReason === "time")) return [];
-  const why = lacksShards ? "a shard is missing" : "the time limit came first";
-  return [`${count === 1 ? "1 entry" : `${count} entries`} of the corpus did not run: ${why}`];
-}
-
-/** What never happened is advice to the author of a scenario, and a user cannot follow it for a built-in one. */
-function withoutAdvice(report: ScenarioReport, { entries }: RunPlan): ScenarioReport {
-  const { never, ...rest } = report;
-  const isBuiltIn = entries?.some(({ ref }) => ref.name === report.name && ref.file === null) === true;
-  return isBuiltIn && never?.monitors === undefined ? rest : report;
-}
-
-function withAccount(report: ScenarioReport, { plan, earlierEpisodes }: Conclusion): ScenarioReport {
-  const { service } = plan.entries?.find(({ scenario }) => scenario.name === report.name)?.scenario ?? {};
-  if (service?.verdictOf === undefined || report.runs + report.corpusRuns === 0) return report;
-  const account = service.verdictOf({
-    episodes: earlierEpisodes ?? report.episodes,
-    plansAllEpisodes:
-      earlierEpisodes !== undefined || episodesPlanned(plan, report.name) === (service.episodes?.count ?? 0),
-    hasRandomRuns: report.runs > (report.episodes?.runs ?? 0),
-  });
-  return account.routes.length === 0 && !account.objections?.length ? report : { ...report, account };
-}
-
-/**
- * Whether something that was asked for by name was never looked at: a seed, a repro of the corpus, a whole scenario.
- */
-function isPromiseOpen({ plan, isExact }: Conclusion, missing: number, scenarios: readonly ScenarioReport[]): boolean {
-  if (missing > 0 && isExact === true) return true;
-  if (scenarios.reduce((sum, { corpusRuns }) => sum + corpusRuns, 0) < plan.corpusLength) return true;
-  return scenarios.some(({ runs, notRun }) => runs === 0 && notRun > 0);
-}
+export type BaselineReport = {
+  readonly folder: string;
+  /** The flags that change the runs, and that the two campaigns do not share. */
+  readonly otherFlags: readonly string[];
+  /** An earlier release wrote the baseline, which has only signatures. They separate fewer causes than kinds. */
+  readonly isBySignature: boolean;
+  readonly absentKinds: readonly AbsentKind[];
+  /** The marks that the baseline reached `count` times, and whose absence from this campaign is hardly chance. */
+  readonly lostMarks: readonly { readonly scenario: string; readonly mark: string; readonly count: number }[];
+};

@@ -9,8 +9,8 @@ import { guest } from "../../runtime/guests/guest.ts";
 import { keyValue, replicas } from "../../workloads/index.ts";
 import { numberedSeeds, planRuns } from "../runs/run-plan.ts";
 import { Aggregate } from "./aggregate.ts";
-import { conclude } from "./campaign-report.ts";
 import { compose } from "../../run/compose/compose.ts";
+import { conclude } from "./conclude.ts";
 
 const steps = (...names) => names.map((f) => ({ process: 0, afterUs: 300_000, f, value: f === "add" ? 0 : null }));
 const answering = (outcome) => () => ({ invoke: async ({ f }) => (f === "cas" ? outcome : { type: "ok", value: 0 }) });

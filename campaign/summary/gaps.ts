@@ -16,12 +16,12 @@ import { UNCONFIRMED_PROPERTY } from "../corpus/known-failures.ts";
 import { isKnown } from "../failures/kinds.ts";
 import { ADDED_SEEDS_MAX } from "../runs/added-seeds.ts";
 import type { Gap, ScenarioReport } from "./aggregate.ts";
-import type { Conclusion } from "./campaign-report.ts";
 import type { NeverReport, TestedReport } from "./tested.ts";
 import { undrawnValues } from "./undrawn.ts";
-import { runLabel } from "../runs/run-name.ts";
+import { runLabel, type RunOrigin } from "../runs/run-name.ts";
 import { isWarnedOf, kindWarnings } from "../../run/obstacles.ts";
 import { ACTION_ROW } from "../../run/actions/actions.ts";
+import type { Conclusion } from "./conclude.ts";
 
 type Account = ScenarioReport & {
   readonly tested: TestedReport;
@@ -161,9 +161,9 @@ function rareError({ name, failed, tested, minds }: Account): Gap[] {
   return rare === undefined || failed > 0 ? [] : [note(thrownText(name, rare, "in runs with faults") + more)];
 }
 
-function thrownText(name: string, { f, error, times, seed }: TestedReport["errors"][number], when: string): string {
+function thrownText(name: string, { f, error, times, ...run }: TestedReport["errors"][number], when: string): string {
   const often = times === 1 ? "once" : `${times} times`;
-  return `${quoted(f)} of ${name} threw this error ${often} ${when} (${runLabel({ seed }, quoted)}: ${error})`;
+  return `${quoted(f)} of ${name} threw this error ${often} ${when} (${runLabel(run, quoted)}: ${error})`;
 }
 
 /** If they are few, the aggregate has counted them as held, with their reasons. */
@@ -235,8 +235,8 @@ export function belowFloors({ name, runs, tested, untested, failedWrites }: Scen
   return [grave(`no write succeeded in any run of ${name} (${failedWrites} invoked${cause})`)];
 }
 
-function causeOf({ error, seed }: OperationRow): string {
-  return error === undefined ? "" : `; ${runLabel({ seed: seed! }, quoted)}: ${error}`;
+function causeOf({ error, seed, origin }: OperationRow & RunOrigin): string {
+  return error === undefined ? "" : `; ${runLabel({ seed: seed!, origin }, quoted)}: ${error}`;
 }
 
 function idleFaults(report: ScenarioReport, { plan, aggregate, isPlanGiven }: Conclusion): Gap[] {

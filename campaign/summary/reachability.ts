@@ -1,7 +1,7 @@
 /** Reachability properties (`host.sometimes`, `host.reachable`) over all runs: where the campaign is blind. */
 import type { RunLine } from "../store/run-line.ts";
 import { compareSeeds } from "../runs/seed-order.ts";
-import type { RunOrigin } from "../runs/run-name.ts";
+import { type Origin, referenceTo, type RunOrigin } from "../runs/run-name.ts";
 
 /** A property that no run has reached, and where to begin to look. */
 export type Unreached = {
@@ -12,6 +12,8 @@ export type Unreached = {
   readonly seed: string;
   /** That run came from the corpus. */
   readonly isCorpus?: true;
+  /** Absent for a seed, and for an entry of the corpus. */
+  readonly origin?: Origin;
   readonly distance?: number;
 };
 
@@ -21,10 +23,9 @@ export class Reachability {
 
   add({
     scenario,
-    seed,
-    isCorpus,
     sometimes,
     distances = {},
+    ...run
   }: Pick<RunLine, "scenario" | "seed" | "sometimes" | "distances"> & RunOrigin): void {
     for (const [name, isTrue] of Object.entries(sometimes)) {
       if (isTrue) this.#reached.add(name);
@@ -36,8 +37,7 @@ export class Reachability {
         name,
         scenario,
         runs: 0,
-        seed,
-        ...(isCorpus && { isCorpus }),
+        ...referenceTo(run),
         ...(Object.hasOwn(distances, name) ? { distance: distances[name]! } : {}),
       };
       const nearest = before === undefined || isNearer(own, before) ? own : before;

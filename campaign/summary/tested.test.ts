@@ -67,7 +67,8 @@ async function loopLines({ fromUs, wipeUs, runs, isVerbose = false }) {
     { seed: "1", settings: { hasFaults: false, healing: "all", chaosUs: 5_000_000 } },
   );
   const sum = new TestedSum();
-  for (const seed of ["a/aimed/0", "b/10", "b/9"]) sum.add({ ...result, seed, isCorpus: false });
+  sum.add({ ...result, seed: "a/aimed/0", origin: "aimed", isCorpus: false });
+  for (const seed of ["b/10", "b/9"]) sum.add({ ...result, seed, isCorpus: false });
   return untestedLines([{ name: "crashing", runs, ...sum.report() }], isVerbose).filter((line) => line.includes("db"));
 }
 

@@ -3,12 +3,13 @@ import { compareText } from "../../checkers/values.ts";
 import type { Counts, Tested } from "../../run/result.ts";
 import { errorKey } from "../../run/verdict/tested.ts";
 import { compareSeeds } from "../runs/seed-order.ts";
-import { isAimedRun } from "../search/strategy.ts";
 import type { RunLine } from "../store/run-line.ts";
 import type { ScenarioReport } from "./aggregate.ts";
+import { isSeed, type Origin, referenceTo } from "../runs/run-name.ts";
 
-type Example = Tested["errors"][number] & { readonly seed: string };
-type LoopExample = { readonly seed: string; readonly error: string };
+type Reference = { readonly seed: string; readonly origin?: Origin };
+type Example = Tested["errors"][number] & Reference;
+type LoopExample = Reference & { readonly error: string };
 
 /** The account of a scenario: the sums over its seeds. Each error has the first seed that shows it. */
 export type TestedReport = Omit<Tested, "errors" | "errorsWithFaults" | "openCalls" | "openCallsWithFaults"> & {
@@ -60,28 +61,29 @@ export class TestedSum {
   /** By operation: the error of the run in which it threw most often outside faults. */
   readonly #failures: Examples = new Map();
 
-  add({ tested, untested, happened = {}, restarts, failedWrites, seed, isCorpus }: RunLine): void {
+  add({ tested, untested, happened = {}, restarts, failedWrites, seed, origin, isCorpus }: RunLine): void {
     const { monitors, channels, notes, connectionBroke, clientWasHit, leftOut, inapplicable = [] } = happened;
     const omitted = leftOut && { leftOut, notTested: [...leftOut, ...inapplicable], totals: { withLeftOut: 1 } };
     // An entry of the corpus is shrunk to what one failure needed, so what it leaves out is no gap.
     const faults = { connectionBroke, clientWasHit };
     addTo(this.#sums, { restarts, monitors, channels, notes, faults, ...omitted }, { skipsZero: isCorpus });
     if (isCorpus) return;
+    const run = referenceTo({ seed, origin });
     const { errors = [], errorsWithFaults = [], openCalls = [], openCallsWithFaults = [], ...counts } = tested ?? {};
     // A thin run is no evidence of a write.
     const mayHaveWritten = failedWrites === undefined && tested?.thinRuns !== 1;
     const totals = { failedWrites, mayHaveWritten, little: untested !== undefined, strict: untested?.isStrict };
     addTo(this.#sums, { tested: tested && counts, reasons: untested?.reasons, totals });
-    for (const each of errors) addExample(this.#errors, errorKey(each), { ...each, seed });
-    for (const each of errorsWithFaults) addExample(this.#errorsWithFaults, errorKey(each), { ...each, seed });
-    for (const each of openCalls) addExample(this.#openCalls, each.f, { ...each, seed });
-    for (const each of openCallsWithFaults) addExample(this.#openCallsWithFaults, each.f, { ...each, seed });
+    for (const each of errors) addExample(this.#errors, errorKey(each), { ...each, ...run });
+    for (const each of errorsWithFaults) addExample(this.#errorsWithFaults, errorKey(each), { ...each, ...run });
+    for (const each of openCalls) addExample(this.#openCalls, each.f, { ...each, ...run });
+    for (const each of openCallsWithFaults) addExample(this.#openCallsWithFaults, each.f, { ...each, ...run });
     for (const [reason, error] of Object.entries(untested?.errors ?? {}))
-      addExample(this.#loops, reason, { f: reason, error, times: 1, seed });
+      addExample(this.#loops, reason, { f: reason, error, times: 1, ...run });
     for (const [f, { error, threw, duringFaults }] of Object.entries(tested?.operations ?? {})) {
       const [times, before] = [threw && Math.max(1, threw - duringFaults), this.#failures.get(f)];
-      const isBetter = !before || (before.times - times || compareExamples(seed, before.seed)) < 0;
-      if (error !== undefined && isBetter) this.#failures.set(f, { f, error, times, seed });
+      const isBetter = !before || (before.times - times || compareExamples(run, before)) < 0;
+      if (error !== undefined && isBetter) this.#failures.set(f, { f, error, times, ...run });
     }
   }
 
@@ -95,7 +97,7 @@ export class TestedSum {
 
   report(): Pick<ScenarioReport, "tested" | "untested" | "failedWrites" | "restarts" | "never"> {
     const { little, strict, failedWrites, mayHaveWritten } = this.#counts("totals");
-    const loops = ranked(this.#loops).map(({ f, seed, error }) => [f, { seed, error }]);
+    const loops = ranked(this.#loops).map((each) => [each.f, { ...referenceTo(each), error: each.error }]);
     const examples = loops.length > 0 && { examples: Object.fromEntries(loops) };
     const [reasons, never] = [mostFirst(this.#counts("reasons")), this.#never()];
     return {
@@ -109,8 +111,8 @@ export class TestedSum {
 
   #tested(): TestedReport {
     const sums = this.#counts<TestedReport>("tested");
-    for (const { f, error, seed } of this.#failures.values())
-      if (sums.operations[f]!.succeeded === 0 || sums.writes === 0) Object.assign(sums.operations[f]!, { error, seed });
+    for (const { f, times: _, ...example } of this.#failures.values())
+      if (sums.operations[f]!.succeeded === 0 || sums.writes === 0) Object.assign(sums.operations[f]!, example);
     const errors = ranked(this.#errors).slice(0, ERRORS_MAX);
     const errorsWithFaults = ranked(this.#errorsWithFaults).reverse().slice(0, ERRORS_MAX);
     const open = { openCalls: ranked(this.#openCalls), openCallsWithFaults: ranked(this.#openCallsWithFaults) };
@@ -153,13 +155,13 @@ function plain(sums: Sums): object {
 
 function addExample(examples: Examples, key: string, example: Example): void {
   const before = examples.get(key);
-  const better = before === undefined || compareExamples(example.seed, before.seed) < 0 ? example : before;
+  const better = before === undefined || compareExamples(example, before) < 0 ? example : before;
   examples.set(key, { ...better, times: example.times + (before?.times ?? 0) });
 }
 
-/** Aimed runs come last, as `--seed` refuses them. */
-function compareExamples(seed: string, other: string): number {
-  return Number(isAimedRun(seed)) - Number(isAimedRun(other)) || compareSeeds(seed, other);
+/** Seeds come first, because `--seed` repeats them. */
+function compareExamples(run: Reference, other: Reference): number {
+  return Number(isSeed(other)) - Number(isSeed(run)) || compareSeeds(run.seed, other.seed);
 }
 
 /** The most frequent first. */

@@ -2,7 +2,7 @@
 import type { Scenario } from "../../run/scenario.ts";
 import { coveredSettings } from "../../run/settings.ts";
 import type { Gap, ScenarioReport } from "./aggregate.ts";
-import type { Conclusion } from "./campaign-report.ts";
+import type { Conclusion } from "./conclude.ts";
 
 export function undrawnValues(report: ScenarioReport, { leftOut }: Conclusion, scenario?: Scenario): Gap[] {
   const drawn = report.tested?.values;

@@ -6,7 +6,7 @@ import { hasHung } from "../../run/stuck/hangs.ts";
 import type { ConductedOptions } from "../campaign-options.ts";
 import { nameOf } from "../runs/run-plan.ts";
 import { shownRun } from "../store/run-line.ts";
-import type { Crew, Task } from "./crew.ts";
+import type { Executor, Task } from "./executor.ts";
 import type { Killed, PoolResult } from "./pool.ts";
 
 /** So many runs wait to be repeated before that is done in the midst of a campaign. */
@@ -15,7 +15,7 @@ const WAITING_MAX = 1_000;
 type KilledRun = Task & { readonly killed: Killed };
 
 type Parts = Pick<ConductedOptions, "onEvent" | "measurement" | "elsewhere"> & {
-  readonly crew: Crew;
+  readonly executor: Executor;
   /** Why no further repeat may begin, or null. */
   readonly refusal: () => string | null;
   readonly onResult: (task: Task, result: PoolResult) => void;
@@ -40,13 +40,13 @@ export class KilledRuns {
 
   /** A repeat leaves the other workers idle, so it comes at once only if the user or the corpus's search waits for it. */
   add(run: KilledRun): void {
-    const { crew, elsewhere, onEvent, refusal } = this.#parts;
+    const { executor, elsewhere, onEvent, refusal } = this.#parts;
     this.#first ??= run;
     const isSoon = run === this.#first || run.run.isCorpus || (maybeLoops(run.killed) && !this.#hasFoundLoop);
     const next = refusal() === null ? `; it is repeated alone ${isSoon ? "now" : "after the other runs"}` : "";
     onEvent?.({ type: "notice", message: `${shownRun(nameOf(run.run))}: ${run.killed.reason}${next}` });
     this.waiting.add(run);
-    if (isSoon && elsewhere === undefined) crew.pauseFor(() => this.#repeat(run));
+    if (isSoon && elsewhere === undefined) executor.pauseFor(() => this.#repeat(run));
     else this.#isDue ||= isSoon;
   }
 
@@ -56,7 +56,7 @@ export class KilledRuns {
   }
 
   async #repeat(run: KilledRun): Promise<void> {
-    const { crew, measurement, refusal, onResult } = this.#parts;
+    const { executor, measurement, refusal, onResult } = this.#parts;
     const take = (result: PoolResult, how: string): void => {
       this.waiting.delete(run);
       this.#hasFoundLoop ||= result.type === "done" && hasHung(result.summary);
@@ -66,7 +66,7 @@ export class KilledRuns {
     if (refused !== null) return take({ ...run.killed, type: "killed", id: run.job.id }, refused);
     const loop = maybeLoops(run.killed) ? "likely" : run === this.#first ? "first" : "possible";
     const alone = { workers: 1, measurement, loop } as const;
-    await crew.runRounds(alone, [[run]], (_, result) => take(result, "twice, the second time alone"));
+    await executor.runRounds(alone, [[run]], (_, result) => take(result, "twice, the second time alone"));
   }
 }
 

@@ -11,6 +11,7 @@ import { RUN_MS_MAX, RunClock } from "./run-clock.ts";
 import { releaseRunner, startRunner, type Use } from "./runner-process.ts";
 import type { Killed, RunnerLimits, WatchedRunner } from "./runner-limits.ts";
 import { enforceLimits, killedOf, noteDeath } from "./runner-limits.ts";
+import { familyOf } from "./job.ts";
 
 export type { Killed, KillReason } from "./runner-limits.ts";
 
@@ -20,9 +21,9 @@ export type PoolResult =
 
 export type PoolOptions = RunnerLimits & {
   readonly workers: number;
-  /** A run that takes longer is killed, milliseconds of wall time. Default: its scenario's limit, or 30 s. */
+  /** A run that takes longer is killed, milliseconds of wall time. Default: its job's or its scenario's limit. */
   readonly runMsMax?: number | undefined;
-  readonly execPath?: string;
+  readonly execPath?: string | undefined;
   /** See SpawnOptions. Default false. */
   readonly isLongLived?: boolean;
   /** The first so many runs go to runners that start quickly, which long-lived ones then replace. Default 0. */
@@ -30,7 +31,7 @@ export type PoolOptions = RunnerLimits & {
   /** Within a campaign, its runners come from and go to other pools of this use. Default: they are its own. */
   readonly use?: Use | undefined;
   /** The runner of another build of the tool; default: our own. */
-  readonly entry?: URL;
+  readonly entry?: URL | undefined;
   /**
    * How many jobs a runner has in hand: they still run after `dropWaiting`. Default 3, so that it never waits for the
    * next.
@@ -38,6 +39,8 @@ export type PoolOptions = RunnerLimits & {
   readonly sentMax?: number;
   /** Gets the code coverage of each run. */
   readonly measurement?: Measurement | undefined;
+  /** Each of them closes the pool. */
+  readonly signals?: readonly (AbortSignal | undefined)[];
   readonly onResult: (job: Job, result: PoolResult) => void;
 };
 
@@ -68,7 +71,7 @@ export class Pool {
   /** The next of them, and what came back from a runner that was killed. */
   #waiting: Job[] = [];
   #earlyRunsLeft: number;
-  #isClosing = false;
+  isClosed = false;
   #isPaused = false;
   #onIdle: (() => void) | null = null;
   /** The largest resident size seen in any runner, bytes. */
@@ -78,11 +81,13 @@ export class Pool {
     this.#options = options;
     this.#earlyRunsLeft = options.earlyRuns ?? 0;
     this.#watch = setInterval(() => this.#check(), WATCH_MS);
+    for (const signal of options.signals ?? []) signal?.addEventListener("abort", this.close);
+    if (options.signals?.some((signal) => signal?.aborted)) this.close();
   }
 
   /** Runs all jobs; settles when each has a result. Called again, it goes on with the same runners. */
   async run(jobs: Iterable<Job>): Promise<void> {
-    this.#source = jobs[Symbol.iterator]();
+    if (!this.isClosed) this.#source = jobs[Symbol.iterator]();
     await this.resume();
   }
 
@@ -98,8 +103,7 @@ export class Pool {
     const idle = new Promise<void>((resolve) => {
       this.#onIdle = resolve;
     });
-    while (!this.#isClosing && this.#runners.size < Math.min(this.#options.workers, this.#waiting.length))
-      this.#spawn();
+    while (!this.isClosed && this.#runners.size < Math.min(this.#options.workers, this.#waiting.length)) this.#spawn();
     // One for each first: so each finds a system that no other has.
     for (const runner of this.#runners) this.#send(runner);
     for (const runner of this.#runners) this.#feed(runner);
@@ -120,8 +124,9 @@ export class Pool {
   }
 
   /** Gives up every runner at once. What had no result gets none. */
-  close(): void {
-    this.#isClosing = true;
+  readonly close = (): void => {
+    this.isClosed = true;
+    for (const signal of this.#options.signals ?? []) signal?.removeEventListener("abort", this.close);
     clearInterval(this.#watch);
     this.dropWaiting();
     for (const runner of this.#runners) {
@@ -130,7 +135,7 @@ export class Pool {
     }
     this.#runners.clear();
     this.#settleIfIdle();
-  }
+  };
 
   get #hasWork(): boolean {
     return this.#waiting.length > 0 && !this.#isPaused;
@@ -249,9 +254,9 @@ export class Pool {
     this.#settleIfIdle();
   }
 
-  #clockOf({ input }: Job, statedMs = RUN_MS_MAX): RunClock {
+  #clockOf({ input, runMsMax = 0 }: Job, statedMs = RUN_MS_MAX): RunClock {
     const factor = episodeNumber(input.seed) === null ? 1 : EPISODES_TIME_FACTOR;
-    return new RunClock(Date.now(), factor * (this.#options.runMsMax ?? statedMs));
+    return new RunClock(Date.now(), factor * (this.#options.runMsMax ?? Math.max(runMsMax, statedMs)));
   }
 
   #onExit(runner: Runner): void {
@@ -261,7 +266,7 @@ export class Pool {
     this.#waiting.unshift(...later);
     runner.sent.length = 0;
     if (present !== undefined) this.#options.onResult(present, { type: "killed", id: present.id, ...killedOf(runner) });
-    if (!this.#isClosing && this.#hasWork) this.#feed(this.#spawn());
+    if (!this.isClosed && this.#hasWork) this.#feed(this.#spawn());
     this.#settleIfIdle();
   }
 
@@ -284,11 +289,4 @@ export class Pool {
 
 function loadingClock(): RunClock {
   return new RunClock(Date.now(), BOOT_MS_MAX);
-}
-
-/**
- * Scenarios of one system share the first word of their names (kv, kv-disk). A wrong guess costs time and nothing else.
- */
-export function familyOf({ scenario }: Job): string {
-  return scenario.file ?? scenario.name.replace(/-.*/, "");
 }

@@ -13,6 +13,8 @@ export type Job = {
   readonly id: number;
   readonly scenario: ScenarioRef;
   readonly input: RunInput;
+  /** The `--run-timeout` with which this run, or the failure that it varies, was found. It can only raise the limit. */
+  readonly runMsMax?: number | undefined;
   readonly hasMonitors: boolean;
   readonly hasStates?: boolean;
   readonly countsCalls?: boolean;

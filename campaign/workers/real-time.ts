@@ -10,8 +10,8 @@ import { UsageError } from "../../runtime/errors.ts";
 import type { StopReason } from "../summary/campaign-report.ts";
 import type { Cataloged } from "../catalog.ts";
 import type { RunChoice } from "../runs/choose.ts";
-import type { CampaignRequest } from "../conduct.ts";
-import type { Elsewhere, RemoteListener, Task } from "./crew.ts";
+import type { Elsewhere, RemoteListener, Task } from "./executor.ts";
+import type { RunningOptions } from "../campaign-options.ts";
 
 /** Real processes have only runs of episodes. Throws UsageError for a choice that needs others. */
 export function realTimeChoice(choice: RunChoice, selected: readonly Cataloged[]): RunChoice {
@@ -34,9 +34,16 @@ export function realTimeChoice(choice: RunChoice, selected: readonly Cataloged[]
   return choice.seeds === null ? { ...choice, episodes: "only" } : choice;
 }
 
+type Request = {
+  readonly running: RunningOptions;
+  readonly realTime?: RealTimeOptions;
+  readonly queue?: string | undefined;
+  readonly coverage?: readonly string[] | undefined;
+};
+
 /** Undefined for simulated scenarios. Throws UsageError for a request that does not fit them. */
 export function realTimeCrewOf(
-  { realTime, running, queue, coverage }: CampaignRequest,
+  { realTime, running, queue, coverage }: Request,
   selected: readonly Cataloged[],
 ): Elsewhere | undefined {
   const { scenario } = selected[0]!;

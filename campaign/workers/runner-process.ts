@@ -18,8 +18,8 @@ export type Use = "seeds" | "repeats" | "any";
 
 /** See PoolOptions. */
 type RunnerKind = Pick<RunnerLimits, "loop"> & {
-  readonly execPath?: string;
-  readonly entry?: URL;
+  readonly execPath?: string | undefined;
+  readonly entry?: URL | undefined;
   readonly isLongLived?: boolean;
   readonly measurement?: object | undefined;
   readonly use?: Use | undefined;

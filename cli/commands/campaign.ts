@@ -136,7 +136,7 @@ export async function campaignWithShrinking(
     if (result.stored === undefined || round?.signal.aborted) return result;
     await beforeSummary?.(result);
     const isPlanGiven = args.plan !== undefined;
-    await printEnd({ ...result.stored, shrunk: result.shrunk, checked, isPlanGiven }, { names, reporters, terminal });
+    await printEnd({ ...result.stored, shrinking: result, checked, isPlanGiven }, { names, reporters, terminal });
     return result;
   } finally {
     phases.stop();

@@ -12,7 +12,7 @@ import { makeTerminal } from "../terminal.ts";
 import { type InputFlags, isReproFile, oneScenario } from "../input.ts";
 import { type TracedArguments, tracedRun } from "../traced-run.ts";
 import { isValidated } from "../../run/specification/validation.ts";
-import { episodeNumber } from "../../run/episodes/episodes.ts";
+import { runsEpisodes } from "../../run/episodes/episodes.ts";
 
 export type ExplainArguments = Partial<InputFlags> & {
   readonly target?: string | undefined;
@@ -83,7 +83,7 @@ async function explain(name: string, args: Request, options: ExplainOptions): Pr
   const isValidating = isValidated("sampled", scenario, seed, 1);
   const run = await tracedRun("explain", args, {
     isValidating,
-    isTracing: episodeNumber(seed) === null,
+    isTracing: !runsEpisodes(scenario, seed),
     isTracingContents: false,
   });
   const shrunk = args.shrinks && (await explainShrunk(run, options));

@@ -113,7 +113,7 @@ async function showLogs(line: RunLine, { args, file, nodes, folder }: LogRequest
   for (const text of isAsked ? logLines(trace, args) : []) terminal.err(`${text}\n`);
   writeNodeLogs(folder, nodes, trace);
   const part = isCut ? ` (its first ${LOGGED_EVENTS_MAX} events; --log-stderr gives all)` : "";
-  if (!args.json) terminal.err(`node logs of ${runLabel({ seed })}${part}: ${path.relative(process.cwd(), folder)}\n`);
+  if (!args.json) terminal.err(`node logs of ${runLabel(line)}${part}: ${path.relative(process.cwd(), folder)}\n`);
 }
 
 function figuresOf({ floors: { counts } }: ScenarioReport, runs: number): string[] {

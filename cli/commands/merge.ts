@@ -36,7 +36,7 @@ export async function mergeCommand(args: MergeArguments): Promise<number> {
   for (const reporter of reporters) reporter.onEnd(report);
   const isPlanGiven = campaignIn(folder).flags["plan"] !== undefined;
   await printEnd(
-    { folder, report, scenarios, shrunk: null, checked: new Set(), isPlanGiven, isUnlisted: args.out === undefined },
+    { folder, report, scenarios, shrinking: null, checked: new Set(), isPlanGiven, isUnlisted: args.out === undefined },
     { names, reporters, terminal },
   );
   return exitCode;

@@ -12,7 +12,8 @@ import { choiceOf, demandSameChoice, type MutateArguments, minScoreOf } from "..
 import { mutationProgress, mutationText } from "../report/mutation.ts";
 import type { Terminal } from "../report/reporters.ts";
 import { makeTerminal } from "../terminal.ts";
-import { derivedRun } from "../../campaign/runs/run-name.ts";
+import { baseOf } from "../../campaign/runs/run-name.ts";
+import { nameOf } from "../../campaign/runs/run-plan.ts";
 
 export async function mutateCommand(args: MutateArguments): Promise<number> {
   const terminal = makeTerminal(args);
@@ -58,7 +59,7 @@ export async function mutateCommand(args: MutateArguments): Promise<number> {
 function commandFor({ runs, choice }: Prepared, index: number, terminal: Terminal): string {
   const { entry, input, isCorpus } = runs.at(index);
   const { name, file } = entry.ref;
-  const base = derivedRun(input.seed)?.base;
+  const base = baseOf(nameOf(runs.at(index)));
   const words = [
     shellPath(file === null ? name : path.relative(process.cwd(), file)),
     isCorpus

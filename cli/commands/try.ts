@@ -88,7 +88,7 @@ async function tryOnce(
     return campaignWithShrinking(campaign, [briefly(terminal, kinds, isAbandoned)], extras);
   };
   const { exitCode, shrunk, stored }: CampaignResult =
-    refusal === null ? await withFaults() : { exitCode: ofEpisodes, shrunk: [] };
+    refusal === null ? await withFaults() : { exitCode: ofEpisodes, shrunk: [], unshrunk: new Map() };
   if (refusal !== null) {
     const { name, engine } = choice;
     choice.fallBack(refusal);

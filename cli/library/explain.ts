@@ -5,7 +5,7 @@ import type { ControlFinding } from "../../campaign/failures/control-findings.ts
 import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
 import type { Explanation } from "../../explain/reruns/explain.ts";
 import { asUsageError, reproPlaces } from "../../run/definition/demand-input.ts";
-import { episodeNumber, type Finding, findingLines } from "../../run/episodes/episodes.ts";
+import { type Finding, findingLines, runsEpisodes } from "../../run/episodes/episodes.ts";
 import type { RunVerdict } from "../../run/result.ts";
 import { shellFlag, shellPath } from "../../runtime/shell.ts";
 import { type ExplainableRun, explainRun, failingIn } from "../../explain/explain-run.ts";
@@ -55,9 +55,8 @@ export async function explainAs(name: string, target: string, options: ExplainOp
   const opened = await openReproFile(target, options);
   const { scenario, ref } = opened.entry;
   // Only the first violation is explained, so a run that was recorded past it now ends there.
-  const { isValidating = false, soleProperty } = recordedOptions(opened);
-  const how = { isValidating, ...(soleProperty === undefined ? {} : { soleProperty }) };
-  const isTracing = episodeNumber(opened.repro.input.seed) === null;
+  const { goesOnAfterMonitors: _, ...how } = recordedOptions(opened);
+  const isTracing = !runsEpisodes(scenario, opened.repro.input.seed);
   const execute = describing(opened);
   const outcome = await execute(scenario, opened.repro.input, { ...how, isTracing }).catch((error) => {
     throw asUsageError(error, reproPlaces(target));

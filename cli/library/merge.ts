@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { z } from "zod";
-import { type CampaignReport, conclude } from "../../campaign/summary/campaign-report.ts";
+import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import type { ScenarioRef } from "../../campaign/catalog.ts";
 import { concludeCosts } from "../../campaign/costs/conclude.ts";
 import { chooseRuns } from "../../campaign/runs/choose.ts";
@@ -18,6 +18,7 @@ import { storedChoice } from "../campaign-arguments.ts";
 import { costRequestOf, reportCompleter } from "../complete-report.ts";
 import { REPORT_FILES } from "../report-files.ts";
 import { demandOptions, demandPath, NOTICE_OPTION, type Notice, PATH_OPTION } from "./options.ts";
+import { conclude } from "../../campaign/summary/conclude.ts";
 
 export type MergeOptions = {
   /** The folder to create. Default: a new one under .seedbed/runs. */

@@ -4,7 +4,7 @@ import { z } from "zod";
 import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
 import { StoredFailure } from "../../campaign/store/stored-failure.ts";
 import { asUsageError, reproPlaces } from "../../run/definition/demand-input.ts";
-import { episodeNumber } from "../../run/episodes/episodes.ts";
+import { runsEpisodes } from "../../run/episodes/episodes.ts";
 import type { RunInput, RunOutcome, RunVerdict } from "../../run/result.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { shellPath } from "../../runtime/shell.ts";
@@ -142,7 +142,7 @@ async function traceRepro(target: string, options: ReportOptions): Promise<Trace
   const execute = describing(opened);
   const { entry, repro, runnerEntry } = opened;
   const recorded = recordedOptions(opened);
-  const isTracing = episodeNumber(repro.input.seed) === null;
+  const isTracing = !runsEpisodes(entry.scenario, repro.input.seed);
   const run = (input: RunInput): Promise<RunOutcome> =>
     execute(entry.scenario, input, { ...recorded, isTracing, isTracingContents: isTracing });
   const refuse = (error: unknown): never => {

@@ -4,19 +4,18 @@ import * as path from "node:path";
 import { z } from "zod";
 import type { FailureDetails } from "../../campaign/workers/protocol.ts";
 import { failureRepro, Provenance, type Repro, type ShrinkRecord, soleOf } from "../../campaign/failures/repro.ts";
-import { type Laboratory, RunnerLaboratory, type RunsAs } from "../../campaign/shrink/laboratory.ts";
+import type { Laboratory, RunsAs } from "../../campaign/shrink/laboratory.ts";
 import { everyPass } from "../../campaign/shrink/passes.ts";
-import { keptFirst, type Reproduced, reproduce } from "../../campaign/shrink/recorded.ts";
+import { keptFirst, reproduce, type Reproduced, unshrunkText } from "../../campaign/shrink/recorded.ts";
 import { type ShrinkProgress, shrink } from "../../campaign/shrink/shrink.ts";
 import { writeWhole } from "../../campaign/store/store.ts";
 import { StoredFailure } from "../../campaign/store/stored-failure.ts";
 import { demandInput, reproPlaces } from "../../run/definition/demand-input.ts";
 import { demandSimulated } from "../../run/real-time/real-time.ts";
-import { hasSpecification } from "../../run/specification/validation.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { unhashed } from "../../runtime/sources.ts";
 import { differencesOfNode, type OpenedRepro } from "../open-repro.ts";
-import { shrinkingText, unshrunkText } from "../report/shrunk.ts";
+import { shrinkingText } from "../report/shrunk.ts";
 import { TIMER_MS_MAX } from "../shrink-flags.ts";
 import {
   demandOptions,
@@ -28,6 +27,8 @@ import {
   workersOf,
 } from "./options.ts";
 import { ENDLESS_LOOP_PROPERTY } from "../../run/stuck/endless-loops.ts";
+import { Executor } from "../../campaign/workers/executor.ts";
+import { recordedAs } from "../../campaign/workers/job.ts";
 
 export type ShrinkOptions = ReproOptions & {
   /** The file to write. Default: shrunk.json next to the repro. */
@@ -86,7 +87,10 @@ export async function shrinkOpened(target: string, opened: OpenedRepro, options:
   const signals = [options.signal, timeLimitMs === undefined ? undefined : AbortSignal.timeout(timeLimitMs)];
   const signal = AbortSignal.any(signals.filter((each) => each !== undefined));
   const loop = recorded.property === ENDLESS_LOOP_PROPERTY ? "possible" : undefined;
-  const laboratory = new RunnerLaboratory({ workers: workersOf(options), loop, signal }, opened.runnerEntry);
+  const laboratory = new Executor({ entry: opened.runnerEntry, signal }).laboratory({
+    workers: workersOf(options),
+    loop,
+  });
   try {
     const { found, as } = await reproduced(laboratory, opened);
     if (found.kind !== "failing") {
@@ -102,7 +106,7 @@ export async function shrinkOpened(target: string, opened: OpenedRepro, options:
       keptFirst(found.signatures, opened.kind),
       limits,
     );
-    const repro = { ...failureRepro(entry.ref, smallest.details, provenance, recorded.bug), shrunk: record };
+    const repro = { ...failureRepro(as, smallest.details, provenance, recorded.bug), shrunk: record };
     writing(file, () => writeWhole(file, `${JSON.stringify(repro, null, 1)}\n`));
     return { kind: "shrunk", file, repro, details: smallest.details };
   } finally {
@@ -115,8 +119,7 @@ async function reproduced(
   laboratory: Laboratory,
   { repro, entry, differences }: OpenedRepro,
 ): Promise<{ readonly found: Reproduced; readonly as: RunsAs }> {
-  const isValidating = repro.isValidated === true && hasSpecification(entry.scenario);
-  const as = { scenario: entry.ref, isValidating, ...soleOf(repro) };
+  const as = { ...recordedAs(repro, entry), ...soleOf(repro) };
   const isAsRecorded =
     [...differences, ...differencesOfNode(repro)].length === 0 &&
     repro.recorded !== undefined &&

@@ -90,8 +90,8 @@ function executedAgain({ determinism: { checked }, scenarios }: CampaignReport):
 }
 
 /** A run of `stack` under faults that its seed alone repeats. */
-function isSample({ scenario, seed, isCorpus, faults }: RunLine): boolean {
-  return scenario === "stack" && isSeed({ seed, isCorpus }) && effectiveFaults({ faults }) > 0;
+function isSample({ scenario, faults, ...run }: RunLine): boolean {
+  return scenario === "stack" && isSeed(run) && effectiveFaults({ faults }) > 0;
 }
 
 function effectiveFaults({ faults }: Pick<RunLine, "faults">): number {

@@ -1,9 +1,8 @@
 /** The costs of a run, and their comparison with a baseline, in words. */
-import type { CostRow } from "../../campaign/costs/compare.ts";
-import { type CostReport, isOverLimit } from "../../campaign/costs/conclude.ts";
 import { costNamed } from "../../run/costs/kinds.ts";
 import type { Counts } from "../../run/result.ts";
 import { counted, grouped, table } from "./style.ts";
+import { type CostReport, type CostRow, isOverLimit } from "../../campaign/costs/cost-report.ts";
 
 type Report = { readonly costs?: CostReport | undefined };
 

@@ -6,13 +6,10 @@ import { loadScenario, type ScenarioRef } from "../../campaign/catalog.ts";
 import type { FailureKindReport } from "../../campaign/failures/kinds.ts";
 import { calmExamples, type KindGroup, kindGroups, numberedRepros } from "../../campaign/failures/numbered-failures.ts";
 import type { ShrinkRecord } from "../../campaign/failures/repro.ts";
-import type { ShrunkFailure } from "../../campaign/shrink/failures.ts";
-import { RunnerLaboratory } from "../../campaign/shrink/laboratory.ts";
+import type { Shrinking, ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import { reproduce } from "../../campaign/shrink/recorded.ts";
 import { StoredFailure } from "../../campaign/store/stored-failure.ts";
-import { hasSpecification } from "../../run/specification/validation.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import { isLastFailure } from "../../campaign/runs/run-name.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import { clientsIn } from "./client-names.ts";
 import { type FailedRun, failureLines } from "./failure.ts";
@@ -21,12 +18,16 @@ import { leadingWith } from "./leading-kind.ts";
 import { counted, grouped } from "./style.ts";
 import { knownLoopOf } from "../../run/stuck/hangs.ts";
 import { hasNoFault } from "../../campaign/failures/control-findings.ts";
+import { Executor } from "../../campaign/workers/executor.ts";
+import { recordedAs } from "../../campaign/workers/job.ts";
 
 /** The smallest run of a group of kinds. `run` is null if the campaign kept nothing but its result line. */
 export type Example = {
   readonly kinds: KindGroup;
   readonly run: FailedRun | null;
   readonly record?: ShrinkRecord;
+  /** Why there is no record. */
+  readonly unshrunk: string;
 };
 
 export type BlockWish = {
@@ -42,11 +43,11 @@ const BLOCKS_MAX = 20;
 const KIND_LINES_MAX = 3;
 const KIND_WIDTH_MAX = 100;
 
-/** `shrunk`: what the campaign has just shrunk. Null: the folder has shrunk repros, which are run for their evidence. */
+/** `shrinking` is null after a merge. Then the folder has shrunk repros, which are run for their evidence. */
 export async function examplesOf(
   report: CampaignReport,
   refs: readonly ScenarioRef[],
-  shrunk: readonly ShrunkFailure[] | null,
+  shrinking: Shrinking | null,
 ): Promise<Example[]> {
   const examples: Example[] = [];
   const groups = kindGroups(report).slice(0, BLOCKS_MAX);
@@ -56,10 +57,14 @@ export async function examplesOf(
     const ref = refs.find((each) => each.name === name)!; // the report is of these scenarios
     const scenario = await loadScenario(ref);
     const smallest =
-      shrunk === null ? await rerun(failure, ref, scenario) : shrunk.find(({ first }) => first.repro === repro);
+      shrinking === null
+        ? await rerun(failure, ref, scenario)
+        : shrinking.shrunk.find(({ first }) => first.repro === repro);
     const run = smallest?.details ?? storedRun(failure);
     const named = run && { ...leadingWith(run, kind), clients: clientsIn(scenario, run.result) };
-    examples.push({ kinds, run: named, ...(smallest && { record: smallest.record }) });
+    const usual = shrinking === null ? "no shard shrank it" : "a second example";
+    const unshrunk = repro === null ? "it has no repro" : (shrinking?.unshrunk.get(repro) ?? usual);
+    examples.push({ kinds, run: named, unshrunk, ...(smallest && { record: smallest.record }) });
     for (const calm of run !== null && hasNoFault(run) ? [] : calmExamples(kinds))
       if (groups.length < BLOCKS_MAX && groups.every(([first]) => first.repro !== calm.repro)) groups.push([calm]);
   }
@@ -73,8 +78,8 @@ async function rerun(
 ): Promise<Pick<ShrunkFailure, "details" | "record"> | undefined> {
   const repro = readable(() => failure?.shrunk());
   if (repro?.shrunk === undefined) return undefined;
-  const laboratory = new RunnerLaboratory({ workers: 1 });
-  const as = { scenario: ref, isValidating: repro.isValidated === true && hasSpecification(scenario) };
+  const laboratory = new Executor().laboratory({ workers: 1 });
+  const as = recordedAs(repro, { ref, scenario });
   const loop = readable(() => knownLoopOf(failure!.verdict()));
   const found = await reproduce(laboratory, { ...as, ...loop }, repro, true).finally(() => laboratory.close());
   return found.kind === "failing" ? { details: found.failing.details, record: repro.shrunk } : undefined;
@@ -123,12 +128,15 @@ export function block(report: CampaignReport, example: Example, { style, isNumbe
       `  and ${counts.length - KIND_LINES_MAX + 1} more kinds, in report.json`,
     );
   const ending = [...counts, ...nextOf(first).map((line) => `  ${line}`)];
-  const origin = { isCorpus: first.isCorpus, isRepro: isLastFailure(first) };
+  const origin = { isCorpus: first.isCorpus, origin: first.origin };
   const [head, ...rest] = failureLines({ ...(run ?? describedRun(first)), ...origin }, ending, style);
   const number = isNumbered && first.repro !== null ? `${numberedRepros(report).indexOf(first.repro) + 1}) ` : "";
   const original =
     record?.originalSeed === undefined ? "" : `; repro.json has the larger seed ${JSON.stringify(record.originalSeed)}`;
-  const size = record === undefined ? "not shrunk" : `${record.isComplete ? "shrunk" : "partly shrunk"}${original}`;
+  const size =
+    record === undefined
+      ? `not shrunk: ${example.unshrunk}`
+      : `${record.isComplete ? "shrunk" : "partly shrunk"}${original}`;
   return [`${number}${head}  (${size})`, ...rest];
 }
 

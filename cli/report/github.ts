@@ -92,9 +92,9 @@ export function githubSummary(report: CampaignReport, wish: GithubWish): string 
 function findingsOf(report: CampaignReport, { placeOf, smallestOf, replayCommand }: GithubWish): Finding[] {
   return failureKinds(report)
     .filter(({ known }) => known === undefined)
-    .map(({ scenario, kind, count, share, status, seed, isCorpus, reason, repro, failures }) => {
+    .map(({ scenario, kind, count, share, status, seed, isCorpus, origin, reason, repro, failures }) => {
       const smallest = [{ repro }, ...failures].map((each) => smallestOf(each.repro)).find((lines) => lines !== null);
-      const asFound = [runLabel({ seed, isCorpus }), ...reason.split("\n")];
+      const asFound = [runLabel({ seed, isCorpus, origin }), ...reason.split("\n")];
       return {
         title: `${scenario}: ${kind} (${counted(count, "run")}, ${shareText(share)}${status === undefined ? "" : `, ${status}`})`,
         lines: smallest ?? [...asFound, `replay: ${replayCommand(repro, scenario, seed)}`],

@@ -1,9 +1,9 @@
 /** The kinds of failure of a campaign as a table, and how they compare with a baseline (docs/campaigns/ci.md). */
 import type { FailureReport } from "../../campaign/summary/aggregate.ts";
-import type { AbsentKind } from "../../campaign/summary/baseline.ts";
 import type { FailureKindReport } from "../../campaign/failures/kinds.ts";
 import type { StoredReport } from "../../campaign/store/stored-campaign.ts";
 import { counted, grouped, table } from "./style.ts";
+import type { AbsentKind } from "../../campaign/summary/campaign-report.ts";
 
 type Report = Pick<StoredReport, "failureKinds" | "scenarios" | "baseline">;
 

@@ -6,7 +6,7 @@ import { isKnown, kindsOfLine, knownReason } from "../../campaign/failures/kinds
 import { CampaignProgress } from "./campaign-progress.ts";
 import { progressPrinter } from "./progress.ts";
 import { formatSummary, type SummaryWish } from "./summary.ts";
-import { runLabel } from "../../campaign/runs/run-name.ts";
+import { type Origin, runLabel } from "../../campaign/runs/run-name.ts";
 
 export const REPORTERS = ["progress", "dot", "json", "junit", "github", "html"] as const;
 export type ReporterName = (typeof REPORTERS)[number];
@@ -24,7 +24,7 @@ export type Terminal = {
   /** How the reader calls a command of the tool: "list" as "npx seedbed list". */
   readonly command: (words: string) => string;
   /** The command that replays a repro file. */
-  readonly replayCommand: (repro: string | null, scenario: string, seed: string) => string;
+  readonly replayCommand: (repro: string | null, scenario: string, seed: string, origin?: Origin) => string;
 };
 
 /** The first run is about to start. */

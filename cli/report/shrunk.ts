@@ -1,7 +1,6 @@
 /** What a shrinker left, and why it left nothing. */
 import type { InputSize, ShrinkRecord } from "../../campaign/failures/repro.ts";
 import type { FailureKind } from "../../campaign/failures/kinds.ts";
-import type { Reproduced } from "../../campaign/shrink/recorded.ts";
 import type { ShrinkProgress } from "../../campaign/shrink/shrink.ts";
 import { counted } from "./style.ts";
 
@@ -12,20 +11,6 @@ export function shrunkLines({ before, after, attempts, isComplete }: ShrinkRecor
     `shrunk from ${describeSize(before)}`,
     `       to ${describeSize(after)} in ${counted(attempts, "attempt")}${more}`,
   ];
-}
-
-/** Why the recorded failure was not shrunk, as a sentence. */
-export function unshrunkText(found: Exclude<Reproduced, { kind: "failing" }>, recorded: string | null): string {
-  switch (found.kind) {
-    case "held":
-      return "the run no longer fails.";
-    case "unknown":
-      return `${found.reason}.`;
-    case "another":
-      return `the run now fails differently (${found.property}, recorded ${recorded ?? "none"}).`;
-    case "diverged":
-      return "the digest differs although code and input are the same: this run is not deterministic.";
-  }
 }
 
 /** `kind`: in a campaign, the failure that is being shrunk. */

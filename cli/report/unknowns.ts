@@ -4,7 +4,7 @@ import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
 import { ENTRY_PROPERTY } from "../../campaign/corpus/report.ts";
 import { NOTE, UNSUPPORTED_PROPERTY } from "../../run/verdict/denials.ts";
 import { counted } from "./style.ts";
-import { runLabel } from "../../campaign/runs/run-name.ts";
+import { type Origin, runLabel } from "../../campaign/runs/run-name.ts";
 
 const UNKNOWNS_SHOWN_MAX = 5;
 const REASON_WIDTH_MAX = 300;
@@ -15,7 +15,7 @@ const ADVISED = [UNSUPPORTED_PROPERTY, "bounded", "endless-loop", "shared-built-
 export function unknownLines(
   { name, unknowns: all }: ScenarioReport,
   style: ChalkInstance,
-  replayCommand: (repro: string | null, scenario: string, seed: string) => string,
+  replayCommand: (repro: string | null, scenario: string, seed: string, origin?: Origin) => string,
 ): string[] {
   // An entry that cannot run has its own line.
   const unknowns = all.filter(({ property }) => property !== ENTRY_PROPERTY);
@@ -26,7 +26,7 @@ export function unknownLines(
     return [
       style.yellow(`unknown: ${counted(runs, "run")} of ${name}: ${property}: ${cut}`),
       ...advice.map((line) => `  ${line}`),
-      `  first ${runLabel(run)}: ${replayCommand(repro, name, run.seed)}`,
+      `  first ${runLabel(run)}: ${replayCommand(repro, name, run.seed, run.origin)}`,
     ];
   });
   const more = unknowns.length - UNKNOWNS_SHOWN_MAX;

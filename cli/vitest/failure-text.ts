@@ -76,18 +76,18 @@ export async function failureText(document: CampaignDocument, context: ToolConte
 
 /** The smallest run that fails like the first one, why it does, and how to run it again. */
 async function detailsOf(
-  { seed, isCorpus, reason, repro }: CampaignDocument["scenarios"][0]["failures"][0],
+  { reason, repro, ...run }: CampaignDocument["scenarios"][0]["failures"][0],
   context: ToolContext,
   linesMax: number,
 ): Promise<readonly string[]> {
-  if (repro === null) return [`${runLabel({ seed, isCorpus })}: ${reason}`];
+  if (repro === null) return [`${runLabel(run)}: ${reason}`];
   const stored = new StoredFailure(path.dirname(repro));
   const smallest = path.relative(process.cwd(), stored.has("shrunk") ? stored.path("shrunk") : repro);
   const { code, stdout } = await runTool(["explain", path.resolve(smallest), "--no-shrink"], context);
   // A finding of an episode is short, and needs all its lines.
   const text = stdout.trimEnd().replace(/\nDebug: .*$/, "");
-  const explanation = episodeNumber(seed) === null ? withinOneScreen(text, smallest, linesMax) : text;
-  const told = code === 1 ? explanation : `${runLabel({ seed, isCorpus })}: ${reason}`;
+  const explanation = episodeNumber(run.seed) === null ? withinOneScreen(text, smallest, linesMax) : text;
+  const told = code === 1 ? explanation : `${runLabel(run)}: ${reason}`;
   return [
     told,
     "",

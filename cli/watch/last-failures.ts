@@ -44,7 +44,7 @@ export class LastFailures {
   take(line: RunLine, say: Say): boolean {
     const isOwn = ({ repro }: LastFailure): boolean =>
       repro.scenario === line.scenario && corpusIdOf(repro) === line.corpusId;
-    const failure = isLastFailure(line) ? this.open.find(isOwn) : undefined;
+    const failure = line.isCorpus ? this.open.find(isOwn) : undefined;
     if (failure === undefined) return true;
     const refusal = refusalOf(line);
     const { nearRuns = 0, unknownRuns = 0, isCut } = line.entry ?? {};

@@ -112,6 +112,11 @@ export function episodeNumber(seed: string): number | null {
   return /^episodes\/(?:exhaustive\/)?[1-9]\d*$/.test(seed) ? Number(seed.slice(seed.lastIndexOf("/") + 1)) : null;
 }
 
+/** Only a service reserves such seeds. In any other scenario, they draw faults like all others. */
+export function runsEpisodes({ service }: Scenario, seed: string): boolean {
+  return service?.episodes !== undefined && episodeNumber(seed) !== null;
+}
+
 export function gapText({ subject, reason }: Gap): string {
   return subject === "" ? reason : `${subject}: ${reason}`;
 }

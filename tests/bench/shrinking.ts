@@ -12,7 +12,7 @@ import { REPROS_FOLDER } from "../../campaign/bugs/keep.ts";
 import { buildMutant } from "../../campaign/bugs/mutant.ts";
 import { loadScenario } from "../../campaign/catalog.ts";
 import { type InputSize, makeRepro, Provenance, readRepro } from "../../campaign/failures/repro.ts";
-import { type Laboratory, RunnerLaboratory } from "../../campaign/shrink/laboratory.ts";
+import type { Laboratory } from "../../campaign/shrink/laboratory.ts";
 import { everyPass } from "../../campaign/shrink/passes.ts";
 import { reproduce } from "../../campaign/shrink/recorded.ts";
 import { shrink } from "../../campaign/shrink/shrink.ts";
@@ -22,6 +22,7 @@ import { execute } from "../../run/execute.ts";
 import { integerOf } from "../../runtime/command/values.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { printSlippage } from "./shrinking-slippage.ts";
+import { Executor } from "../../campaign/workers/executor.ts";
 
 /** Beyond its attempts or this time, what is left of a row is marked as cut. */
 const MS_MAX = 59_000;
@@ -42,7 +43,7 @@ export async function benchShrinking(args: string[]): Promise<void> {
   process.stdout.write(`| ${HEADS.join(" | ")} |\n|${"---|".repeat(HEADS.length)}\n`);
   for (const bug of bugs) {
     const { runnerEntry, patchHash } = buildMutant(bug);
-    const runner = new RunnerLaboratory({ workers }, runnerEntry);
+    const runner = new Executor({ entry: runnerEntry }).laboratory({ workers });
     const cells = await cellsOf(bug, runner, patchHash, attemptsMax).finally(() => runner.close());
     process.stdout.write(`| ${bug.id} | ${cells.join(" | ")} |\n`);
   }

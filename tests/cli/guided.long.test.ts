@@ -37,7 +37,6 @@ test.each([
   [[...CAMPAIGN, "--shard", "0/2"], "each round needs all results"],
   [[...CAMPAIGN, "--queue", "redis://127.0.0.1"], "each round needs all results"],
   [[...CAMPAIGN, "--seeds", "1..5"], "chooses its own seeds"],
-  [["replay", "kv", "--seed", "b/coverage/1/2"], "its name is not a seed"],
   [["run", "kv", "--strategy", "portfolio"], "Give its repro.json"],
 ])("%j is refused", async (words, reason) => {
   expect(await inProcess(words)).toMatchObject({ code: 64, stderr: expect.stringContaining(reason) });

@@ -37,20 +37,43 @@ import type { D } from "./d.ts";\nawait import(\n  "./e.ts"\n);\ntype F = typeof
   ]);
 });
 
-test("no file imports itself, directly or through others", () => {
+/** The files that a file imports, directly or through others. */
+function reachedFrom(hasTypes: boolean) {
   const loaded = new Map<string, string[]>();
   for (const [file, imports] of IMPORTS) {
-    const own = imports.filter(({ specifier, isType }) => specifier.startsWith(".") && !isType);
+    const own = imports.filter(({ specifier, isType }) => specifier.startsWith(".") && (hasTypes || !isType));
     loaded.set(
       file,
       own.map(({ specifier }) => path.posix.join(file, "..", specifier)),
     );
   }
-  const cyclic = [...new Set([...loaded.values()].flat())].filter((file) => {
+  return (file: string) => {
     const reached = new Set(loaded.get(file));
     for (const each of reached) for (const next of loaded.get(each) ?? []) reached.add(next);
-    return reached.has(file);
-  });
+    return reached;
+  };
+}
+
+test("campaign/ has no import cycle of more than ten files, types included", () => {
+  const reach = reachedFrom(true);
+  const own = new Map(files.filter((file) => file.startsWith("campaign/")).map((file) => [file, reach(file)]));
+  expect(own.get("campaign/conduct.ts")).toContain("campaign/workers/protocol.ts");
+  const cycles = [...own].map(([file, reached]) => [...reached].filter((other) => own.get(other)?.has(file)));
+  expect(cycles.find(({ length }) => length > 10)).toBeUndefined();
+});
+
+test("only the executor makes pools of workers", () => {
+  const loadsPool = ([file, imports]) =>
+    imports.some(
+      ({ specifier, isType }) => !isType && path.posix.join(file, "..", specifier) === "campaign/workers/pool.ts",
+    );
+  const loading = [...IMPORTS].filter(loadsPool).map(([file]) => file);
+  expect(loading.filter((file) => !file.endsWith(".test.ts"))).toEqual(["campaign/workers/executor.ts"]);
+});
+
+test("no file imports itself, directly or through others", () => {
+  const reach = reachedFrom(false);
+  const cyclic = files.filter((file) => !file.includes(".test.") && reach(file).has(file));
   expect(cyclic).toContain("scenarios/kv/index.ts");
   expect(cyclic.filter((file) => !MAY_CYCLE.test(file))).toEqual([]);
 });

@@ -183,5 +183,7 @@ test("an interrupted campaign prints its blocks", async () => {
     },
   });
   expect(code).toBe(130);
-  expect(stdout).toMatch(/^\n1\) FAIL .*\(not shrunk\)\n.*explain 1\n.*--resume .*\ninterrupted: failed: [^\n]*\n$/s);
+  expect(stdout).toMatch(
+    /^\n1\) FAIL .*\(not shrunk: interrupted\)\n.*explain 1\n.*--resume .*\ninterrupted: failed: [^\n]*\n$/s,
+  );
 });

@@ -1,9 +1,14 @@
-/** The processes of a campaign: one pool after the other, each for one kind of work. */
+/**
+ * The one way from a command to its workers. A command makes an executor with its limits, and they then apply to all of
+ * its runs: seeds, repeats, control runs, shrinking and explaining. What changes a result is in the job (job.ts).
+ */
 import type { StopReason } from "../summary/campaign-report.ts";
 import { Pool, type PoolOptions, type PoolResult } from "./pool.ts";
-import type { Job } from "./protocol.ts";
+import type { Job, RunSummary } from "./protocol.ts";
 import type { PlannedRun } from "../runs/run-plan.ts";
 import { RESIDENT_MB_MAX } from "../../runtime/capacity.ts";
+import { jobOf } from "./job.ts";
+import type { Laboratory } from "../shrink/laboratory.ts";
 
 /** A run in progress: its number in the plan, its planned input, and the job for a worker. */
 export type Task = { readonly index: number; readonly run: PlannedRun; readonly job: Job };
@@ -23,27 +28,66 @@ export type Elsewhere = {
   stop(reason: StopReason): void;
 };
 
-export type CrewOptions = {
-  /** One run at a time is handed out, so that little is run after the campaign should have stopped. */
-  readonly mayStop: boolean;
-  readonly runMsMax?: number | undefined;
+export type ExecutorOptions = Pick<PoolOptions, "runMsMax" | "execPath" | "entry"> & {
   readonly residentMbMax?: number | undefined;
-  readonly execPath?: string | undefined;
+  /** Ends every process. */
+  readonly signal?: AbortSignal | undefined;
 };
 
-export class Crew {
-  readonly #options: CrewOptions;
+/** The processes for one kind of work. */
+export type Runners = Omit<PoolOptions, keyof ExecutorOptions | "onResult">;
+
+export type LaboratoryOptions = Runners & { readonly onRun?: ((summary: RunSummary) => void) | undefined };
+
+export type OpenLaboratory = Laboratory & {
+  /** How long the runs so far would have taken if each had had a processor to itself. */
+  processorMs(): number;
+  close(): void;
+};
+
+export class Executor {
+  readonly #options: ExecutorOptions;
+  readonly #closing: AbortController = new AbortController();
   /** The first does the main work. A second one works during its pause. */
   readonly #pools: Pool[] = [];
   readonly #inPause: (() => Promise<void>)[] = [];
   #inHand: Map<Job, Task> = new Map();
-  #isClosed = false;
   #failure: unknown = null;
   /** The largest resident size seen in any runner, bytes. */
   residentBytesPeak = 0;
 
-  constructor(options: CrewOptions) {
+  constructor(options: ExecutorOptions = {}) {
     this.#options = options;
+  }
+
+  /** For a caller that hands out its jobs itself. It must close the pool. */
+  open(runners: Runners, onResult: PoolOptions["onResult"]): Pool {
+    const { runMsMax, residentMbMax = RESIDENT_MB_MAX, execPath, entry, signal } = this.#options;
+    const signals = [this.#closing.signal, signal, ...(runners.signals ?? [])];
+    return new Pool({ ...runners, runMsMax, residentMbMax, execPath, entry, signals, onResult });
+  }
+
+  /** For the variants of a failure. All of them go to the same processes, until the caller closes the laboratory. */
+  laboratory({ onRun, ...runners }: LaboratoryOptions): OpenLaboratory {
+    let results: (PoolResult | undefined)[] = [];
+    let processorMs = 0;
+    const pool = this.open(runners, ({ id }, result) => {
+      results[id] = result;
+      if (result.type === "done") onRun?.(result.summary);
+    });
+    return {
+      workers: runners.workers,
+      run: async (as, inputs) => {
+        const startMs = performance.now();
+        results = inputs.map(() => undefined);
+        await pool.run(inputs.map((input, id) => ({ id, ...jobOf(as, input) })));
+        const wallMs = performance.now() - startMs;
+        processorMs += Math.max(0, ...results.map((result) => (result?.type === "done" ? result.cpuMs : wallMs)));
+        return results;
+      },
+      processorMs: () => processorMs,
+      close: () => pool.close(),
+    };
   }
 
   /**
@@ -55,30 +99,22 @@ export class Crew {
     tasks: Iterable<T>,
     onResult: (task: T, result: PoolResult) => void,
   ): Promise<void> {
-    return this.runRounds({ workers }, [tasks], onResult);
+    return this.runRounds({ workers, sentMax: 1 }, [tasks], onResult);
   }
 
   /** As `run`, with the same processes for all rounds. A round is asked for when the one before has its results. */
   async runRounds<T extends Task>(
-    runners: Pick<PoolOptions, "workers" | "isLongLived" | "earlyRuns" | "measurement" | "use" | "loop">,
+    runners: Runners,
     rounds: Iterable<Iterable<T>>,
     onResult: (task: T, result: PoolResult) => void,
   ): Promise<void> {
-    if (this.#isClosed) return;
     const inHand = new Map<Job, T>();
-    const { mayStop, runMsMax, residentMbMax = RESIDENT_MB_MAX, execPath } = this.#options;
-    const pool = new Pool({
-      ...runners,
-      ...(mayStop ? { sentMax: 1 } : {}),
-      runMsMax,
-      residentMbMax,
-      ...(execPath === undefined ? {} : { execPath }),
-      onResult: (job, result) => {
-        const task = inHand.get(job)!;
-        inHand.delete(job);
-        this.#guarded(() => onResult(task, result));
-      },
+    const pool = this.open(runners, (job, result) => {
+      const task = inHand.get(job)!;
+      inHand.delete(job);
+      this.#guarded(() => onResult(task, result));
     });
+    if (pool.isClosed) return;
     const isMain = this.#pools.push(pool) === 1;
     if (isMain) this.#inHand = inHand;
     try {
@@ -88,7 +124,7 @@ export class Crew {
           for (const work of this.#inPause.splice(0)) await work();
           await pool.resume();
         }
-        if (this.#isClosed) break;
+        if (pool.isClosed) break;
       }
     } finally {
       this.residentBytesPeak = Math.max(this.residentBytesPeak, pool.residentBytesPeak);
@@ -119,8 +155,7 @@ export class Crew {
 
   /** Ends every process, for good. */
   close(): void {
-    this.#isClosed = true;
-    for (const pool of this.#pools) pool.close();
+    this.#closing.abort();
   }
 
   *#jobs<T extends Task>(tasks: Iterable<T>, inHand: Map<Job, T>): Generator<Job> {
