@@ -11,6 +11,7 @@ import type { PlannedRun, RunPlan } from "./runs/run-plan.ts";
 import type { ScenarioPlace } from "./scenario-place.ts";
 import type { Store } from "./store/store.ts";
 import type { Origin } from "./runs/run-name.ts";
+import type { Aggregate } from "./summary/aggregate.ts";
 
 export type CampaignOptions = {
   /** The scenarios that the runs belong to, from `selectScenarios`. */
@@ -75,6 +76,8 @@ export type CampaignOptions = {
 export type ConductedOptions = CampaignOptions & {
   /** The entries of the corpus. Known ones run even if the plan does not have them. */
   readonly corpus: readonly PlannedRun[];
+  /** The sums of the campaign that these runs continue. */
+  readonly aggregate?: Aggregate;
   readonly leftOut?: LeftOut | undefined;
   /** It is a round of `--watch`. */
   readonly isWatched?: boolean;

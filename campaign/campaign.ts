@@ -8,7 +8,7 @@ import { isSampled } from "../run/execute.ts";
 import { UsageError } from "../runtime/errors.ts";
 import { assertInvariant } from "../sim/invariant.ts";
 import { Aggregate } from "./summary/aggregate.ts";
-import type { CampaignReport, StopReason } from "./summary/campaign-report.ts";
+import type { StopReason } from "./summary/campaign-report.ts";
 import type { ConductedOptions } from "./campaign-options.ts";
 import { ENTRY_PROPERTY } from "./corpus/report.ts";
 import { CorpusSearch, isSearchable } from "./corpus/search.ts";
@@ -29,8 +29,9 @@ import { scenarioPlace } from "./scenario-place.ts";
 import { TimeLimit } from "./runs/time-limit.ts";
 import { sharedStateOf } from "./verify.ts";
 import { KilledRuns } from "./workers/killed-runs.ts";
-import { conclude } from "./summary/conclude.ts";
+import type { Conclusion } from "./summary/conclude.ts";
 import { seedRunners } from "./workers/seed-runners.ts";
+import { noveltyLimit } from "./runs/novelty-limit.ts";
 
 const DEADLY = "together with its worker, repeatedly, even when run alone";
 
@@ -52,16 +53,16 @@ export class Campaign {
   /** An error that is neither the system's nor the scenario's. */
   #hasBug = false;
   #done = 0;
-  /** After so many runs it is asked again whether they show anything new. */
-  #nextLook: number;
+  readonly #showsLittle: (done: number) => boolean;
   #failed = 0;
 
   constructor(options: ConductedOptions, executor: Executor = new Executor(options)) {
-    const { runs, scenarios } = options;
+    const { runs, scenarios, newPerRunMin = 0 } = options;
     this.#options = options;
     this.#plan = "corpusLength" in runs ? runs : listedRuns(runs);
-    this.#nextLook = this.#plan.corpusLength + ESTIMATE_RUNS_MIN * scenarios.length;
-    this.aggregate = new Aggregate(scenarios.map(({ scenario }) => scenario.name));
+    this.aggregate = options.aggregate ?? new Aggregate(scenarios.map(({ scenario }) => scenario.name));
+    const firstLook = this.#plan.corpusLength + ESTIMATE_RUNS_MIN * scenarios.length;
+    this.#showsLittle = noveltyLimit(this.aggregate, { newPerRunMin, firstLook });
     const files = scenarios.map(({ ref }) => ref.file);
     this.#records = new Records(options.store, files, options.bug);
     this.#executor = executor;
@@ -71,7 +72,7 @@ export class Campaign {
     this.#excused = new ExcusedRuns(options, this.#executor, this.#records, () => this.#search.known);
   }
 
-  async run(): Promise<{ report: CampaignReport; exitCode: number }> {
+  async execute(): Promise<Conclusion> {
     const { signal, timeLimitMs } = this.#options;
     const startMs = performance.now();
     const stop = (): void => this.#stop("interrupted");
@@ -96,7 +97,7 @@ export class Campaign {
       this.#timeLimit.close();
       signal?.removeEventListener("abort", stop);
     }
-    return conclude({
+    return {
       ...this.#options,
       plan: this.#plan,
       aggregate: this.aggregate,
@@ -105,7 +106,7 @@ export class Campaign {
       hasBug: this.#hasBug || this.#repeats.hasBug,
       wallMs: performance.now() - startMs,
       residentBytesPeak: this.#executor.residentBytesPeak,
-    });
+    };
   }
 
   /** Takes the entries of the corpus out of the plan's order, and records those that cannot run. */
@@ -130,6 +131,11 @@ export class Campaign {
   /** Results of an interrupted campaign count as if they came now. */
   async #takeFinished(): Promise<void> {
     for (const line of this.#options.finished ?? []) {
+      // The plan does not have the runs of a baseline (costs/baseline-runs.ts).
+      if (line.origin === "baseline") {
+        this.aggregate.add(line);
+        continue;
+      }
       const index = this.#plan.indexOf(line);
       if (index < 0 || !this.#finished.add(index))
         throw new UsageError(`${shownRun(line)}: ${index < 0 ? "not a run of this campaign" : "a second result"}.`);
@@ -279,14 +285,10 @@ export class Campaign {
     if (index < this.#plan.length) (this.#plan.rounds ?? this.#plan.schedule)?.learn(index, line);
   }
 
-  /** Now and then: to look at all that was seen takes longer the more that is. */
   #lookForNew(): void {
-    const { newPerRunMin = 0 } = this.#options;
-    if (newPerRunMin === 0 || this.#done < this.#nextLook) return;
     // A stop would leave entries without a result. There is no search yet while earlier results are read.
     if (this.#search?.mayWait ?? this.aggregate.corpusLines.length < this.#plan.corpusLength) return;
-    this.#nextLook = Math.ceil(this.#done * 1.02);
-    if (this.aggregate.newPerRun() < newPerRunMin) this.#stop("novelty");
+    if (this.#showsLittle(this.#done)) this.#stop("novelty");
   }
 
   /** The repeat of a killed run may take minutes. After an interruption it is left for `--resume`. */

@@ -30,9 +30,12 @@ import { campaignIn, linkLatest, outputFolder, Store } from "./store/store.ts";
 import { COVERAGE_FOLDER } from "./store/store-files.ts";
 import { type ReportFiles, storeReport } from "./store/store-report.ts";
 import type { StoredFlags } from "./store/stored-campaign.ts";
-import { comparisonEndMs, shrinkMs, shrinkReserveMs } from "./runs/time-limit.ts";
+import { shrinkMs, shrinkReserveMs } from "./runs/time-limit.ts";
 import { savedFiles, withPinnedFiles } from "./workers/pinned-files.ts";
-import { conclude } from "./summary/conclude.ts";
+import { conclude, type Conclusion } from "./summary/conclude.ts";
+import { BaselineRuns } from "./costs/baseline-runs.ts";
+import { compareWithBaseline, type Comparison } from "./costs/comparison.ts";
+import type { CostReport } from "./costs/cost-report.ts";
 
 export type CampaignRequest = {
   readonly choice: RunChoice;
@@ -126,9 +129,9 @@ async function conduct(request: CampaignRequest): Promise<CampaignResult> {
 
 type OpenStore = { readonly store: Store; readonly lines: Iterable<RunLine> };
 
-function openStore({ choice, flags, out, resume, onNotice }: CampaignRequest, chosen: ChosenRuns): OpenStore {
+function openStore({ choice, flags, running, out, resume, onNotice }: CampaignRequest, chosen: ChosenRuns): OpenStore {
   if (choice.base !== undefined && chosen.base === null) onNotice("--base has no effect: the seeds are given exactly.");
-  const config = configOf(flags, chosen);
+  const config = { ...configOf(flags, chosen), runMsMax: running.runMsMax };
   if (resume === undefined) return { store: Store.create(outputFolder(out), config), lines: [] };
   if (fs.existsSync(path.join(resume, COVERAGE_FOLDER)))
     onNotice(`${path.join(resume, COVERAGE_FOLDER)} is not updated: it covers only the runs before the interruption.`);
@@ -199,8 +202,10 @@ async function runAndShrink(
       controls.onEvent(event);
     },
   };
-  const campaign = new Campaign(options, executor);
-  const ended = await campaign.run().finally(() => controls.settled());
+  const comparison = { ...request, ...request.costs, selected: chosen.selected };
+  const { conclusion, costs } = await runAll(options, comparison, executor).finally(() => controls.settled());
+  const { samples, kinds } = conclusion.aggregate;
+  const ended = conclude(conclusion);
   noteOmissions(request, chosen, ended.report);
   await coordinator?.close();
   const codeCoverage = await measurement?.write(path.join(folder, COVERAGE_FOLDER), request.onNotice);
@@ -211,16 +216,23 @@ async function runAndShrink(
     report: request.completeReport?.(whole) ?? whole,
     exitCode: codeCoverage === null ? worstExit([ended.exitCode, EXIT.nothingMatched]) : ended.exitCode,
   };
-  const { report, exitCode } = await concludeCosts(completed, {
-    ...{ ...request, ...request.costs, store, selected: chosen.selected, samples: campaign.aggregate.samples },
-    endMs: comparisonEndMs(startMs, running.timeLimitMs),
-  });
+  const { report, exitCode } = concludeCosts(completed, costs, { ...comparison, store, samples });
   storeReport(store, report, request.reportFiles);
   await onStep?.({ type: "reported", folder, report });
   const budgetMs = shrinkMs(running.timeLimitMs, shrinkBudgetMs, performance.now() - startMs);
-  const failures = campaign.aggregate.kinds.open();
-  const shrinking = await shrinkAfterwards(request, failures, chosen.selected, { executor, budgetMs });
+  const shrinking = await shrinkAfterwards(request, kinds.open(), chosen.selected, { executor, budgetMs });
   return { exitCode, ...shrinking, stored: { folder, report, scenarios: chosen.selected.map(({ ref }) => ref) } };
+}
+
+/** The campaign's own runs, and then those of its baseline. */
+async function runAll(
+  options: ConductedOptions,
+  comparison: Comparison,
+  executor: Executor,
+): Promise<{ readonly conclusion: Conclusion; readonly costs: CostReport | undefined }> {
+  const runs = new BaselineRuns(await new Campaign(options, executor).execute(), options, executor);
+  const costs = await compareWithBaseline(runs, comparison);
+  return { conclusion: runs.conclusion, costs };
 }
 
 function noteOmissions({ running, onNotice }: CampaignRequest, { selected }: ChosenRuns, report: CampaignReport): void {

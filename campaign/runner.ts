@@ -93,7 +93,7 @@ async function runJob(job: Job): Promise<void> {
       send({ type: "start", id: job.id, runMsMax: scenario.limits?.runMsMax });
       return execute(scenario, near, { ...options, ...own });
     };
-    const outcome = input.workload === undefined ? await followUp(scenario, first, executeNear) : first;
+    const outcome = input.workload === undefined || job.isDrawn ? await followUp(scenario, first, executeNear) : first;
     isSpoiled ||= hasHung(outcome.result);
     const wallMs = Number((process.hrtime.bigint() - start) / 1000n) / 1000;
     const { user, system } = process.cpuUsage(cpu);

@@ -28,6 +28,7 @@ import { outcomeWithout, takeOutcome } from "./verdict/outcome.ts";
 import { type RunError, runErrorOf } from "./verdict/run-error.ts";
 import { collectWarnings } from "./warnings.ts";
 import { learnedWarnings } from "./obstacles.ts";
+import { behavioursOf } from "../sim/behaviours.ts";
 
 /**
  * Runs a scenario once. Throws SettingError, PlanError or UsageError for invalid input. An error in the scenario's own
@@ -82,7 +83,7 @@ async function simulate(given: Scenario, input: RunInput, options: SimulationOpt
   // Only traces and the costs of guests need the decoders of protocols.
   const decoders = options.isTracing || guestUse.isLoaded ? await import("../servers/traffic.ts") : null;
   const describeWrite = options.isTracing ? decoders?.trafficDecoder() : undefined;
-  const traffic = new Traffic(decoders?.requestReaderOf);
+  const traffic = new Traffic(behavioursOf(parts.settings), decoders?.requestReaderOf);
   const provided = { extensions: extensionsOf(scenario), validate, describeWrite, aim: input.aim, warnings };
 
   return withNodeEngine(engineOptionsOf(options), async (engine) => {

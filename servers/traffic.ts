@@ -7,6 +7,7 @@ import { type Message, oneLine, type Parser, type Protocol, Reader, readable, ty
 import { isHandshake } from "./kit/tls.ts";
 import { grpc, PREFACE } from "./messages/grpc.ts";
 import { upgradable } from "./messages/websocket.ts";
+import type { Behaviours } from "../sim/behaviours.ts";
 
 type Decoding = {
   readonly protocol: string;
@@ -79,17 +80,30 @@ function linesOf(bytes: Uint8Array, hasContents: boolean): { readonly messages: 
   return messages.length === 0 ? null : { messages };
 }
 
-/** Two names for each request that a client's bytes complete, such as "postgres" and "postgres SELECT". */
-export type RequestReader = (bytes: Uint8Array) => readonly string[];
+/**
+ * Takes each write of one client, and returns two names for each request that it completes, such as "postgres" and
+ * "postgres SELECT". Returns null while the connection is not decoded, or no longer, as after a very large request.
+ */
+export type RequestReader = (bytes: Uint8Array) => readonly string[] | null;
 
-/** For a run's costs. Null unless these are the first bytes of a protocol that has only requests and responses. */
-export function requestReaderOf(first: Uint8Array): RequestReader | null {
-  const start = Buffer.from(first.buffer, first.byteOffset, first.length);
-  const protocol = protocolOf(start);
-  if (protocol === null || (protocol.name === "http" && /^upgrade:/im.test(start.toString("latin1")))) return null;
-  const reader = new Reader(protocol.request);
-  const namesOf = ({ text }: Message): string[] => [protocol.name, `${protocol.name} ${verbOf(text)}`];
-  return (bytes) => (isHandshake(bytes) ? [] : reader.read(bytes).flatMap(namesOf));
+/** For a run's costs. It decodes the protocols that have only requests and responses. */
+export function requestReaderOf({ countsAllTraffic }: Behaviours): RequestReader {
+  let writesLeft = countsAllTraffic ? WRITES_SNIFFED : 1;
+  let decoding: { readonly name: string; readonly reader: Reader<Message> } | undefined;
+  return (bytes) => {
+    if (isHandshake(bytes) && (countsAllTraffic || decoding)) return decoding ? [] : null;
+    if (decoding === undefined) {
+      const start = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+      const protocol = writesLeft-- > 0 ? protocolOf(start) : null;
+      if (protocol === null) return null;
+      writesLeft = 0;
+      if (protocol.name === "http" && /^upgrade:/im.test(start.toString("latin1"))) return null;
+      decoding = { name: protocol.name, reader: new Reader(protocol.request) };
+    }
+    const { name, reader } = decoding;
+    if (reader.isBroken && countsAllTraffic) return null;
+    return reader.read(bytes).flatMap(({ text }) => [name, `${name} ${verbOf(text)}`]);
+  };
 }
 
 const verbOf = (request: string): string => /[A-Za-z]+/.exec(request)?.[0].toUpperCase() ?? "other";

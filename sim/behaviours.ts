@@ -127,6 +127,7 @@ const CORRECTIONS = {
     behaviours: {
       // Guests.
       // Runs.
+      countsAllTraffic: "Costs include requests over TLS, and the writes of each connection that is not decoded.",
       // Built-in scenarios.
       // Workloads.
     },
@@ -163,6 +164,15 @@ const NAMES = Object.keys(CORRECTIONS) as readonly SettingName[];
 
 /** The settings that every scenario has. */
 export const COMMON_CORRECTIONS: Declarations = declare(NAMES.filter((name) => CORRECTIONS[name].isCommon));
+
+/** The setting of this release. A baseline records it. */
+export const NEWEST_CORRECTION: string = NAMES.at(-1)!;
+
+/** The settings that a release did not have, given its newest one. Baselines of 0.8.0 record none. */
+export function correctionsAfter(newest: string = "hasFixes08"): string[] {
+  const index = NAMES.indexOf(newest as SettingName);
+  return index < 0 ? [] : NAMES.slice(index + 1);
+}
 
 /** The behaviours of a run with these settings. */
 export function behavioursOf(settings: { readonly [name: string]: unknown }): Behaviours {

@@ -3,6 +3,7 @@ import * as path from "node:path";
 import { expect, test } from "vitest";
 import { importCompiled } from "./cli/in-process.ts";
 import { repository } from "./docs/pages.ts";
+import { conclude } from "../campaign/summary/conclude.ts";
 
 /** The results of the entries that the campaign of `.ci/run` has just replayed. Another shard may have that step. */
 async function replayedBefore() {
@@ -32,7 +33,7 @@ test("every line of the corpus holds", async () => {
     base: null,
     seedsText: "",
   };
-  const { report, exitCode } = await new Campaign({ ...choice, workers: 1, store: null, onEvent }).run();
+  const { report, exitCode } = conclude(await new Campaign({ ...choice, workers: 1, store: null, onEvent }).execute());
   expect(lines.filter(({ verdict }) => verdict !== "held")).toEqual([]);
   expect(exitCode, JSON.stringify(report.vacuous)).toBe(0);
   expect(lines.filter(({ isCorpus }) => isCorpus)).toHaveLength(kept.length);

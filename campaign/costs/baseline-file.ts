@@ -8,6 +8,7 @@ import { demandStored, FORMAT_VERSIONS } from "../store/formats.ts";
 import type { StoredFlags } from "../store/stored-campaign.ts";
 import type { CampaignReport } from "../summary/campaign-report.ts";
 import type { Sample, Samples } from "./samples.ts";
+import { NEWEST_CORRECTION } from "../../sim/behaviours.ts";
 
 /** The flags that shape the input of a run, and all that change a run. */
 export const INPUT_FLAGS: readonly string[] = ["set", "plan", "nemesis", "strategy"];
@@ -25,6 +26,8 @@ export type SavedScenario = {
   readonly name: string;
   readonly runs: number;
   readonly corpusRuns: number;
+  /** The newest setting of sim/behaviours.ts that its runs had. Absent in 0.8.0. */
+  readonly behaviours?: string;
   readonly profile?: Profile | undefined;
   readonly seeds: readonly string[];
   readonly inputHashes: readonly number[];
@@ -36,8 +39,15 @@ const count = z.number().nonnegative();
 const counts = z.array(count);
 const scenario = z
   .looseObject({
-    ...{ name: z.string(), runs: count, corpusRuns: count, profile: z.looseObject({}).optional() },
-    ...{ seeds: z.array(z.string()), inputHashes: counts, operations: counts, costs: z.record(z.string(), counts) },
+    name: z.string(),
+    runs: count,
+    corpusRuns: count,
+    behaviours: z.string().optional(),
+    profile: z.looseObject({}).optional(),
+    seeds: z.array(z.string()),
+    inputHashes: counts,
+    operations: counts,
+    costs: z.record(z.string(), counts),
   })
   .refine(
     ({ seeds, inputHashes, operations, costs }) =>
@@ -75,26 +85,34 @@ export function samplesIn({ seeds, inputHashes, operations, costs }: SavedScenar
 
 type Kept = { readonly flags: StoredFlags; readonly samples: Samples; readonly profiles: ReadonlyMap<string, Profile> };
 
-export function formatBaselineFile(report: CampaignReport, { flags, samples, profiles }: Kept): string {
+export function baselineFileOf(report: CampaignReport, { flags, samples, profiles }: Kept): BaselineFile {
   const scenarios = report.scenarios.map(({ name, runs, corpusRuns }): SavedScenario => {
     const own = samples.of(name);
     const names = [...new Set(own.flatMap(({ costs }) => Object.keys(costs)))].sort();
     return {
-      ...{ name, runs, corpusRuns, profile: profiles.get(name) },
+      name,
+      runs,
+      corpusRuns,
+      behaviours: NEWEST_CORRECTION,
+      profile: profiles.get(name),
       seeds: own.map(({ seed }) => seed),
       inputHashes: own.map(({ inputHash }) => inputHash),
       operations: own.map(({ operations }) => operations),
       costs: Object.fromEntries(names.map((cost) => [cost, own.map(({ costs }) => costs[cost] ?? 0)])),
     };
   });
-  const file = {
-    ...{ tool: "seedbed", format: FORMAT_VERSIONS.baseline, version: report.version },
+  return {
+    version: report.version,
     flags: Object.fromEntries(RUN_FLAGS.map((name) => [name, flags[name]])),
     failureKinds: (report.failureKinds ?? []).map(({ scenario, kind, count, corpusCount }) => ({
       ...{ scenario, kind, count, corpusCount },
     })),
     scenarios,
   };
+}
+
+export function formatBaselineFile(baseline: BaselineFile): string {
+  const file = { tool: "seedbed", format: FORMAT_VERSIONS.baseline, ...baseline };
   // A list takes one line, so that a diff shows which costs have changed.
   const text = JSON.stringify(file, null, 1).replace(/\[\n[^[\]{}]*\n *\]/g, (list) => list.replace(/\n */g, ""));
   return `${text}\n`;

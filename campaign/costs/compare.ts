@@ -49,28 +49,40 @@ function measure(scenario: string, cost: string, pairs: readonly Pair[]): Measur
   const { seed } = showing.reduce((best, each) => (each.growth > best.growth ? each : best), showing[0] ?? points[0]!);
   const before = rounded(meanOf(points.map((each) => each.before)));
   const after = rounded(meanOf(points.map((each) => each.after)));
+  const logBefore = meanOf(points.map((each) => each.logBefore));
+  const geometric = { before: rounded(Math.exp(logBefore)), after: rounded(Math.exp(logBefore + logRatio)) };
   return {
-    row: { scenario, cost, seeds: points.length, before, after, ratio: rounded(Math.exp(logRatio)), seed },
+    row: { scenario, cost, seeds: points.length, before, after, geometric, ratio: rounded(Math.exp(logRatio)), seed },
     chance: chanceOf(points.filter(({ growth, log }) => growth > 0 && log !== 0)),
     isNew: before === 0 && kind?.subject !== "",
   };
 }
 
 /** `grain` is the uncertainty of a ratio of small counts, and `growth` the absolute difference in the whole run. */
-type Point = { seed: string; before: number; after: number; log: number; grain: number; growth: number };
+type Point = {
+  seed: string;
+  before: number;
+  after: number;
+  logBefore: number;
+  log: number;
+  grain: number;
+  growth: number;
+};
 
-function pointOf({ before, after }: Pair, cost: string, kind: CostKind): Point | null {
+export function pointOf({ before, after }: Pair, cost: string, kind: CostKind): Point | null {
   const x = before.costs[cost] ?? 0;
   const y = after?.costs[cost] ?? 0;
   if (after === undefined || (kind.isOptional ? x === 0 || y === 0 : x + y === 0)) return null;
   const isDivided = kind.isPerOperation && before.operations > 0 && after.operations > 0;
   const per = ({ operations }: Sample): number => (isDivided ? operations : 1);
   const floored = (value: number): number => Math.max(value, kind.floor);
+  const logBefore = Math.log(floored(x) / per(before));
   return {
     seed: after.seed,
     before: x / per(before),
     after: y / per(after),
-    log: Math.log(floored(y) / per(after)) - Math.log(floored(x) / per(before)),
+    logBefore,
+    log: Math.log(floored(y) / per(after)) - logBefore,
     grain: kind.floor / floored(Math.min(x, y)),
     growth: Math.abs(y - x),
   };
@@ -104,4 +116,4 @@ function meanOf(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0) / values.length;
 }
 
-const rounded = (value: number): number => Number(value.toPrecision(4));
+export const rounded = (value: number): number => Number(value.toPrecision(4));

@@ -1,81 +1,81 @@
-/** The last step of a campaign or a merge: compare its costs with a baseline, and write its own baseline. */
-import { EXIT, exitOfVerdict, worstExit } from "../../runtime/errors.ts";
-import type { Cataloged } from "../catalog.ts";
+/** The last step of a campaign or a merge: apply the limit on its costs, and write its own baseline. */
+import * as fs from "node:fs";
+import { exitOfVerdict, UsageError, worstExit } from "../../runtime/errors.ts";
 import { type Store, withStoreError, writeWhole } from "../store/store.ts";
 import { CAMPAIGN_FILES } from "../store/store-files.ts";
 import type { StoredFlags } from "../store/stored-campaign.ts";
-import type { Baseline } from "../summary/baseline.ts";
 import type { CampaignReport } from "../summary/campaign-report.ts";
-import { type BaselineFile, formatBaselineFile, INPUT_FLAGS } from "./baseline-file.ts";
-import { compareCosts, SEEDS_MIN } from "./compare.ts";
-import { type Pair, type Pairing, pairUp } from "./pairs.ts";
-import { type CostReport, isOverLimit } from "./cost-report.ts";
+import { type BaselineFile, baselineFileOf, formatBaselineFile, readBaselineFile } from "./baseline-file.ts";
+import { SEEDS_MIN } from "./compare.ts";
+import type { Comparison } from "./comparison.ts";
+import { type CostReport, rowsOverLimit } from "./cost-report.ts";
+import type { Samples } from "./samples.ts";
 
-export type CostRequest = {
-  readonly baseline?: Baseline | undefined;
-  readonly limit?: number | undefined;
-  /** A file that gets a copy of the campaign's own baseline. */
+export type CostRequest = Pick<Comparison, "baseline" | "limit"> & {
+  /** A file that gets the scenarios of the campaign's own baseline. */
   readonly saveTo?: string | undefined;
 };
 
 type Ended = { readonly report: CampaignReport; readonly exitCode: number };
-type Context = Pairing & CostRequest & { store: Store; flags: StoredFlags; selected: readonly Cataloged[] };
+type Context = Pick<CostRequest, "saveTo"> & {
+  readonly store: Store;
+  readonly flags: StoredFlags;
+  readonly samples: Samples;
+  readonly onNotice: (message: string) => void;
+};
 
-export async function concludeCosts(ended: Ended, context: Context): Promise<Ended> {
-  const { store, selected, samples, baseline, limit, saveTo } = context;
-  const text = formatBaselineFile(ended.report, { ...context, profiles: store.profiles });
-  store.writeFile(CAMPAIGN_FILES.baseline, text);
+export function concludeCosts(ended: Ended, costs: CostReport | undefined, context: Context): Ended {
+  const { store, saveTo, onNotice } = context;
+  const own = baselineFileOf(ended.report, { ...context, profiles: store.profiles });
+  store.writeFile(CAMPAIGN_FILES.baseline, formatBaselineFile(own));
   if (ended.report.interrupted === true) return ended;
+  const isOver = rowsOverLimit(costs).length > 0;
+  const unsettled =
+    isOver || costs?.limit === undefined ? [] : (costs.outliers ?? []).filter(({ status }) => status === "open");
   const undone: string[] = [];
   if (saveTo !== undefined) {
-    // A file that cannot be compared must not replace one that can.
-    if (selected.some(({ ref }) => samples.of(ref.name).length >= SEEDS_MIN))
-      withStoreError(saveTo, () => writeWhole(saveTo, text));
+    if (isOver || unsettled.length > 0)
+      onNotice(
+        "--save-baseline wrote nothing, because a cost is above the limit. To accept that, remove --cost-limit.",
+      );
+    else if (own.scenarios.some(({ seeds }) => seeds.length >= SEEDS_MIN)) save(own, saveTo, onNotice);
     else undone.push(`--save-baseline wrote nothing, because it needs ${SEEDS_MIN} seeds that pass`);
   }
-  const costs = baseline && (await compare(ended.report, baseline, context));
-  const open = costs?.scenarios.flatMap(({ name, seeds }) => (seeds === 0 && limit !== undefined ? name : [])) ?? [];
-  if (open.length > 0) undone.push(`--cost-limit could not be checked for ${open.join(", ")}`);
+  const uncompared = costs?.limit === undefined ? [] : costs.scenarios.filter(({ seeds }) => seeds === 0);
+  const open = new Set([...uncompared.map(({ name }) => name), ...unsettled.map(({ scenario }) => scenario)]);
+  if (open.size > 0) undone.push(`--cost-limit could not be checked for ${[...open].join(", ")}`);
   if (costs === undefined && undone.length === 0) return ended;
-  const isOver = costs?.rows.some((row) => isOverLimit(row, limit));
   const earlier = ended.report.verdict;
   const verdict = isOver ? "failed" : undone.length > 0 && earlier === "held" ? "unknown" : earlier;
   const vacuous = undone.length > 0 && { vacuous: [...(ended.report.vacuous ?? []), ...undone] };
-  const codes = [ended.exitCode, exitOfVerdict(verdict), ...(context.signal?.aborted ? [EXIT.interrupted] : [])];
-  return { report: { ...ended.report, verdict, ...vacuous, ...(costs && { costs }) }, exitCode: worstExit(codes) };
+  const exitCode = worstExit([ended.exitCode, exitOfVerdict(verdict)]);
+  return { report: { ...ended.report, verdict, ...vacuous, ...(costs && { costs }) }, exitCode };
 }
 
-async function compare(report: CampaignReport, { folder, file }: Baseline, context: Context): Promise<CostReport> {
-  const { limit, selected, flags } = context;
-  const scenarios: CostReport["scenarios"][number][] = [];
-  const compared = new Map<string, Pair[]>();
-  for (const { ref } of selected) {
-    const { name } = ref;
-    const saved = file?.scenarios.find((each) => each.name === name && each.seeds.length >= SEEDS_MIN);
-    if (file === undefined || saved === undefined) {
-      const lack = file === undefined ? `no ${CAMPAIGN_FILES.baseline}` : `fewer than ${SEEDS_MIN} of its seeds`;
-      scenarios.push({ name, seeds: 0, omission: `the baseline has ${lack}` });
-      continue;
-    }
-    const pairs = await pairUp(ref, saved, report.stopped === "failures" ? { ...context, endMs: 0 } : context);
-    const open = pairs.filter(({ after }) => after === undefined);
-    const seeds = pairs.length - open.length;
-    // Otherwise the seeds that are left would not stand for the test.
-    if (seeds >= SEEDS_MIN && 2 * open.filter(({ lack }) => lack).length <= pairs.length) compared.set(name, pairs);
-    const reasons = { input: differenceOf(file, report, flags), failure: "runs fail", time: "the campaign had ended" };
-    const advice = open.some(({ lack }) => lack === "input") ? "; --save-baseline writes a new baseline" : "";
-    const why = [...new Set(open.map(({ lack }) => reasons[lack ?? "time"]))].join(" and ") + advice;
-    const omission = `${open.length} of ${pairs.length} seeds, such as ${open[0]?.before.seed}, were left out, because ${why}`;
-    scenarios.push({ name, seeds: compared.has(name) ? seeds : 0, ...(open.length > 0 && { omission }) });
+/** The file keeps each scenario of which this campaign has too few seeds for a comparison, or none. */
+function save(own: BaselineFile, file: string, onNotice: Context["onNotice"]): void {
+  const earlier = readToReplace(file, onNotice);
+  const sources = new Map(earlier?.scenarios.map(({ name }) => [name, earlier]));
+  for (const { name, seeds } of own.scenarios)
+    if (seeds.length >= SEEDS_MIN || !sources.has(name)) sources.set(name, own);
+  const scenarios = [...sources].flatMap(([name, source]) => source.scenarios.filter((each) => each.name === name));
+  const failureKinds = [...sources].flatMap(([name, source]) =>
+    source.failureKinds.filter((each) => each.scenario === name),
+  );
+  withStoreError(file, () => writeWhole(file, formatBaselineFile({ ...own, failureKinds, scenarios })));
+  const kept = [...sources.keys()].filter((name) => sources.get(name) !== own);
+  if (kept.length > 0) onNotice(`${file} keeps its earlier costs of ${kept.join(", ")}.`);
+}
+
+/** A damaged file, such as one with a merge conflict, may be the very reason to save a new one. */
+function readToReplace(file: string, onNotice: Context["onNotice"]): BaselineFile | undefined {
+  if (!fs.statSync(file, { throwIfNoEntry: false })?.size) return undefined;
+  try {
+    return readBaselineFile(file);
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    withStoreError(file, () => fs.copyFileSync(file, `${file}.bak`));
+    onNotice(`${file} could not be read as a baseline. Its earlier content is in ${file}.bak.`);
+    return undefined;
   }
-  return { baseline: folder, ...(limit !== undefined && { limit }), scenarios, rows: compareCosts(compared, limit) };
-}
-
-/** Another version or flag matters only if it has changed the inputs. */
-function differenceOf(file: BaselineFile, { version }: CampaignReport, flags: StoredFlags): string {
-  const others = INPUT_FLAGS.filter((name) => JSON.stringify(flags[name]) !== JSON.stringify(file.flags[name]));
-  if (others.length > 0) return `the baseline had another ${others.map((name) => `--${name}`).join(" and ")}`;
-  return version === file.version
-    ? "the test's definition has changed"
-    : `the baseline is from Seedbed ${file.version}`;
 }

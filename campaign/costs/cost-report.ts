@@ -10,6 +10,10 @@ export type CostReport = {
   readonly scenarios: readonly { readonly name: string; readonly seeds: number; readonly omission?: string }[];
   /** The largest changes come first. */
   readonly rows: readonly CostRow[];
+  /** The single seeds that have risen far above the limit, the confirmed ones first. Absent before 0.9.0. */
+  readonly outliers?: readonly Outlier[];
+  /** What else the comparison could not take into account. */
+  readonly notes?: readonly string[];
 };
 
 /** One cost of one scenario. */
@@ -24,12 +28,26 @@ export type CostRow = {
   readonly after: number;
   /** The geometric mean of the seeds' ratios. */
   readonly ratio: number;
+  /** The geometric means whose quotient is `ratio`. Absent for a single seed, and before 0.9.0. */
+  readonly geometric?: { readonly before: number; readonly after: number };
+  /** The scenario lists this mark in `limits.exemptMarks`. */
+  readonly isExempt?: true;
   /** The seed that shows the change best. */
   readonly seed: string;
   /** Absent if chance may explain the ratio. "new": the baseline has no cost of this subject, which may be renamed. */
   readonly change?: "more" | "less" | "new";
 };
 
-export function isOverLimit({ change, ratio }: CostRow, limit: number | undefined): boolean {
-  return limit !== undefined && change === "more" && ratio > limit;
+/** One cost of one seed. It has a `change` if reruns have confirmed the rise. */
+export type Outlier = CostRow & {
+  /** "noise": other seeds fell about as far. "open": it was not rerun. "unconfirmed": most reruns did not show it. */
+  readonly status: "confirmed" | "open" | "unconfirmed" | "noise";
+};
+
+export function rowsOverLimit(costs: CostReport | undefined): CostRow[] {
+  return [...(costs?.rows ?? []), ...(costs?.outliers ?? [])].filter((row) => isOverLimit(row, costs?.limit));
+}
+
+export function isOverLimit({ change, ratio, isExempt }: CostRow, limit: number | undefined): boolean {
+  return limit !== undefined && change === "more" && ratio > limit && isExempt !== true;
 }

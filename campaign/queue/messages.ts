@@ -93,6 +93,7 @@ const job = z.strictObject({
   }),
   runMsMax: count.optional(),
   hasMonitors: z.boolean(),
+  isDrawn: flag,
   hasStates: flag,
   countsCalls: flag,
   isDeepChecking: z.boolean(),

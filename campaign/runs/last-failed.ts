@@ -21,7 +21,12 @@ export function lastFailed(notice: (message: string) => void): {
     () => notice(`${results}: the last line is torn: whether its run failed is not known.`),
     (line) => line.verdict === "failed" && !isKnown(line),
   );
-  return { folder, campaign, failed: lines };
+  // The next campaign has no baseline, and may have the same seed with another input.
+  const failed = lines.map(
+    (line): RunLine =>
+      line.origin === "baseline" ? { ...line, origin: "last-failure", seed: `${line.seed}~baseline` } : line,
+  );
+  return { folder, campaign, failed };
 }
 
 type InputFlags = {
@@ -51,11 +56,10 @@ export function compareFlags(
       "--last-failed: failures of a guided search run with the input of their repros. Remove --set, --plan, --nemesis and --strategy.",
     );
   }
-  for (const origin of hasFlags ? ["aimed", "baseline"] : [])
-    if (failed.some((line) => line.origin === origin))
-      notice(
-        `--last-failed: ${origin} runs use the input of their repros, without --set, --plan, --nemesis or --strategy.`,
-      );
+  const stored = new Set(failed.flatMap(({ origin, isCorpus }) => (isCorpus ? [] : origin)));
+  const without = "use the input of their repros, without --set, --plan, --nemesis or --strategy";
+  if (hasFlags && stored.has("aimed")) notice(`--last-failed: aimed runs ${without}.`);
+  if (hasFlags && stored.has("last-failure")) notice(`--last-failed: the runs of a baseline ${without}.`);
   for (const flag of ["set", "plan", "nemesis", "strategy"] as const) {
     const then = quoted(campaign.flags[flag] ?? []);
     if (then !== "[]" && !given[flag])

@@ -18,9 +18,9 @@ export function shrinkMs(timeLimitMs: number | undefined, budgetMs: number, used
   return Math.floor(Math.min(budgetMs, Math.max(leftMs, shrinkReserveMs(timeLimitMs, budgetMs), SHRINK_MS_MIN)));
 }
 
-/** Until when a comparison of costs may start runs. If the seeds have used up the limit, it adds up to half. */
-export function comparisonEndMs(startMs: number, timeLimitMs: number = Number.POSITIVE_INFINITY): number {
-  return Math.max(startMs + timeLimitMs, performance.now() + timeLimitMs / 2);
+/** For how long a comparison of costs may start runs. If the seeds have used up the limit, it adds up to half. */
+export function comparisonMs(timeLimitMs: number | undefined, usedMs: number): number {
+  return timeLimitMs === undefined ? Number.POSITIVE_INFINITY : Math.max(timeLimitMs - usedMs, timeLimitMs / 2);
 }
 
 export class TimeLimit {

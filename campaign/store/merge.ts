@@ -16,9 +16,10 @@ import { nameOf, type RunPlan } from "../runs/run-plan.ts";
 import { formatShard, isInShard, parseShard, type Shard, shardNumber } from "../runs/shard.ts";
 import type { Store } from "./store.ts";
 import { FAILURE_FILES } from "./store-files.ts";
-import { type CampaignConfig, StoredCampaign } from "./stored-campaign.ts";
+import { type CampaignConfig, StoredCampaign, type StoredFlags } from "./stored-campaign.ts";
 import { StoredFailure } from "./stored-failure.ts";
 import type { Conclusion } from "../summary/conclude.ts";
+import type { RunningOptions } from "../campaign-options.ts";
 
 export type Part = { readonly folder: string; readonly campaign: CampaignConfig; readonly shard: Shard };
 
@@ -66,11 +67,12 @@ export function demandWhole({ parts, whole, isPartial }: Merging): void {
     const stored = new StoredCampaign(folder);
     const file = stored.path("results");
     for (const { line, number } of stored.results((message) => refuseTorn(message, isPartial))) {
+      if (!isPartial) demandFailure(stored.failure(line), line);
+      if (line.origin === "baseline") continue;
       const index = whole.runs.indexOf(line);
       const why = index < 0 ? "not a run of this campaign" : isInShard(line, shard) ? null : "a run of another shard";
       if (why !== null) throw new UsageError(`${file}: line ${number} (${shownRun(line)}) is ${why}.`);
       if (!seen.add(index)) throw new UsageError(`${file}: line ${number} (${shownRun(line)}) is a second result.`);
-      if (!isPartial) demandFailure(stored.failure(line), line);
     }
   }
   const open = isPartial ? [] : openShards(parts, whole.runs, seen);
@@ -122,6 +124,8 @@ export function mergeInto(store: Store, { parts, whole, isPlanGiven }: Merging):
     for (const { name, profile } of stored.has("baseline") ? readBaselineFile(stored.path("baseline")).scenarios : [])
       if (profile !== undefined) store.profiles.set(name, profile);
     for (const { line } of stored.results()) {
+      // Each shard with --baseline has run the same seeds of it.
+      if (line.origin === "baseline" && aggregate.samples.ofBaseline(line.scenario, line.seed) !== undefined) continue;
       const failure = stored.failure(line);
       const moved = moveFailure(line, failure, store);
       store.append(moved);
@@ -152,12 +156,20 @@ export function mergeInto(store: Store, { parts, whole, isPlanGiven }: Merging):
     stopReason: worstReason(ends) ?? (lacksShards ? "shards" : null),
     lacksShards,
     corpus: whole.corpus,
-    hasMonitors: parts[0]!.campaign.flags["monitors"] !== false,
-    hasDesignRules: parts[0]!.campaign.flags["designRules"] !== false,
-    validation: parts[0]!.campaign.flags["validation"],
+    ...checksOf(parts[0]!.campaign.flags),
     isPlanGiven,
     aggregate,
     hasBug,
+  };
+}
+
+/** Which checks the runs of a stored campaign had. */
+export function checksOf(flags: StoredFlags): Pick<RunningOptions, "hasMonitors" | "hasDesignRules" | "validation"> {
+  const { validation } = flags;
+  return {
+    hasMonitors: flags["monitors"] !== false,
+    hasDesignRules: flags["designRules"] !== false,
+    validation: validation === "all" || validation === "none" ? validation : "sampled",
   };
 }
 

@@ -93,6 +93,7 @@ export function demandKnownLines(runs: RunPlan, folder: string): (placed: Placed
   const file = stored.path("results");
   const seen = new IndexSet();
   return ({ line, number }) => {
+    if (line.origin === "baseline") return;
     const index = runs.indexOf(line);
     if (index < 0) {
       const what = line.isCorpus ? "a repro of the corpus that is no longer there" : "not a run of this campaign";

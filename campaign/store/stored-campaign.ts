@@ -18,6 +18,8 @@ import { shellFlag } from "../../runtime/shell.ts";
 export type CampaignConfig = {
   readonly base: string | null;
   readonly flags: StoredFlags;
+  /** `--run-timeout`, for the runs that `merge` adds. Unlike the flags, it may differ between shards. */
+  readonly runMsMax?: number | undefined;
   readonly sources: { readonly [name: string]: string };
 };
 
@@ -92,8 +94,8 @@ export class StoredCampaign {
   config(): CampaignConfig {
     const value = this.rawConfig();
     demandStored("config", configSchema, value, this.path("config"));
-    const { base, flags, sources } = value as CampaignConfig;
-    return { base, flags, sources };
+    const { base, flags, sources, runMsMax } = value as CampaignConfig;
+    return { base, flags, sources, ...(runMsMax !== undefined && { runMsMax }) };
   }
 
   /** Streams the results. `notice` is called for a torn last line. */

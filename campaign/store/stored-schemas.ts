@@ -25,6 +25,7 @@ export const configSchema: z.ZodType = z.looseObject({
     episodes: z.string().optional(),
     exhaustive: z.boolean().optional(),
   }),
+  runMsMax: count.optional(),
   sources: z.record(z.string(), z.string()),
 });
 
@@ -116,6 +117,11 @@ const scenario = z.looseObject({
 const kind = { scenario: z.string(), kind: z.string(), count };
 const entries = z.array(z.looseObject({ scenario: z.string(), id: z.string() }));
 
+const means = { before: count, after: count };
+const costRows = z.array(
+  z.looseObject({ cost: z.string(), ...means, ratio: count, geometric: z.object(means).optional() }),
+);
+
 export const reportSchema: z.ZodType = z.looseObject({
   tool: z.literal("seedbed"),
   verdict,
@@ -156,7 +162,9 @@ export const reportSchema: z.ZodType = z.looseObject({
     .looseObject({
       baseline: z.string(),
       scenarios: z.array(z.looseObject({ name: z.string(), seeds: count })),
-      rows: z.array(z.looseObject({ cost: z.string(), before: count, after: count, ratio: count })),
+      rows: costRows,
+      outliers: costRows.optional(),
+      notes: texts.optional(),
     })
     .optional(),
   scenarios: z.array(scenario),

@@ -77,6 +77,8 @@ export type ScenarioReport = {
   readonly addedRuns?: number;
   /** How many of `runs` were added for settings that the first seeds lacked; absent if none. */
   readonly coveringRuns?: number;
+  /** How many of `runs` were added for the comparison with a baseline; absent if none. */
+  readonly baselineRuns?: number;
   readonly corpusRuns: number;
   readonly held: number;
   /** Without the runs whose failures are all known; `known` counts those, and is absent if there are none. */
@@ -171,6 +173,7 @@ type Sum = {
   warnings?: readonly string[];
   lines: number;
   coveringRuns: number;
+  baselineRuns: number;
   corpusRuns: number;
   held: number;
   failed: number;
@@ -232,6 +235,7 @@ export class Aggregate {
     if (line.isCorpus) sum.corpusRuns++;
     else sum.lines++;
     if (line.origin === "covering") sum.coveringRuns++;
+    if (line.origin === "baseline") sum.baselineRuns++;
     sum[isKnown(line) ? "known" : line.verdict]++;
     this.kinds.add(line);
     this.samples.add(line);
@@ -275,8 +279,10 @@ export class Aggregate {
     return [...this.#sums].flatMap(([name, sum]) => (sum.faultEvidence.isMissing && mayPass(sum) ? name : []));
   }
 
+  /** How many runs of a scenario the plan does not count. */
   addedRuns(name: string): number {
-    return this.#sums.get(name)?.faultEvidence.addedRuns ?? 0;
+    const sum = this.#sums.get(name);
+    return sum === undefined ? 0 : sum.faultEvidence.addedRuns + sum.baselineRuns;
   }
 
   /** How many runs of a scenario have a result. */
@@ -298,6 +304,7 @@ export class Aggregate {
       runs: sum.lines,
       ...(sum.faultEvidence.addedRuns === 0 ? {} : { addedRuns: sum.faultEvidence.addedRuns }),
       ...(sum.coveringRuns > 0 && { coveringRuns: sum.coveringRuns }),
+      ...(sum.baselineRuns > 0 && { baselineRuns: sum.baselineRuns }),
       corpusRuns: sum.corpusRuns,
       held: sum.held,
       failed: sum.failed,
@@ -494,6 +501,7 @@ function emptySum(): Sum {
   return {
     lines: 0,
     coveringRuns: 0,
+    baselineRuns: 0,
     corpusRuns: 0,
     held: 0,
     failed: 0,

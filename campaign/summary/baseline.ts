@@ -66,12 +66,13 @@ export function withBaseline(report: CampaignReport, flags: StoredFlags, baselin
       if (own === undefined) return { scenario, kind, count, status: "not run" };
       if (otherFlags.length > 0 || count === corpusCount) return { scenario, kind, count, status: "not seen" };
       const needed = runsNeeded({ count: count - corpusCount, runs });
-      // A run that another failure ended, or that has no verdict, may not have come to this one.
+      // A run that another failure ended, or that has no verdict, may not have come to this one. The baseline's own
+      // seeds are no evidence either, because they were chosen for not failing.
       return {
         scenario,
         kind,
         count,
-        status: own.held - own.corpusRuns >= needed ? "gone" : "not seen",
+        status: own.held - own.corpusRuns - (own.baselineRuns ?? 0) >= needed ? "gone" : "not seen",
         runsNeeded: needed,
       };
     });

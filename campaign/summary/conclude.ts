@@ -166,5 +166,5 @@ function withAccount(report: ScenarioReport, { plan, earlierEpisodes }: Conclusi
 function isPromiseOpen({ plan, isExact }: Conclusion, missing: number, scenarios: readonly ScenarioReport[]): boolean {
   if (missing > 0 && isExact === true) return true;
   if (scenarios.reduce((sum, { corpusRuns }) => sum + corpusRuns, 0) < plan.corpusLength) return true;
-  return scenarios.some(({ runs, notRun }) => runs === 0 && notRun > 0);
+  return scenarios.some(({ runs, baselineRuns = 0, notRun }) => runs === baselineRuns && notRun > 0);
 }

@@ -40,6 +40,7 @@ export function plannedJobOf(run: PlannedRun, options: JobOptions, isGuided: boo
   const as = {
     scenario: ref,
     runMsMax,
+    ...(run.origin === "baseline" && { isDrawn: true }),
     hasStates: isGuided || newPerRunMin !== undefined,
     ...(options.countsCalls === true && { countsCalls: true }),
     isValidating: isValidated(isWanted ? "all" : validation, scenario, nameOf(run).seed, runCount),

@@ -16,6 +16,8 @@ export type Job = {
   /** The `--run-timeout` with which this run, or the failure that it varies, was found. It can only raise the limit. */
   readonly runMsMax?: number | undefined;
   readonly hasMonitors: boolean;
+  /** The input is whole, but was drawn from its seed, so it is followed up like any seed. */
+  readonly isDrawn?: boolean;
   readonly hasStates?: boolean;
   readonly countsCalls?: boolean;
   /** With deep checks, for the second execution of a sampled run. */

@@ -5,8 +5,8 @@ import { z } from "zod";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import type { ScenarioRef } from "../../campaign/catalog.ts";
 import { concludeCosts } from "../../campaign/costs/conclude.ts";
-import { chooseRuns } from "../../campaign/runs/choose.ts";
-import { demandWhole, mergeInto, type Part, partsOf, remarksOf } from "../../campaign/store/merge.ts";
+import { chooseRuns, type ChosenRuns } from "../../campaign/runs/choose.ts";
+import { checksOf, demandWhole, mergeInto, type Part, partsOf, remarksOf } from "../../campaign/store/merge.ts";
 import { configOf, demandSameConfig } from "../../campaign/store/resume.ts";
 import { outputFolder, Store } from "../../campaign/store/store.ts";
 import { COVERAGE_FOLDER } from "../../campaign/store/store-files.ts";
@@ -19,6 +19,10 @@ import { costRequestOf, reportCompleter } from "../complete-report.ts";
 import { REPORT_FILES } from "../report-files.ts";
 import { demandOptions, demandPath, NOTICE_OPTION, type Notice, PATH_OPTION } from "./options.ts";
 import { conclude } from "../../campaign/summary/conclude.ts";
+import { BaselineRuns } from "../../campaign/costs/baseline-runs.ts";
+import { compareWithBaseline } from "../../campaign/costs/comparison.ts";
+import { Executor } from "../../campaign/workers/executor.ts";
+import type { ConductedOptions } from "../../campaign/campaign-options.ts";
 
 export type MergeOptions = {
   /** The folder to create. Default: a new one under .seedbed/runs. */
@@ -62,9 +66,10 @@ export async function mergeShards(folders: readonly string[], options: MergeOpti
   const { out, isPartial = false, onNotice } = options;
   const parts = partsOf(folders);
   const [{ campaign }] = parts;
-  const costs = costRequestOf(options);
+  const request = costRequestOf(options);
   const choice = storedChoice(campaign);
-  const whole = await chooseRuns(choice, campaign.base, (message) => onNotice?.({ kind: "info", message }));
+  const notice = (message: string): void => onNotice?.({ kind: "info", message });
+  const whole = await chooseRuns(choice, campaign.base, notice);
   const config = configOf(withoutShard(campaign), whole);
   for (const part of parts) demandPartOf(config, part, parts[0].folder);
   const merging = { parts, whole, isPartial, isPlanGiven: campaign.flags["plan"] !== undefined };
@@ -76,20 +81,34 @@ export async function mergeShards(folders: readonly string[], options: MergeOpti
     });
   const store = Store.create(outputFolder(out), config, "Choose another --out.");
   try {
-    const conclusion = mergeInto(store, merging);
-    const merged = conclude(conclusion);
     const { flags } = campaign;
-    const { hasMonitors = true, hasDesignRules = true } = conclusion;
-    const running = { workers: workerCount(undefined), hasMonitors, hasDesignRules };
-    const { report, exitCode } = await concludeCosts(
-      { ...merged, report: reportCompleter(flags, costs)({ ...merged.report, ...remarksOf(parts) }) },
-      { ...costs, ...whole, store, flags, choice, running, samples: conclusion.aggregate.samples, endMs: Infinity },
+    const running = runningOptionsOf(campaign, whole, store);
+    const runs = new BaselineRuns(mergeInto(store, merging), running, new Executor(running));
+    const costs = await compareWithBaseline(runs, { ...request, selected: whole.selected, choice, flags });
+    const merged = conclude(runs.conclusion);
+    const { report, exitCode } = concludeCosts(
+      { ...merged, report: reportCompleter(flags, request)({ ...merged.report, ...remarksOf(parts) }) },
+      costs,
+      { ...request, store, flags, samples: runs.conclusion.aggregate.samples, onNotice: notice },
     );
     storeReport(store, report, REPORT_FILES);
     return { folder: store.folder, report, exitCode, scenarios: whole.selected.map(({ ref }) => ref) };
   } finally {
     store.close();
   }
+}
+
+/** The runs of a baseline get the options that those of the shards had. */
+function runningOptionsOf({ flags, runMsMax }: CampaignConfig, whole: ChosenRuns, store: Store): ConductedOptions {
+  return {
+    ...whole,
+    ...checksOf(flags),
+    ...(runMsMax !== undefined && { runMsMax }),
+    scenarios: whole.selected,
+    seedsText: whole.text,
+    workers: workerCount(undefined),
+    store,
+  };
 }
 
 function withoutShard({ flags }: CampaignConfig): StoredFlags {

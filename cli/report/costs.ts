@@ -2,36 +2,65 @@
 import { costNamed } from "../../run/costs/kinds.ts";
 import type { Counts } from "../../run/result.ts";
 import { counted, grouped, table } from "./style.ts";
-import { type CostReport, type CostRow, isOverLimit } from "../../campaign/costs/cost-report.ts";
+import {
+  type CostReport,
+  type CostRow,
+  isOverLimit,
+  type Outlier,
+  rowsOverLimit,
+} from "../../campaign/costs/cost-report.ts";
 
 type Report = { readonly costs?: CostReport | undefined };
 
 const CHANGES_MAX = 3;
 
-/** At most three lines: what rose, what fell, and what was not compared. */
+const STATUS_TEXTS: { readonly [Status in Outlier["status"]]: string } = {
+  confirmed: "reruns with other timing confirm it",
+  open: "it was not settled by reruns",
+  unconfirmed: "most reruns with other timing do not show it",
+  noise: "other seeds fell about as far",
+};
+
+/** What rose, what fell, what rose in single seeds, and what was not compared. */
 export function costLines({ costs }: Report): string[] {
   if (costs === undefined) return [];
-  const { baseline, limit, scenarios, rows } = costs;
+  const { baseline, limit, scenarios, rows, outliers = [], notes = [] } = costs;
   const seeds = scenarios.reduce((sum, each) => sum + each.seeds, 0);
   const risen = ["more", "new"].flatMap((wanted) => rows.filter(({ change }) => change === wanted));
   const fallen = rows.filter(({ change }) => change === "less");
   const changes = [risen, fallen].filter(({ length }) => length > 0).map((some) => changesText(some, limit));
-  const [first = `no change in ${counted(rows.length, "cost")}`, ...others] = changes;
+  // Each scenario with a confirmed rise has a line. Rises that may be chance have one only if there is no other rise.
+  const confirmed = outliers.filter(
+    (each) => each === outliers.find((it) => it.change && it.scenario === each.scenario),
+  );
+  const doubtful = risen.length === 0 || outliers[0]?.status === "open" ? outliers.slice(0, 1) : [];
+  const single = (confirmed.length > 0 ? confirmed : doubtful).map(outlierText);
+  const [first = `no change in ${counted(rows.length, "cost")}`, ...others] = [...changes, ...single];
   const compared = seeds === 0 ? [] : [`${first} (${counted(seeds, "seed")})`, ...others];
   const omissions = scenarios.flatMap(({ name, seeds, omission }) =>
     omission === undefined ? [] : `${name} was ${seeds === 0 ? "not" : "partly"} compared: ${omission}`,
   );
   const texts = omissions.length === 0 ? compared : [...compared, listed(omissions.slice(0, 1), omissions)];
-  return texts.map((text) => `costs against ${baseline}: ${text.replace(/\s+/g, " ")}`);
+  return [...texts, ...notes].map((text) => `costs against ${baseline}: ${text.replace(/\s+/g, " ")}`);
+}
+
+function outlierText({ scenario, cost, seed, ratio, before, status }: Outlier): string {
+  const rise = `seed ${seed} of ${scenario} has ${before === 0 ? "far more" : `${ratioText(ratio)} times the`} ${costText(cost)}`;
+  return status === "confirmed"
+    ? `${rise}, and ${STATUS_TEXTS[status]}`
+    : `${rise}, which may be chance: ${STATUS_TEXTS[status]}`;
 }
 
 /** Why the limit has failed the campaign; null if it has not. */
 export function limitText({ costs }: Report): string | null {
-  const over = costs?.rows.filter((row) => isOverLimit(row, costs.limit)) ?? [];
+  const over = rowsOverLimit(costs);
   return over.length === 0 ? null : `${counted(over.length, "cost")} rose above the limit of ${costs?.limit}`;
 }
 
-/** A change comes later if a larger one has the same kind or subject, because that often has the same cause. */
+/**
+ * Names the largest change of each scenario. Of the others, one comes later if a larger one has the same kind or subject,
+ * because that often has the same cause.
+ */
 function changesText(rows: readonly CostRow[], limit: number | undefined): string {
   const groupsOf = ({ scenario, cost }: CostRow): string[] =>
     [costNamed(cost)?.kind.replace(/.*(ian|ean)Us$/, ""), costNamed(cost)?.subject || cost].map(
@@ -40,7 +69,10 @@ function changesText(rows: readonly CostRow[], limit: number | undefined): strin
   const isFirst = (row: CostRow): boolean =>
     row === rows.find((other) => groupsOf(other).some((group) => groupsOf(row).includes(group)));
   const rankOf = (row: CostRow): number => Number(isFirst(row)) + 2 * Number(isOverLimit(row, limit));
-  const shown = rows.toSorted((x, y) => rankOf(y) - rankOf(x)).slice(0, CHANGES_MAX);
+  const ranked = rows.toSorted((x, y) => rankOf(y) - rankOf(x));
+  const largest = ranked.filter((row) => row === ranked.find(({ scenario }) => scenario === row.scenario));
+  const chosen = [...new Set([...largest, ...ranked])].slice(0, Math.max(CHANGES_MAX, largest.length));
+  const shown = largest.flatMap(({ scenario }) => chosen.filter((row) => row.scenario === scenario));
   const texts = shown.map((row, i) => {
     const subject = row.scenario === shown[i - 1]?.scenario ? "" : `${row.scenario} has `;
     const amount = row.change === "new" ? "new" : `${ratioText(row.ratio)} times the`;
@@ -55,12 +87,24 @@ const listed = (shown: readonly string[], { length }: readonly unknown[]): strin
 const HEADS = ["scenario", "cost", "before", "after", "ratio", "seeds", "change"];
 
 /** The first row has the headings. */
-export function costTable({ rows, limit }: CostReport): { cells: string[]; ratio: number; change: string }[] {
-  const body = rows.map((row) => {
-    const { scenario, cost, before, after, ratio, seeds, seed, change = "" } = row;
+export function costTable({
+  rows,
+  outliers = [],
+  limit,
+}: CostReport): { cells: string[]; ratio: number; change: string }[] {
+  const all: readonly (CostRow & Partial<Outlier>)[] = [...rows, ...outliers];
+  const changedFirst = [...all.filter(({ change }) => change), ...all.filter(({ change }) => !change)];
+  const body = changedFirst.map((row) => {
+    const { scenario, cost, ratio, seeds, seed, status, change = "" } = row;
+    const { before, after } = row.geometric ?? row;
     const name = `${costText(cost)}${costNamed(cost)?.isPerOperation ? " per operation" : ""}`;
-    const remark = change && `${isOverLimit(row, limit) ? "above the limit" : change}: seed ${seed}`;
-    const values = [valueText(cost, before), valueText(cost, after), ratioText(ratio)];
+    const word = isOverLimit(row, limit) ? "above the limit" : change || status;
+    const remark = word ? `${word}${row.isExempt ? ", exempt" : ""}: seed ${seed}` : "";
+    // A ratio to zero is finite only by its floor, so the table has the plain means instead.
+    const values =
+      row.before === 0 || row.after === 0
+        ? [valueText(cost, row.before), valueText(cost, row.after), "-"]
+        : [valueText(cost, before), valueText(cost, after), ratioText(ratio)];
     return { cells: [scenario, name, ...values, `${seeds}`, remark], ratio, change };
   });
   return [{ cells: HEADS, ratio: 1, change: "" }, ...body];

@@ -124,7 +124,11 @@ function costRows({ costs }: CampaignReport): string[] {
   const [head = "", ...rows] = costTable(costs).map(({ cells }) => cells.map(plainMarkdown).join(" | "));
   const table = [head, "--- | --- | --: | --: | --: | --: | ---", ...rows.slice(0, COSTS_SHOWN_MAX)].map(tableRow);
   const title = `${table.length - 2} of ${counted(rows.length, "cost")}`;
-  return [`<details${costs.rows[0].change ? " open" : ""}><summary>${title}</summary>`, table.join("\n"), "</details>"];
+  return [
+    `<details${costs.rows[0].change || costs.outliers?.[0]?.change ? " open" : ""}><summary>${title}</summary>`,
+    table.join("\n"),
+    "</details>",
+  ];
 }
 
 /** What a green check would hide. */

@@ -119,11 +119,13 @@ function oneLine(lines: readonly string[]): string[] {
 }
 
 function testedLine(scenario: ScenarioReport): string {
-  const { name, runs, corpusRuns, addedRuns, coveringRuns, failed, unknown, operations, faults } = scenario;
+  const { name, runs, corpusRuns, addedRuns, coveringRuns, baselineRuns, failed, unknown, operations, faults } =
+    scenario;
   const effective = Object.values(faults).reduce((sum, each) => sum + each.effective, 0);
   const purposes = [
     ...(coveringRuns === undefined ? [] : [`${grouped(coveringRuns)} added to cover its settings`]),
     ...(addedRuns === undefined ? [] : [`${grouped(addedRuns)} added in search of an effective fault`]),
+    ...(baselineRuns === undefined ? [] : [`${grouped(baselineRuns)} of the baseline`]),
   ];
   const added = purposes.length === 0 ? "" : ` (${purposes.join(", ")})`;
   // A few large runs can make up most of the sum.

@@ -5,6 +5,9 @@ import { validVerdict } from "../checks.ts";
 import { run } from "../execute.ts";
 import { scenario } from "../scenario.ts";
 import { inputHashOf } from "./costs.ts";
+import { Traffic } from "./traffic.ts";
+import { behavioursOf } from "../../sim/behaviours.ts";
+import { requestReaderOf } from "../../servers/traffic.ts";
 
 guestUse.isLoaded = true;
 
@@ -90,4 +93,31 @@ test("a fault shows in its own latencies and in the time without a success, with
   expect(paused.costs.stallUs).toBeGreaterThan(500_000);
   expect(traced.costs).toEqual(paused.costs);
   expect(inputHashOf(paused.input)).not.toBe(inputHashOf(calm.input));
+});
+
+/** Each list has the writes of one client to the same port, and the server replies to each write. */
+function trafficOf(connections, settings = { hasFixes09: true }) {
+  const traffic = new Traffic(behavioursOf(settings), requestReaderOf);
+  guestUse.boots++;
+  for (const [connection, writes] of connections.entries()) {
+    const client = { state: "syn-sent", host: { name: "c" }, peer: { name: "s" }, connection, remotePort: 6379 };
+    const server = { state: "syn-received", host: client.peer, peer: client.host, connection, localPort: 6379 };
+    for (const text of writes) {
+      traffic.onWrite(client, bytesOf(text));
+      traffic.onWrite(server, bytesOf("+OK\r\n"));
+    }
+  }
+  return { requests: traffic.requests.get("redis") ?? 0, messages: [...traffic.messages.values()] };
+}
+
+test("counts requests after a TLS handshake, except in a run of an older baseline", () => {
+  const writes = ["\x16\x03\x03\x00\x02{}", GET, GET];
+  expect(trafficOf([writes])).toEqual({ requests: 2, messages: [1, 1] });
+  expect(trafficOf([writes], {})).toEqual({ requests: 0, messages: [3, 3] });
+});
+
+test("counts the writes of a connection that is not decoded, or no longer", () => {
+  const large = `*2\r\n$3\r\nget\r\n$2000000\r\n${"k".repeat(1_999_999)}`;
+  expect(trafficOf([[GET, large, "k\r\n", GET, GET]])).toEqual({ requests: 1, messages: [3, 3] });
+  expect(trafficOf([[GET], ["a", "b"]])).toEqual({ requests: 1, messages: [2, 2] });
 });

@@ -7,7 +7,7 @@ import type { Run } from "../run.ts";
 import type { KindName } from "./kinds.ts";
 
 /** Of each kind. Names that contain a number would otherwise never end. Further ones count only in the total. */
-const SUBJECTS_MAX = 64;
+export const SUBJECTS_MAX = 64;
 const SUBJECT_LENGTH_MAX = 80;
 /** The hosts that Seedbed has named differ only by chance, so they have no costs of their own. */
 const NUMBERED_HOST = /^[nc]\d+$/;

@@ -4,6 +4,7 @@ import type { RequestReader } from "../../servers/traffic.ts";
 import type { EndpointStart } from "../../sim/net/endpoint.ts";
 import type { Meter } from "../../sim/net/meter.ts";
 import { PORT_DYNAMIC_MIN } from "../../sim/net/net-host.ts";
+import type { Behaviours } from "../../sim/behaviours.ts";
 
 const portText = (port: number): string => (port < PORT_DYNAMIC_MIN ? `port ${port}` : "dynamic port");
 
@@ -14,15 +15,17 @@ export class Traffic implements Meter {
   /** By protocol, and by protocol and verb, such as "redis GET". */
   readonly requests: Map<string, number> = new Map();
   readonly connections: Map<string, number> = new Map();
-  readonly #readerOf: (first: Uint8Array) => RequestReader | null;
-  readonly #readers: WeakMap<EndpointStart, RequestReader | null> = new WeakMap();
-  /** The ports with a known protocol. Their requests count in place of writes, which a library may split as it likes. */
-  readonly #decoded: Set<number> = new Set();
+  readonly #behaviours: Behaviours;
+  readonly #newReader: () => RequestReader | undefined;
+  readonly #readers: WeakMap<EndpointStart, RequestReader | undefined> = new WeakMap();
+  /** The connections that are decoded. Their requests count in place of writes, which a library may split as it likes. */
+  readonly #decoded: Set<string | number> = new Set();
 
   /** Requests are decoded only once a guest has booted in this run, whatever the process has loaded. */
-  constructor(readerOf?: (first: Uint8Array) => RequestReader | null) {
+  constructor(behaviours: Behaviours, readerOf?: (behaviours: Behaviours) => RequestReader) {
     const { boots } = guestUse;
-    this.#readerOf = (first) => (guestUse.boots > boots ? (readerOf?.(first) ?? null) : null);
+    this.#behaviours = behaviours;
+    this.#newReader = () => (guestUse.boots > boots ? readerOf?.(behaviours) : undefined);
   }
 
   onDatagram(type: string, sizeBytes: number): void {
@@ -37,12 +40,18 @@ export class Traffic implements Meter {
   onWrite(end: EndpointStart, bytes: Uint8Array): void {
     const isClient = end.state === "syn-sent";
     const port = isClient ? end.remotePort : end.localPort;
-    if (isClient && !this.#readers.has(end)) this.#readers.set(end, this.#readerOf(bytes));
+    if (isClient && !this.#readers.has(end)) this.#readers.set(end, this.#newReader());
     const names = this.#readers.get(end)?.(bytes);
-    if (names !== undefined) this.#decoded.add(port);
+    const { countsAllTraffic } = this.#behaviours;
+    const client = isClient ? end.host : end.peer;
+    const server = isClient ? end.peer : end.host;
+    // In 0.8.0, one decoded connection stood for all of its port.
+    const connection = countsAllTraffic ? `${client.name} ${server.name} ${end.connection}` : port;
+    if (names) this.#decoded.add(connection);
+    else if (isClient && countsAllTraffic) this.#decoded.delete(connection);
     for (const name of names ?? []) add(this.requests, name, 1);
     const type = `${portText(port)} ${isClient ? "client" : "server"}`;
-    if (!this.#decoded.has(port)) add(this.messages, type, 1);
+    if (!this.#decoded.has(connection)) add(this.messages, type, 1);
     add(this.bytes, type, bytes.length);
   }
 }

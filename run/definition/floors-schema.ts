@@ -32,6 +32,7 @@ export const limitsSchema: z.ZodObject = z.strictObject({
   overtimeUs: z.int().min(0).max(US_MAX).optional(),
   loopStepsMax: count.optional(),
   runMsMax: count.optional(),
+  exemptMarks: z.array(z.string()).optional(),
   hasBriefFollowUp: z.boolean().optional(),
   finalUsMax: count.max(US_MAX).optional(),
 });

@@ -77,6 +77,8 @@ export type Limits = {
   readonly overtimeUs?: number;
   /** The real time after which a campaign kills a run, in milliseconds. `--run-timeout` overrides it. Default: 30 s. */
   readonly runMsMax?: number;
+  /** The marks that are not costs, such as "cache hit". `--cost-limit` does not fail when they rise. Default: none. */
+  readonly exemptMarks?: readonly string[];
   /**
    * A campaign spends less on its failures. It stores the trace of only one of each kind, and its default shrinking ends
    * soon after a run has ten operations and three faults left. `report` and `shrink` do the rest. Default: false.

@@ -6,15 +6,24 @@ import { inProcess } from "./in-process.ts";
 import { temporaryFolder } from "./seedbed.ts";
 
 /** Each write is synced `syncs` times. The timer changes the learned timing, and so the plans. */
-const sourceOf = ({ syncs = 1, timerUs = 300_000, calls = 30, mark = "stored" }) => `
+const sourceOf = ({
+  syncs = 1,
+  timerUs = 300_000,
+  calls = 30,
+  mark = "stored",
+  onPut = "",
+  name = "store",
+  limits = {},
+}) => `
 import { rpc, scenario } from "seedbed";
 const api = rpc(7000, ["put"]);
 export const store = scenario({
-  name: "store", title: "a log", nodeNames: ["db"],
-  node: () => async (host) => {
+  name: "${name}", limits: ${JSON.stringify(limits)}, title: "a log", nodeNames: ["db"],
+  node: (_, { settings }) => async (host) => {
     host.timers.after(${timerUs}, () => {});
     const file = await host.disk.open("/log", { create: true });
     api.serve(host, { put: async () => {
+      ${onPut}
       await file.append(new Uint8Array(40));
       for (let i = 0; i < ${syncs}; i++) { await file.sync(); host.mark(${JSON.stringify(mark)}); }
     } });
@@ -71,12 +80,73 @@ test("a rise fails only with a limit, also with other seeds and another learned 
   const limited = await campaign(edit, `--base other ${LIMITED} --out over --reporter progress,github,html`, env);
   expect(limited.code).toBe(1);
   expect(costLines(limited)).toEqual(costLines(unlimited));
-  expect(limited.stdout).toMatch(/^failed: \d+ costs rose above the limit of 1\.25; 12 runs, 0 failed/m);
+  expect(limited.stdout).toMatch(/^failed: \d+ costs rose above the limit of 1\.25; 24 runs, 0 failed/m);
   expect(limited.stdout).toMatch(/^::error title=\d+ costs rose/m);
   const { rows } = JSON.parse(read("over/report.json")).costs;
   expect(rows.find(({ cost }) => cost === "syncs")).toMatchObject({ change: "more", ratio: expect.closeTo(3, 1) });
   expect(read("summary.md")).toMatch(/^\| store \| syncs per operation \|.* above the limit: seed/m);
   expect(read("over/junit.xml")).toContain('<testsuite name="costs" tests="1" failures="1"');
+});
+
+/** A condition that holds only in the run of this seed, and in its variants. */
+async function onlyIn(seed) {
+  fs.writeFileSync(path.join(cwd, "store.scenario.mjs"), sourceOf({}));
+  const { input } = JSON.parse((await command(`run store.scenario.mjs --seed ${seed} --json`)).stdout);
+  return `(settings.latencyUs === ${input.settings.latencyUs})`;
+}
+const linesIn = (folder) =>
+  read(`${folder}/results.jsonl`)
+    .trimEnd()
+    .split("\n")
+    .map((line) => JSON.parse(line.slice(9)));
+
+test("a seed of the baseline that fails has a result and a repro, also after --resume and merge", async () => {
+  const edit = { onPut: `host.always(!${await onlyIn("b/5")}, "it fits");` };
+  const flags = `--base other ${LIMITED} --no-shrink`;
+  const { code, stdout } = await campaign(edit, `${flags} --out lost`);
+  expect(stdout).toContain('baseline run "b/5"  (not shrunk: --no-shrink)');
+  expect(code).toBe(1);
+  expect((await campaign(edit, `${flags} --resume lost`)).code).toBe(1);
+  for (const i of [0, 1]) await campaign(edit, `--base other -j 1 --shard ${i}/2 --out lost-${i}`);
+  expect((await command("merge lost-0 lost-1 --baseline main.json --out lost-all")).code).toBe(1);
+  for (const folder of ["lost", "lost-all"]) {
+    expect(linesIn(folder)).toHaveLength(24);
+    const failed = linesIn(folder).filter(({ verdict }) => verdict === "failed");
+    expect(failed).toMatchObject([{ seed: "b/5", origin: "baseline" }]);
+    expect(await command(`replay ${failed[0].repro}`)).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining("= recorded"),
+    });
+  }
+});
+
+test("a slowdown of one seed fails the limit, and its campaign does not replace the baseline", async () => {
+  const before = read("main.json");
+  const result = await campaign(
+    { syncs: `(${await onlyIn("b/5")} ? 6 : 1)` },
+    `--base b ${LIMITED} --save-baseline main.json`,
+  );
+  expect(costLines(result)).toEqual([expect.stringMatching(/seed b\/5 of store has [\d.]+ times the .* confirm it/)]);
+  expect(result.stderr).toContain("--save-baseline wrote nothing");
+  expect([result.code, read("main.json")]).toEqual([1, before]);
+});
+
+test("a mark fails the limit unless it is exempt", async () => {
+  const onPut = 'host.mark("stored"); host.mark("stored");';
+  expect((await campaign({ onPut }, `--base b ${LIMITED}`)).code).toBe(1);
+  const exempt = await campaign({ onPut, limits: { exemptMarks: ["stored"] } }, `--base b ${LIMITED}`);
+  expect([exempt.code, costLines(exempt)]).toEqual([0, [expect.stringContaining("3.0 times the stored marks")]]);
+});
+
+test("saving keeps the other scenarios of the file, or a copy of a damaged one", async () => {
+  fs.writeFileSync(path.join(cwd, "both.json"), "<<<<<<< ours");
+  await campaign({}, "--base b -j 1 --save-baseline both.json");
+  expect(read("both.json.bak")).toBe("<<<<<<< ours");
+  await campaign({ name: "second" }, "--base b -j 1 --save-baseline both.json");
+  expect(JSON.parse(read("both.json")).scenarios).toMatchObject([
+    JSON.parse(read("main.json")).scenarios[0],
+    { name: "second" },
+  ]);
 });
 
 test("an improvement and a renamed mark pass", async () => {

@@ -9,7 +9,7 @@ import { remarkLines, sectionsOf } from "../account.ts";
 import { type ClientNames, withClientNames } from "../client-names.ts";
 import { coverageText, episodeRemarks } from "../episodes.ts";
 import { corpusConcerns, corpusLine } from "../corpus.ts";
-import { costLines, costTable } from "../costs.ts";
+import { costLines, costTable, limitText } from "../costs.ts";
 import { baselineLines, failureKinds, remarksOf, shareText } from "../kinds.ts";
 import { skippedLines } from "../not-run.ts";
 import type {
@@ -60,6 +60,7 @@ export function campaignPage(report: StoredReport, stored: StoredFailures): Camp
     ],
     missed: sometimesMissed,
     ...(report.costs?.rows[0] && { costs: costTable(report.costs) }),
+    ...(report.costs?.limit !== undefined && { costLimit: { ratio: report.costs.limit, failure: limitText(report) } }),
   };
 }
 

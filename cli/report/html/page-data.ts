@@ -276,6 +276,8 @@ export type CampaignPage = {
   readonly missed: readonly string[];
   /** The first row has the headings. */
   readonly costs?: readonly { readonly cells: readonly string[]; readonly ratio: number; readonly change: string }[];
+  /** `failure` is null unless the limit has failed the campaign. */
+  readonly costLimit?: { readonly ratio: number; readonly failure: string | null };
 };
 
 export type PageData = RunPage | CampaignPage;

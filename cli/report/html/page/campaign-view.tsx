@@ -14,7 +14,9 @@ export function CampaignView({ page }: { readonly page: CampaignPage }): JSX.Ele
     <>
       <header>
         <h1>
-          <span class={`verdict ${verdict}`}>{verdict}</span> {counted(runs, "run")}{" "}
+          <span class={`verdict ${verdict}`}>{verdict}</span>{" "}
+          {page.costLimit?.failure && `${page.costLimit.failure}, in `}
+          {counted(runs, "run")}{" "}
           <small hidden={scenarios.length === 0}>
             {base === null ? "" : `base ${base}, `}
             {(wallMs / 1000).toFixed(0)} s{eventsPerSecond > 0 && `, ${grouped(eventsPerSecond)} events/s`}

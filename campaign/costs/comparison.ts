@@ -1,0 +1,151 @@
+/** Compares a campaign with a baseline: runs the seeds that it lacks, compares their costs, and follows up outliers. */
+import { inputHashOf, SUBJECTS_MAX } from "../../run/costs/costs.ts";
+import { costNamed } from "../../run/costs/kinds.ts";
+import { countsOf } from "../../checkers/values.ts";
+import { toolVersion } from "../../runtime/version.ts";
+import { correctionsAfter } from "../../sim/behaviours.ts";
+import type { Cataloged } from "../catalog.ts";
+import type { RunChoice } from "../runs/choose.ts";
+import { CAMPAIGN_FILES } from "../store/store-files.ts";
+import type { StoredFlags } from "../store/stored-campaign.ts";
+import type { Baseline } from "../summary/baseline.ts";
+import { type BaselineFile, INPUT_FLAGS, type SavedScenario, samplesIn } from "./baseline-file.ts";
+import type { BaselineRuns } from "./baseline-runs.ts";
+import { compareCosts, SEEDS_MIN } from "./compare.ts";
+import { type CostReport, type CostRow, isOverLimit, type Outlier } from "./cost-report.ts";
+import { findOutliers, judgeOutlier, LIMIT_MIN, RERUNS } from "./outliers.ts";
+import { type BaselineRun, drawer, type Pair } from "./pairs.ts";
+import { MARKS_MAX, type Sample } from "./samples.ts";
+
+export type Comparison = {
+  readonly baseline?: Baseline | undefined;
+  readonly limit?: number | undefined;
+  readonly selected: readonly Cataloged[];
+  readonly choice: RunChoice;
+  readonly flags: StoredFlags;
+};
+
+/** A scenario that both sides have. */
+type Subject = Cataloged & { readonly saved: SavedScenario };
+
+const STATUS_ORDER: readonly Outlier["status"][] = ["confirmed", "open", "unconfirmed", "noise"];
+
+/** Undefined without a baseline, and after an interruption. */
+export async function compareWithBaseline(runs: BaselineRuns, comparison: Comparison): Promise<CostReport | undefined> {
+  const { baseline, limit, selected, choice, flags } = comparison;
+  if (baseline === undefined || runs.conclusion.stopReason === "interrupted") return undefined;
+  const { file } = baseline;
+  const scenarios: CostReport["scenarios"][number][] = [];
+  const compared: (Subject & { readonly pairs: Pair[] })[] = [];
+  for (const entry of selected) {
+    const { name } = entry.ref;
+    const saved = file?.scenarios.find((each) => each.name === name && each.seeds.length >= SEEDS_MIN);
+    if (file === undefined || saved === undefined) {
+      const lack = file === undefined ? `no ${CAMPAIGN_FILES.baseline}` : `fewer than ${SEEDS_MIN} of its seeds`;
+      scenarios.push({ name, seeds: 0, omission: `the baseline has ${lack}` });
+      continue;
+    }
+    const pairs = await pairUp({ ...entry, saved }, choice, runs);
+    const coverage = coverageOf(pairs, differenceOf(file, flags));
+    if (coverage.seeds > 0) compared.push({ ...entry, saved, pairs });
+    scenarios.push({ name, ...coverage });
+  }
+  const rows = compareCosts(new Map(compared.map(({ ref, pairs }) => [ref.name, pairs])), limit).map((row): CostRow => {
+    const marks = selected.find(({ ref }) => ref.name === row.scenario)?.scenario.limits?.exemptMarks ?? [];
+    return marks.some((mark) => row.cost === `marks ${mark}`) ? { ...row, isExempt: true } : row;
+  });
+  const outliers: Outlier[] = [];
+  for (const subject of compared) {
+    const own = rows.filter(({ scenario }) => scenario === subject.ref.name);
+    // Single seeds add nothing to a rise that the whole scenario shows.
+    if (own.some((row) => isOverLimit(row, limit ?? LIMIT_MIN))) continue;
+    outliers.push(...(await followUp(findOutliers(own, subject.pairs, limit), subject, comparison, runs)));
+  }
+  outliers.sort((x, y) => STATUS_ORDER.indexOf(x.status) - STATUS_ORDER.indexOf(y.status) || y.ratio - x.ratio);
+  const notes = [...new Set(compared.flatMap(({ saved, pairs }) => notesOn(saved, pairs)))];
+  return { baseline: baseline.folder, ...(limit !== undefined && { limit }), scenarios, rows, outliers, notes };
+}
+
+async function pairUp({ ref, saved }: Subject, choice: RunChoice, runs: BaselineRuns): Promise<Pair[]> {
+  const own = (before: Sample): Sample | null | undefined => runs.conclusion.aggregate.samples.like(ref.name, before);
+  const samples = samplesIn(saved);
+  const missing = samples.filter((before) => own(before) === undefined);
+  const draw = missing.length === 0 ? null : await drawer(ref, saved, choice);
+  const drawn = new Map(missing.map((before) => [before, draw?.(before)]));
+  await runs.execute([...drawn.values()].flatMap((run) => run ?? []));
+  return samples.map((before): Pair => {
+    const run = drawn.get(before);
+    if (run === null) return { before, lack: "input" };
+    const after = run === undefined ? own(before) : runs.resultOf(run);
+    if (!after) return { before, lack: after === null ? "failure" : "time" };
+    // A shard or an interrupted campaign may have run this seed for another baseline.
+    return run && inputHashOf(run.input) !== after.inputHash ? { before, lack: "input" } : { before, after };
+  });
+}
+
+/** Reruns the seeds of the open outliers with other timing, until one is confirmed. */
+async function followUp(
+  found: Outlier[],
+  { ref, saved }: Subject,
+  { choice, limit }: Comparison,
+  runs: BaselineRuns,
+): Promise<Outlier[]> {
+  const seeds = new Set(found.flatMap(({ seed, status }) => (status === "open" ? seed : [])));
+  if (seeds.size === 0) return found;
+  const draw = await drawer(ref, saved, choice);
+  let outliers = found;
+  for (const seed of seeds) {
+    const before = samplesIn(saved).find((each) => each.seed === seed)!; // an outlier is a seed of the baseline
+    const run = draw(before);
+    if (run === null) continue;
+    const reruns = Array.from({ length: RERUNS }, (_, i): BaselineRun => {
+      const name = `${seed}~timing-${i}`;
+      return { ...run, name, input: { ...run.input, reseeds: [{ atEvent: 1, seed: name }] } };
+    });
+    await runs.execute(reruns);
+    const samples = reruns.flatMap((rerun) => runs.resultOf(rerun) ?? []);
+    outliers = outliers.map((each) =>
+      each.seed === seed && each.status === "open" ? judgeOutlier(each, before, samples, limit) : each,
+    );
+    if (outliers.some(({ status }) => status === "confirmed")) break;
+  }
+  return outliers;
+}
+
+/** How many seeds are compared, and why the others are not. */
+function coverageOf(pairs: readonly Pair[], difference: string): Omit<CostReport["scenarios"][number], "name"> {
+  const open = pairs.filter(({ after }) => after === undefined);
+  const seeds = pairs.length - open.length;
+  if (open.length === 0) return { seeds };
+  // Otherwise the seeds that are left would not stand for the test.
+  const isEnough = seeds >= SEEDS_MIN && 2 * open.filter(({ lack }) => lack !== "time").length <= pairs.length;
+  const reasons = { input: difference, failure: "runs fail", time: "the campaign had ended" };
+  const advice = open.some(({ lack }) => lack === "input") ? "; --save-baseline writes a new baseline" : "";
+  const why = [...new Set(open.map(({ lack }) => reasons[lack!]))].join(" and ") + advice;
+  const omission = `${open.length} of ${pairs.length} seeds, such as ${open[0]?.before.seed}, were left out, because ${why}`;
+  return { seeds: isEnough ? seeds : 0, omission };
+}
+
+/** Another version or flag matters only if it has changed the inputs. */
+function differenceOf(file: BaselineFile, flags: StoredFlags): string {
+  const others = INPUT_FLAGS.filter((name) => JSON.stringify(flags[name]) !== JSON.stringify(file.flags[name]));
+  if (others.length > 0) return `the baseline had another ${others.map((name) => `--${name}`).join(" and ")}`;
+  return toolVersion() === file.version
+    ? "the test's definition has changed"
+    : `the baseline is from Seedbed ${file.version}`;
+}
+
+function notesOn({ name, behaviours }: SavedScenario, pairs: readonly Pair[]): string[] {
+  const notes: string[] = [];
+  if (correctionsAfter(behaviours).length > 0)
+    notes.push(
+      "its seeds ran as in the release that saved it, which skips the costs that are counted since; --save-baseline renews it",
+    );
+  for (const { after } of pairs)
+    for (const [kind, count] of countsOf(Object.keys(after?.costs ?? {}).map((cost) => costNamed(cost)?.kind)))
+      if (count >= (kind === "marks" ? MARKS_MAX : SUBJECTS_MAX))
+        notes.push(
+          `a run of ${name} has reached the limit of ${count} names of ${kind}, and further ones are not compared`,
+        );
+  return notes;
+}
