@@ -4,6 +4,7 @@
  * refuse to start.
  */
 import { MINORITY_LAYER } from "../nemesis/draw/fitted/late.ts";
+import { ABANDONED_LAYER } from "../nemesis/draw/lasting-chains.ts";
 import { isSpared } from "../nemesis/reach.ts";
 import { behavioursOf, behavioursOn } from "../sim/behaviours.ts";
 import type { Control } from "../sim/control.ts";
@@ -30,10 +31,14 @@ export function chooseOutsiders({ scenario, context, control: { world }, nemesis
     watch.replicas !== undefined ||
     crashes.some((kind) => !isSpared(faults.spared, kind, node));
   const consumer = world.consumer("healing");
-  const harmed = new Set(nemesis.harmedNodes());
-  const absent = nemesis
-    .resolved()
-    .faults.flatMap((it) => (it.layer === MINORITY_LAYER ? (it.struck?.hosts ?? []) : []));
+  const hostsOf = (layer: string): string[] =>
+    nemesis.resolved().faults.flatMap((it) => (it.layer === layer ? (it.struck?.hosts ?? []) : []));
+  const abandoned = hostsOf(ABANDONED_LAYER);
+  const absent = [...hostsOf(MINORITY_LAYER), ...abandoned];
+  // If any replica may lose its disk, one that has is a late joiner, and must finish its transfer with another peer.
+  const mayJoinLate =
+    abandoned.length > 0 && watch.replicas !== undefined && (faults.lastingHarmMax?.(settings) ?? 0) >= nodes.length;
+  const harmed = new Set(mayJoinLate ? [] : nemesis.harmedNodes());
   const rankOf = (node: string, i: number): number =>
     absent.includes(node)
       ? absent.indexOf(node) - absent.length

@@ -228,19 +228,20 @@ export function faultOptions(
   const timing = faults.timing?.(settings);
   const { profile, clientKinds, spared } = faults;
   const endUs = chaosEndUs(settings);
+  const episodes = faults.episodes?.(settings);
   return {
     kinds: faults.kinds,
     ...versionsOf(scenario, context),
     nodes: context.nodes,
     clients: clientHostsOf(context),
     groups: planContext(scenario, context).groups,
-    targets: scenario.targets ?? [],
+    targets: (scenario.targets ?? []).filter((target) => target !== episodes?.longCuts?.side),
     startUs: Math.min(scriptUs(settings) + Math.max(SETUP_US, timing?.startUs ?? profile?.startUs ?? 0), endUs - 1),
     endUs,
     ...(timing === undefined ? {} : { timing }),
     intensityPerMille: faults.intensityPerMille ?? 1000,
     ...(faults.points === undefined ? {} : { points: faults.points }),
-    ...(faults.episodes === undefined ? {} : { episodes: faults.episodes(settings) }),
+    ...(episodes === undefined ? {} : { episodes }),
     ...(clientKinds === undefined ? {} : { clientKinds }),
     ...(spared === undefined ? {} : { spared }),
     ...(faults.hasActions && { hasActions: true }),

@@ -132,6 +132,8 @@ export type Tested = {
   readonly properties: Counts;
   /** What a guarantee allowed: the counts of `watch` whose names begin with "excused". */
   readonly excused: Counts;
+  /** The runs in which an obligation with a time bound could have failed: the counts that begin with "outlasted ". */
+  readonly outlasted?: Counts;
   /** The runs that are unknown only because they had too little to check. */
   readonly thinRuns: number;
   /** With `floors.allowsUndecided`: the undecided runs near which a campaign has decided enough others. */

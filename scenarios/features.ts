@@ -1,9 +1,11 @@
 /** How the main scenario of a core system reaches all that its narrow scenarios do. */
+import type { FaultChains } from "../nemesis/draw/chains.ts";
 import { Part } from "../run/compose/part.ts";
 import { CORE_STORMS } from "../run/definition/storm-settings.ts";
 import { linkOf } from "../run/environment.ts";
 import { type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
 import { COMMON_SETTINGS, type Setting, type Settings, type SettingsSpec } from "../run/settings.ts";
+import { behavioursOf } from "../sim/behaviours.ts";
 
 export type Feature = Extract<Setting, { readonly kind: "boolean" }>;
 
@@ -19,6 +21,18 @@ export function feature(truePerMillion: number, about: string, requires: Feature
 export function withoutCovering(settings: SettingsSpec = {}): SettingsSpec {
   const plain = (setting: Setting): Setting => ("isCovered" in setting ? { ...setting, isCovered: false } : setting);
   return Object.fromEntries(Object.entries(settings).map(([name, setting]) => [name, plain(setting)]));
+}
+
+/** The chains that a system cannot wait out. Each takes the place of most other faults, so their shares are small. */
+export function lastingChains(
+  settings: Settings,
+  transfers: readonly string[],
+  cuts: Omit<NonNullable<FaultChains["longCuts"]>, "perMillion"> & { readonly perMillion?: number },
+): FaultChains {
+  // Older seeds declare the cuts too, because that keeps other faults away from their target.
+  if (!behavioursOf(settings).outlastsBounds) return { longCuts: { ...cuts, perMillion: 0 } };
+  const longCuts = { perMillion: 120_000, ...cuts };
+  return settings.healing === "core" ? { longCuts, abandoned: { transfers, perMillion: 200_000 } } : { longCuts };
 }
 
 /** Adds storms to a share of the seeds. Declaring `chaosUs` avoids long runs, which short timeouts make needless. */

@@ -8,3 +8,11 @@ const CATCH_UP_US_MAX = 30_000_000;
 export function floorsOf(operationsMin: number): Floors {
   return { operationsMin, catchUpUsMax: CATCH_UP_US_MAX };
 }
+
+/**
+ * The counts that say whether an obligation with a time bound could have failed in this run, because its cause lasted
+ * longer than the bound. A campaign adds them up, and `.ci/bounds` fails for a sum of zero.
+ */
+export function outlasted(bounds: { readonly [obligation: string]: boolean }): { readonly [name: string]: number } {
+  return Object.fromEntries(Object.entries(bounds).map(([name, isMet]) => [`outlasted ${name}`, Number(isMet)]));
+}

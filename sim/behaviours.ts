@@ -129,6 +129,9 @@ const CORRECTIONS = {
       // Runs.
       countsAllTraffic: "Costs include requests over TLS, and the writes of each connection that is not decoded.",
       // Built-in scenarios.
+      warnsOfDesign: "A departure from a design rule is a warning, unless the input asks for the rules.",
+      outlastsBounds: "The core's plans abandon transfers for good, and have partial cuts that outlast every bound.",
+      checksExchanges: "Both streams of an exchange that no fault or limit has touched must pass the proxy whole.",
       // Workloads.
     },
   },
@@ -182,6 +185,11 @@ export function behavioursOf(settings: { readonly [name: string]: unknown }): Be
 /** Declares the setting of a behaviour that only some scenarios have. */
 export function settingFor(behaviour: Behaviour): Declarations {
   return declare(NAMES.filter((name) => behaviour in CORRECTIONS[name].behaviours));
+}
+
+/** For the `requires` of a feature that a seed may draw only with this behaviour. */
+export function requiring(behaviour: Behaviour): { readonly [name: string]: readonly boolean[] } {
+  return Object.fromEntries(Object.keys(settingFor(behaviour)).map((name) => [name, [true]]));
 }
 
 /** Whether a setting is one of this file's. `isStrict` counts only if it is known to be declared as they are. */

@@ -53,6 +53,7 @@ jobs:
       - run: |
           if [ -f nights/previous/report.json ]; then set -- --baseline nights/previous; fi
           npm run -s seedbed -- merge parts/part-* --partial --out seedbed-results "$@"
+      - run: .ci/bounds seedbed-results
       - run: cp seedbed-results/{campaign,report,baseline}.json "nights/$GITHUB_RUN_ID"
         if: always()
       - uses: actions/cache/save@v5

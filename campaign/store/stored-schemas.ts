@@ -67,6 +67,7 @@ export const testedSchema: z.ZodType = z.looseObject({
   ...{ disks: counts, properties: counts, excused: counts, faults: z.looseObject({ nodes: counts, clients: counts }) },
   operations: z.record(z.string(), z.looseObject({ ...calls, error: z.string().optional() })),
   values: counts.optional(),
+  outlasted: counts.optional(),
   errors: thrown,
   errorsWithFaults: thrown.optional(),
   openCalls: thrown.optional(),

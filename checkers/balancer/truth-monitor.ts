@@ -72,6 +72,12 @@ export class TruthMonitor {
   settledChoices = 0;
   /** Requests that had to succeed. */
   verified = 0;
+  /** For each bound: whether a choice was made after it had passed. */
+  readonly outlasted: { [rule in `traffic-to-${"removed" | "unreachable" | "dead"}`]: boolean } = {
+    "traffic-to-removed": false,
+    "traffic-to-unreachable": false,
+    "traffic-to-dead": false,
+  };
 
   constructor(options: TruthOptions) {
     this.#options = options;
@@ -158,6 +164,7 @@ export class TruthMonitor {
       this.#violate("balancer.traffic-to-removed", record, message);
     }
     this.#checkReach(view, record, nowUs);
+    this.#noteBounds(view, record.vip, nowUs);
     if (this.#settledUs !== null && nowUs >= this.#settledUs) this.#checkSettled(record, nowUs);
   }
 
@@ -218,6 +225,20 @@ export class TruthMonitor {
         return [{ host, incarnation: view.incarnation, message, differences }];
       });
     });
+  }
+
+  #noteBounds(view: View, vip: string, nowUs: number): void {
+    const { staleUsMax, deadUsMax, steadyForUs } = this.#options;
+    const isStale = (sinceUs: number): boolean => this.#staleUs(view, sinceUs, nowUs) > staleUsMax;
+    this.outlasted["traffic-to-removed"] ||= [...view.goneSince].some(
+      ([name, us]) => name.startsWith(`${vip} `) && isStale(us),
+    );
+    for (const [agent, sinceUs] of view.lostSince) {
+      if (!view.services.get(vip)?.some((backend) => agentOf(backend) === agent)) continue;
+      const { isDown, forUs } = steadyForUs(agent);
+      this.outlasted["traffic-to-unreachable"] ||= isStale(sinceUs);
+      this.outlasted["traffic-to-dead"] ||= this.#settledUs !== null && isDown && forUs > deadUsMax;
+    }
   }
 
   #checkReach(view: View, record: ChoiceRecord, nowUs: number): void {

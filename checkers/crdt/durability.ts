@@ -70,11 +70,14 @@ export class DurabilityMonitor {
     return null;
   }
 
+  /** The disk of this replica is damaged or stays down, so what it alone held may be gone. */
+  lose(replica: string): void {
+    for (const promised of this.#promised.values()) promised.harmed.add(replica);
+    this.#durable.delete(replica);
+  }
+
   #boot({ replica, holds: contents, isHarmed }: DurabilityRecord & { readonly kind: "boot" }): void {
-    if (isHarmed) {
-      for (const promised of this.#promised.values()) promised.harmed.add(replica);
-      this.#durable.delete(replica);
-    }
+    if (isHarmed) this.lose(replica);
     const durable = this.#durableOf(replica);
     const lost = firstMissing(contents, durable);
     if (lost !== null) {

@@ -42,6 +42,10 @@ export class DetectionMonitor implements Monitor<MembershipRecords> {
   readonly detections: Detection[] = [];
   /** Running neighbours that were declared dead. */
   falseSuspicions = 0;
+  /** A detected crash has lasted beyond the bound, so the run would have failed without that detection. */
+  isOutlasted = false;
+  /** By crashed node: when each of those who have dropped it did so. */
+  readonly #detectedUs: Map<string, Map<string, number>> = new Map();
   readonly #bound: DetectionBound;
   /** Nodes that are up. */
   readonly #runners: Map<string, Runner> = new Map();
@@ -60,6 +64,7 @@ export class DetectionMonitor implements Monitor<MembershipRecords> {
   up(timeUs: number, host: string): void {
     for (const observer of this.#runners.keys()) this.#check(timeUs, observer, host);
     this.#downSinceUs.delete(host);
+    this.#detectedUs.delete(host);
     this.#runners.set(host, { isPaused: false, since: timeUs, bootUs: timeUs, neighbours: new Map() });
   }
 
@@ -68,6 +73,7 @@ export class DetectionMonitor implements Monitor<MembershipRecords> {
     this.#checkAll(timeUs, host);
     this.#runners.delete(host);
     this.#downSinceUs.set(host, timeUs);
+    this.#detectedUs.set(host, new Map());
   }
 
   paused(timeUs: number, host: string): void {
@@ -97,6 +103,7 @@ export class DetectionMonitor implements Monitor<MembershipRecords> {
 
   observeDown(timeUs: number, { host, peer, reason }: DownRecord): void {
     if (reason === "disconnect") return;
+    this.#detectedUs.get(peer)?.set(host, timeUs);
     const downUs = this.#downSinceUs.get(peer);
     if (downUs !== undefined) this.detections.push({ observer: host, peer, latencyUs: timeUs - downUs });
     else if (this.#runners.get(peer)?.isPaused === false) {
@@ -113,20 +120,21 @@ export class DetectionMonitor implements Monitor<MembershipRecords> {
   }
 
   #checkAll(timeUs: number, host: string): void {
-    for (const peer of this.#runners.get(host)?.neighbours.keys() ?? []) this.#check(timeUs, host, peer);
+    for (const peer of this.#downSinceUs.keys()) this.#check(timeUs, host, peer);
   }
 
   /** The observer has the peer for a neighbour up to now: is that too long? */
   #check(timeUs: number, observer: string, peer: string): void {
     const runner = this.#runners.get(observer);
     const downUs = this.#downSinceUs.get(peer);
-    const addedUs = runner?.neighbours.get(peer);
+    const addedUs = runner?.neighbours.get(peer) ?? this.#detectedUs.get(peer)?.get(observer);
     if (runner === undefined || downUs === undefined || addedUs === undefined || runner.isPaused) return;
     const { activeViewMax, probeUsMax, expiryUsMax, oneWayUsMax, slackUs, startUsMax } = this.#bound;
     const fromUs = Math.max(downUs, addedUs, runner.since, runner.bootUs + startUsMax);
     const boundUs = oneWayUsMax + activeViewMax * probeUsMax + expiryUsMax + slackUs;
     const heldUs = timeUs - fromUs;
-    if (heldUs <= boundUs || this.violations.length >= VIOLATIONS_MAX) return;
+    this.isOutlasted ||= heldUs > boundUs;
+    if (heldUs <= boundUs || !runner.neighbours.has(peer) || this.violations.length >= VIOLATIONS_MAX) return;
     const message = `${observer} kept ${peer} as a neighbour for ${heldUs} us after it crashed; the limit is ${boundUs} us`;
     this.violations.push({ host: observer, timeUs, message });
   }

@@ -32,6 +32,21 @@ export type FaultChains = {
    * For a while, a client's requests arrive again after their responses, up to this late. Comes in addition to a chain.
    */
   readonly lateCopiesUs?: number;
+  /**
+   * Like `transfers`, but one end crashes until healing, and with `healing: core` stays down. This chain has its own
+   * share of the plans without a storm.
+   */
+  readonly abandoned?: { readonly transfers: readonly string[]; readonly perMillion: number };
+  /**
+   * A partial or one-way partition outlasts `boundUs`, in this share of the plans without a storm. It may begin at one
+   * of the `states`. `side` is a target for the hosts on one side of it, at which no other fault aims.
+   */
+  readonly longCuts?: {
+    readonly boundUs: number;
+    readonly perMillion: number;
+    readonly states?: readonly string[];
+    readonly side?: string;
+  };
   /** The share of plans with a failover chain, and of the other plans with another chain. Default: 400,000. */
   readonly perMillion?: number;
 };
@@ -189,7 +204,7 @@ function drawLong(random: Random, leastUs: number, stage: Stage, make: (time: Ti
 }
 
 /** Takes a node out within the first two thirds of the chaos phase, so that it has something to recover. */
-function drawOutage(random: Random, host: string, kinds: readonly Interruption[], stage: Stage): Fault {
+export function drawOutage(random: Random, host: string, kinds: readonly Interruption[], stage: Stage): Fault {
   const spanUs = Math.max(1, Math.floor(((stage.endUs - stage.startUs) * 2) / 3));
   const forUs = Math.min(spanUs, random.logarithmic(OUTAGE_US.min, OUTAGE_US.max));
   const time = { atUs: stage.startUs + random.below(spanUs - forUs + 1), forUs };

@@ -21,6 +21,7 @@ import { CONDITION_DRAWS, type Condition, drawExtended, isConditionOn } from "./
 import { lateMessages, minorityFailover } from "./fitted/late.ts";
 import { drawFitted, drawLastingHarm, longAbsence } from "./fitted/fitted.ts";
 import { isMesh } from "./fitted/hosts.ts";
+import { drawAbandoned, drawOutlastingCut } from "./lasting-chains.ts";
 import { drawRollout } from "./rollout.ts";
 import { type Stage, whileBusy } from "./stage.ts";
 import type { Layer } from "./storms/rounds.ts";
@@ -64,6 +65,8 @@ export const PATTERNS: readonly Pattern[] = [
   { name: "long-cut", needs: isLearnedMesh, draw: (random, it) => drawLongCut(random, whileBusy(it)) },
 
   // `faults.episodes`
+  lastingChain("abandoned-transfer", drawAbandoned),
+  lastingChain("outlasting-cut", drawOutlastingCut),
   chain("damage", drawDamage),
   chain("failover", drawFailover),
   chain("recovery", ifPicked("recovery")),
@@ -133,6 +136,11 @@ function chain(name: string, drawChain: DrawChain): Pattern {
     isKept: true,
     stream: "episode",
   };
+}
+
+/** The restarts of a storm would repair what it is meant to show. */
+function lastingChain(name: string, drawChain: DrawChain): Pattern {
+  return { ...chain(name, drawChain), needs: (it) => !it.isCalm && it.storm === undefined, stream: name };
 }
 
 /** A triggered fault may fire at any later time. */

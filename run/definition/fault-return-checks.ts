@@ -9,6 +9,8 @@ import { pointsSchema } from "./faults-schema.ts";
 const durationUs = z.int().min(1);
 const names = z.array(z.string().min(1));
 
+const perMillion = z.int().min(0).max(1_000_000);
+
 const episodesSchema = z.strictObject({
   recovery: pointsSchema.optional(),
   transfers: names.optional(),
@@ -17,7 +19,11 @@ const episodesSchema = z.strictObject({
   failoverUs: durationUs.optional(),
   lateCopiesUs: durationUs.optional(),
   damage: z.array(z.enum(["disk-rot", "wipe"])).optional(),
-  perMillion: z.int().min(0).max(1_000_000).optional(),
+  abandoned: z.strictObject({ transfers: names.min(1), perMillion }).optional(),
+  longCuts: z
+    .strictObject({ boundUs: durationUs, perMillion, states: names.optional(), side: names.element.optional() })
+    .optional(),
+  perMillion: perMillion.optional(),
 });
 
 const timingSchema = z.strictObject({

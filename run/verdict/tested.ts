@@ -98,6 +98,7 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
   // The log also has the calls that belong to no operation, and those before a run's first fault.
   const logged = [...calls.throws.values()].map(({ call: { f }, lines: [error = ""], times }) => ({ f, error, times }));
   const writes = own.filter(({ isOk, operation }) => isOk && isWrite(operation)).length;
+  const outlasted = Object.entries(counts).filter(([name]) => name.startsWith("outlasted "));
   const values = coveredSettings(scenario).map(({ name }) => `${name}=${context.settings[name]}`);
   return {
     operations: operationRows(run, [...own, ...actions], windows, writes > 0),
@@ -116,6 +117,7 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
     ),
     properties: Object.fromEntries(names.map((name) => [name, Number(hasChecked(name))])),
     excused: Object.fromEntries(Object.entries(counts).filter(([name]) => name.startsWith("excused"))),
+    ...(outlasted.length > 0 && { outlasted: Object.fromEntries(outlasted) }),
     thinRuns: Number(isThin),
     errors: isNamed ? [] : (unprovoked.length > 0 ? unprovoked : logged).slice(0, ERRORS_MAX),
     ...openCallsOf(run),

@@ -6,19 +6,21 @@ import type { Verdict } from "../../checkers/verdict.ts";
 import { FAULT_KINDS, type FaultKind, UNDETECTABLE_KINDS } from "../../nemesis/kinds/registry.ts";
 import { balancerClient, balancerNode, type ConnectionResult, sureWeb, type TaskValue } from "./nodes.ts";
 import { BALANCER_SETTINGS } from "./settings.ts";
-import { BALANCER_STATES, BALANCER_TARGETS, watchBalancer } from "./watch.ts";
+import { BALANCER_STATES, BALANCER_TARGETS, DEAD_US_MAX, watchBalancer } from "./watch.ts";
 import { balancerFinal, balancerLiveness, balancerOperations, slowNode } from "./workload.ts";
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { type RunData, type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 import { balancerTcp } from "./tcp.ts";
-import { CORE_DISK_POINTS, feature, withOtherProgram, withStorms } from "../features.ts";
+import { CORE_DISK_POINTS, feature, lastingChains, withOtherProgram, withStorms } from "../features.ts";
 import { withOldClocks } from "../untidy.ts";
 import { floorsOf } from "../floors.ts";
 import { BUILT_IN } from "../listed.ts";
 
 /** Longer than two rounds of anti-entropy after the longest way back into an overlay. */
 const REST_US = 3_500_000;
+
+const TRANSFERS = ["kv-page", "kv-answer", "kv-entry"];
 
 /** A slow task needs others that can take its share. */
 const SIZES = { nodes: [3, 4, 5, 6], clients: [2, 3, 4] };
@@ -78,9 +80,10 @@ function balancerScenario(variant: {
         mark: ["balancer.attempt-overdue"],
         state: BALANCER_STATES,
       },
-      episodes: () => ({
+      episodes: (settings) => ({
+        ...lastingChains(settings, TRANSFERS, { boundUs: DEAD_US_MAX }),
         recovery: { state: BALANCER_STATES, message: ["kv-entry", "syn-ack", "answer"] },
-        transfers: ["kv-page", "kv-answer", "kv-entry"],
+        transfers: TRANSFERS,
         lateCopiesUs: 1_000_000,
       }),
     },

@@ -11,6 +11,7 @@ import { agentOf } from "../../checkers/balancer/backends.ts";
 import type { BalancerRecords } from "../../checkers/balancer/record.ts";
 import type { Monitor } from "../../checkers/monitor.ts";
 import type { Control } from "../../sim/control.ts";
+import { outlasted } from "../floors.ts";
 import { balancerOptions } from "./nodes.ts";
 import { hasSlack, listenTo, watchMonitors } from "../../run/monitors.ts";
 import type { BalancerContext } from "./settings.ts";
@@ -28,7 +29,7 @@ const SAMPLE_US = 20_000;
  * Detection of a node that went down, and the way of an entry that goes: polls with their pauses after failures, and
  * anti-entropy.
  */
-const DEAD_US_MAX = 1_500_000;
+export const DEAD_US_MAX = 1_500_000;
 /** A node that cannot read its disk boots again and again; one that has run this long is a member as any other. */
 const SETTLE_US = 3_000_000;
 /** Steps of a plan, the notices of the map, and events that waited for the disk. */
@@ -84,6 +85,7 @@ export function watchBalancer(control: Control, context: BalancerContext, option
       verified: truth.verified,
       idleForgotten: idle.forgotten,
       ...counts,
+      ...(options.hasMonitors && outlasted(truth.outlasted)),
     }),
   };
 }

@@ -20,6 +20,7 @@ import { unknownVerdict } from "../../run/checks.ts";
 import { StoreProcess } from "./client.ts";
 import { type StoreRequest, historyOfClients } from "./history.ts";
 import { converged, type Replication, withProtocolMonitor } from "./protocol-watch.ts";
+import { agreement, survivorsOf, withSurvivors } from "./survivors.ts";
 import { Tap } from "./tap.ts";
 import { withTrimMonitor } from "./trim-watch.ts";
 import { STORE_TARGETS, watchStores } from "./watch.ts";
@@ -146,16 +147,10 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
       return { invoke: (operation) => process.invoke(operation) };
     },
     operations: (random, context) => planned(random, context, typeOf(context)),
-    // Each client sees its own update at once, and what all have written once the replicas agree.
-    livenessOperations: (process, context) => [
-      plannedAt(process, nodeOf(process, context), typeOf(context).always(100_000 + process)),
-      plannedAt(process, nodeOf(process, context), { f: "read" }),
-      { process, afterUs: 0, f: "agree", value: { at: "all" } },
-      plannedAt(process, nodeOf(process, context), { f: "read" }),
-    ],
-    finalOperations: ({ nodes }) => [
-      { process: 0, afterUs: 0, f: "agree", value: { at: "all" } },
-      ...nodes.map((at) => ({ process: 0, afterUs: 0, f: "final", value: { at } })),
+    livenessOperations: (process, context) => livenessOf(process, context, typeOf(context)),
+    finalOperations: (context) => [
+      agreement(0, context),
+      ...survivorsOf(context).map((at) => ({ process: 0, afterUs: 0, f: "final", value: { at } })),
     ],
     faults: {
       kinds: family.kinds ?? KINDS,
@@ -168,7 +163,7 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
       intensityPerMille: 2000,
       points: unite(Object.values(POINTS)),
       variant: (settings) => ({ points: POINTS[family.types[settings.type]!.kind.isKeyed ? "keyed" : settings.mode] }),
-      episodes: (settings) => episodesOf(family.types[settings.type]!.kind, settings.mode),
+      episodes: (settings) => episodesOf(family.types[settings.type]!.kind, settings),
     },
     targets: STORE_TARGETS,
     watch: (control, context, options) => {
@@ -180,8 +175,9 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
       const steps = withProtocolMonitor(trims, spec, control, replication, options);
       const hasOrders = options.hasMonitors && behavioursOf(context.settings).checksPromises;
       const watch = hasOrders ? withAnyOrder(steps, control, family.appliesAnyOrder ?? false, options) : steps;
-      const eventually = [converged(control, context.nodes), ...(watch.eventually ?? [])];
-      return { ...watch, silently: eventually, eventually };
+      const eventually = [converged(control, context), ...(watch.eventually ?? [])];
+      const peersMin = Math.max(context.settings.copies, trimming?.catchUpPeers ?? 0);
+      return withSurvivors({ ...watch, silently: eventually, eventually }, control, context, peersMin);
     },
     checks: [{ name: "crdt-spec", check: (run) => judgeClients(run, typeOf(run).spec) }],
     sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).crdtSentences(),
@@ -191,10 +187,12 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
 }
 
 /** A replica recovers by rewriting its files and catching up. Transfers are whole states and comparisons of trees. */
-function episodesOf({ isKeyed }: StoreKind, mode: StoreOptions["mode"]): FaultChains {
+function episodesOf({ isKeyed }: StoreKind, { mode, healing }: CrdtContext["settings"]): FaultChains {
   const transfers = isKeyed ? ["nodes", "bucket", "want", "objects"] : ["part", "want"];
   const updates = isKeyed ? "objects" : mode === "deltas" ? "delta" : "operations";
-  return { recovery: { disk: ["write", "sync", "rename"], message: [...transfers, updates] }, transfers };
+  const recovery = { disk: ["write", "sync", "rename"], message: [...transfers, updates] };
+  const abandoned = { transfers: isKeyed ? transfers : ["part", "part", updates], perMillion: 700_000 };
+  return { recovery, transfers, ...(healing === "core" && { abandoned }) };
 }
 
 function storeOptions(name: string, { nodes, settings }: CrdtContext): Omit<StoreOptions, "trimming"> {
@@ -224,8 +222,19 @@ function replicationOf(
 }
 
 /** Each process has a replica of its own that it usually asks, so that there are always concurrent updates. */
-function nodeOf(process: number, { nodes }: ScenarioContext): string {
+function nodeOf(process: number, nodes: readonly string[]): string {
   return nodes[process % nodes.length]!;
+}
+
+/** Each client sees its own update at once, and what all have written once the replicas agree. */
+function livenessOf(process: number, context: CrdtContext, type: CrdtType<SettingsSpec>): PlannedOperation[] {
+  const at = nodeOf(process, survivorsOf(context));
+  return [
+    plannedAt(process, at, type.always(100_000 + process)),
+    plannedAt(process, at, { f: "read" }),
+    agreement(process, context),
+    plannedAt(process, at, { f: "read" }),
+  ];
 }
 
 function plannedAt(process: number, at: string, call: PlannedCall): PlannedOperation {
@@ -241,7 +250,7 @@ function planned(random: Random, context: CrdtContext, type: CrdtType<SettingsSp
   for (let turn = 0; turn < OPERATIONS_PER_PROCESS; turn++) {
     for (let process = 0; process < clients.length; process++) {
       const isStray = random.chance(settings.strayPerMille * 1000);
-      const at = isStray ? random.pick(nodes) : nodeOf(process, context);
+      const at = isStray ? random.pick(nodes) : nodeOf(process, nodes);
       const isReading = random.chance(settings.readPerMille * 1000);
       const call = isReading ? { f: "read" } : type.call(random, turn * clients.length + process, context);
       const afterUs = random.between(0, settings.thinkUsMax);

@@ -30,9 +30,9 @@ export class StoreProcess {
   }
 
   async invoke(operation: PlannedOperation): Promise<Outcome> {
-    const { at, isOfRead } = operation.value as StoreRequest;
+    const { at, value, isOfRead } = operation.value as StoreRequest;
     if (operation.f === "agree") {
-      const isAgreed = await this.#client.agree(AGREE_PAUSE_US);
+      const isAgreed = await this.#client.agree(AGREE_PAUSE_US, value as readonly string[] | undefined);
       return isAgreed ? { type: "ok" } : { type: "fail", error: "the replicas differ" };
     }
     if (isRead(operation.f)) {

@@ -8,7 +8,7 @@ import type { CrdtSpec } from "../../checkers/crdt/record.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Listeners, Monitor } from "../../checkers/monitor.ts";
 import { hasSlack, listenTo, watchMonitors } from "../../run/monitors.ts";
-import type { Eventually, Watch, WatchOptions } from "../../run/scenario.ts";
+import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
 import { REPLICA_KIND, type ReplicaRecord, UPDATE_KIND } from "../../systems/crdt/index.ts";
@@ -21,6 +21,7 @@ import { sha256 } from "../../systems/crdt/types/sha256.ts";
 import { ByteWriter } from "../../systems/kit/bytes.ts";
 import { FRAME_HEADER, frame } from "../../systems/kit/frame.ts";
 import type { CrdtRecords } from "./records.ts";
+import { survivorsOf } from "./survivors.ts";
 import { TAP_KIND } from "./tap.ts";
 
 const CONVERGED_US_MAX = 5_000_000;
@@ -108,8 +109,9 @@ function codecMonitor(isAltering: boolean): Monitor<CrdtRecords> {
   return { name: "crdt-codec", violations: monitor.violations, listens };
 }
 
-/** The replicas run, agree, and have nothing left to store, send or deliver. */
-export function converged(control: Control, nodes: readonly string[]): Eventually {
+/** The survivors run, agree, and have nothing left to store, send or deliver. */
+export function converged(control: Control, context: ScenarioContext): Eventually {
+  const { nodes } = context;
   const probes = new Map<string, Probe>();
   listenTo<CrdtRecords>(
     control,
@@ -120,6 +122,6 @@ export function converged(control: Control, nodes: readonly string[]): Eventuall
     nodes,
   );
   const pending = (): string | null =>
-    findUnrest(new Map(nodes.map((node) => [node, probes.get(node)?.status() ?? null])));
+    findUnrest(new Map(survivorsOf(context).map((node) => [node, probes.get(node)?.status() ?? null])), nodes.length);
   return { name: "crdt-converged", withinUs: CONVERGED_US_MAX, pending };
 }

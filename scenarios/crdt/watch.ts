@@ -27,6 +27,7 @@ import { withNameMonitor } from "./name-watch.ts";
 import type { CrdtRecords } from "./records.ts";
 import type { CrdtContext } from "./settings.ts";
 import { plainDecoded, shown } from "./states.ts";
+import { survivorsOf } from "./survivors.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 
 /** What plans may name: the store that holds the least, and the one that took the most updates. */
@@ -208,10 +209,12 @@ class StoreWatch {
    */
   #judgeEnd(): void {
     const { violations } = this.#durability;
+    const survivors = survivorsOf(this.#context);
     const first = [...this.#last.values()][0];
     const keys = new Set([...this.#last.values()].map(({ holds }) => keyOfContents(holds)));
-    const hasEnded = this.#last.size === this.#context.nodes.length && keys.size === 1;
+    const hasEnded = survivors.every((node) => this.#last.has(node)) && keys.size === 1;
     if (violations.length > 0 || !hasEnded) return;
+    for (const node of this.#context.nodes) if (!survivors.includes(node)) this.#durability.lose(node);
     const lost = this.#durability.judgeEnd(first!.replica, first!.holds); // ended: there is a first
     if (lost !== null) violations.push({ message: lost });
   }

@@ -15,6 +15,7 @@ import { RAFT_STATES, RAFT_TARGETS } from "../raft/watch.ts";
 import { bootUsOf } from "../untidy.ts";
 import { foundersOf, type KV_FEATURES, type KvFeatures, specificationOf, watchFeatures } from "./features.ts";
 import { operateGroup } from "./group-operator.ts";
+import { ALMOST_QUORUM, kvLastingChains, withLongCuts } from "./long-cuts.ts";
 import { operate } from "./operator.ts";
 import { firstPositionOf, raftOptions } from "../raft/options.ts";
 import { type Strays, sendStrays } from "../raft/strays.ts";
@@ -60,6 +61,7 @@ export type KvVariant = {
   readonly settings?: KvSettingsOverride & Partial<typeof KV_FEATURES>;
   readonly intensityPerMille?: number;
   readonly storms?: boolean;
+  readonly hasLastingChains?: boolean;
   readonly plan?: KvScenario["plan"];
   /** For a scenario without features: to call watchRaft, and watch more. */
   readonly watch?: typeof watchFeatures;
@@ -138,6 +140,7 @@ export function kvScenario(variant: KvVariant): Scenario {
       points: POINTS,
       episodes: (settings) => ({
         ...episodesOf(settings, variant),
+        ...(variant.hasLastingChains && kvLastingChains(settings, featuresOf(settings).hasMembershipChanges === true)),
         damage: damageOf(featuresOf(settings)),
         lateCopiesUs: LATE_COPIES_US,
       }),
@@ -146,11 +149,13 @@ export function kvScenario(variant: KvVariant): Scenario {
       link: linkOf(settings),
       stream: { sendBufferBytes: settings.bufferBytes, receiveBufferBytes: settings.bufferBytes },
     }),
-    targets: [...RAFT_TARGETS, ...(variant.targets ?? [])],
+    targets: [...RAFT_TARGETS, ...(variant.targets ?? []), ...(variant.hasLastingChains ? [ALMOST_QUORUM] : [])],
     watch: (control, context, watchOptions) => {
-      if (has(context.settings, "isReplica")) return watchReplicas(control, context, watchOptions);
-      const watch = (variant.watch ?? watchFeatures)(control, context, watchOptions, featuresOf(context.settings));
-      return withStoreMonitor(watch, control, serverSettings(context.settings), watchOptions);
+      const isReplica = has(context.settings, "isReplica");
+      const watchGroup = isReplica ? watchReplicas : (variant.watch ?? watchFeatures);
+      const group = watchGroup(control, context, watchOptions, featuresOf(context.settings));
+      const watch = variant.hasLastingChains ? withLongCuts(group, control, context, watchOptions) : group;
+      return isReplica ? watch : withStoreMonitor(watch, control, serverSettings(context.settings), watchOptions);
     },
     checks: [linearizableAs(KV), durableWrites(), ...(variant.checks ?? [])],
     sentences: async () => (await import("./sentences.ts")).kvSentences(),

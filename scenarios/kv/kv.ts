@@ -19,12 +19,18 @@ const underAllFaults = kvScenario({
     transferEveryUs: { ...KV_SETTINGS.transferEveryUs, of: [0, 0, 0, 150_000, 150_000, 600_000] },
   },
   intensityPerMille: 1700,
+  hasLastingChains: true,
 });
 
 export const kv: Scenario = withStorms(withOldClocks(underAllFaults));
 
 export const kvPartitions: Scenario = withStorms(
-  kvScenario({ ...listed("kv-partitions"), kinds: kindsOfFamily("network"), intensityPerMille: 1600 }),
+  kvScenario({
+    ...listed("kv-partitions"),
+    kinds: kindsOfFamily("network"),
+    intensityPerMille: 1600,
+    hasLastingChains: true,
+  }),
 );
 
 export const kvCrashes: Scenario = kvScenario({

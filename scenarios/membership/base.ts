@@ -35,7 +35,7 @@ import { listenReentrantly } from "./reentrant-listeners.ts";
 import { MEMBERSHIP_SETTINGS, type MembershipContext, type MembershipSettingsOverride } from "./settings.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import type { Setting } from "../../run/settings.ts";
-import { CORE_DISK_POINTS } from "../features.ts";
+import { CORE_DISK_POINTS, lastingChains } from "../features.ts";
 import { floorsOf } from "../floors.ts";
 import { BUILT_IN } from "../listed.ts";
 
@@ -50,6 +50,9 @@ const REFUTE_US = 400_000;
 const SUSPECT_US_MAX = 2_500_000;
 
 const FORGETFUL = { refreshUs: 500_000, trimAfterUs: 2_500_000, trimEveryUs: 300_000 };
+/** Longer than a probe with its suspicion, and than a forgetful node keeps a record. */
+const CUT_US = SUSPECT_US_MAX + 1_000_000;
+const TRANSFERS = ["gm-digest", "gm-records", "kv-page", "kv-answer", "kv-entry", "multicast-packet"];
 
 /**
  * Bound after healing. Two groups of nodes that are all content with their neighbours meet only by the de-partition
@@ -68,6 +71,7 @@ export type MembershipVariant = {
     [name in "hasBoundedDrift" | "isSmall" | "hasUntidyData"]?: Setting;
   };
   readonly hasReentrantListeners?: boolean;
+  readonly hasLastingChains?: boolean;
   readonly intensityPerMille?: number;
   readonly plan?: Scenario<typeof MEMBERSHIP_SETTINGS>["plan"];
   readonly copyingRunsPerMillion?: number;
@@ -116,13 +120,14 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
         message: ["join-success", "neighbour-accept", "disconnect", "gm-records", "multicast-packet", "kv-entry"],
         mark: ["kv.journal-replaced", "multicast.grafted"],
       },
-      episodes: () => ({
+      episodes: (settings) => ({
+        ...(variant.hasLastingChains && lastingChains(settings, TRANSFERS, { boundUs: CUT_US })),
         recovery: {
           disk: ["sync", "rename"],
           message: ["join-success", "neighbour-accept", "gm-digest", "kv-page", "kv-entry"],
           mark: ["gm.epoch-lost", "kv.peer-booted"],
         },
-        transfers: ["gm-digest", "gm-records", "kv-page", "kv-answer", "kv-entry", "multicast-packet"],
+        transfers: TRANSFERS,
         damage: ["wipe"],
         lateCopiesUs: 1_000_000,
       }),

@@ -27,6 +27,7 @@ const withAllFeatures = withOtherProgram(
       }),
     },
     hasReentrantListeners: true,
+    hasLastingChains: true,
     intensityPerMille: 1_600,
   }),
   {

@@ -13,6 +13,7 @@ import { ViewMonitor } from "../../checkers/membership/views.ts";
 import type { Moment, Monitor } from "../../checkers/monitor.ts";
 import type { Control } from "../../sim/control.ts";
 import type { MembershipOptions } from "../../systems/membership/options.ts";
+import { outlasted } from "../floors.ts";
 import { watchAcquaintance } from "./acquaintance.ts";
 import { protocolMonitor } from "./protocol.ts";
 import { hasSlack, listenTo, type MonitorWatch, watchMonitors } from "../../run/monitors.ts";
@@ -142,6 +143,7 @@ class MembershipWatch {
       counts: () => ({
         falseSuspicions: this.#detection.falseSuspicions,
         detections: this.#detection.detections.length,
+        ...(this.#options.judgesDetection && outlasted({ "membership-detection": this.#detection.isOutlasted })),
       }),
     };
   }

@@ -71,11 +71,11 @@ export class StoreClient {
     return this.#ask(store, { type: "read" });
   }
 
-  /** True once all stores hold the same at one time of asking, within the timeout. */
-  async agree(pauseUs: number): Promise<boolean> {
+  /** True once these stores hold the same at one time of asking, within the timeout. */
+  async agree(pauseUs: number, stores: readonly string[] = this.#options.stores): Promise<boolean> {
     const endUs = this.#host.clock.monotonicUs() + this.#options.timeoutUs;
     while (this.#host.clock.monotonicUs() < endUs) {
-      const answers = await Promise.all(this.#options.stores.map((store) => this.#ask(store, { type: "held" })));
+      const answers = await Promise.all(stores.map((store) => this.#ask(store, { type: "held" })));
       const states = answers.map((answer) => (answer.kind === "answer" ? textOf(answer.reply) : null));
       if (states.every((state) => state !== null && state === states[0])) return true;
       await this.#host.timers.sleep(pauseUs);

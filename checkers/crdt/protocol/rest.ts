@@ -3,7 +3,10 @@ import { isSame, textOf } from "./counts.ts";
 import { type Status, seenOf } from "./step.ts";
 
 /** Describes a replica that is not running (null), differs from the first, or has work left. */
-export function findUnrest(replicas: ReadonlyMap<string, Status | null>): string | null {
+export function findUnrest(
+  replicas: ReadonlyMap<string, Status | null>,
+  groupSize: number = replicas.size,
+): string | null {
   let first: { readonly name: string; readonly status: Status } | null = null;
   for (const [name, status] of replicas) {
     if (status === null) return `${name} has not started`;
@@ -16,6 +19,8 @@ export function findUnrest(replicas: ReadonlyMap<string, Status | null>): string
   }
   for (const [name, status] of replicas as ReadonlyMap<string, Status>) {
     if (status.durable !== null && !isSame(status.durable, seenOf(status))) return `${name} has not stored all updates`;
+    // An absent replica acknowledges nothing, and may have the only copy of what an operation waits for.
+    if (replicas.size < groupSize) continue;
     if (status.unacknowledgedCount > 0) return `${name} keeps ${status.unacknowledgedCount} updates for its peers`;
     if (status.heldBackCount > 0) return `${name} holds back ${status.heldBackCount} operations`;
   }

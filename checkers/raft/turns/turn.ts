@@ -35,9 +35,11 @@ export type Turn = RaftTurnRecord & {
 /** How late a timer of a running process may be. It covers rounding and the order of simultaneous events. */
 export const TIMER_SLACK_US: number = 1_000;
 
-/** The longest that any design may wait before it retries or gives up. */
+/** The most election timeouts that any design may wait before it retries or gives up. */
+export const PATIENCE_TIMEOUTS: number = 5;
+
 export function patienceUsMax({ options }: Turn): number {
-  return 5 * options.electionTimeoutUsMax;
+  return PATIENCE_TIMEOUTS * options.electionTimeoutUsMax;
 }
 
 export function isOverdue({ nowUs, isResuming }: Turn, dueUs: number): boolean {

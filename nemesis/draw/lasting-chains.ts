@@ -1,0 +1,61 @@
+/** Two chains whose last fault a system cannot wait out. A fault that ends soon repairs what a liveness bug has left. */
+import type { Random } from "../../sim/random.ts";
+import { leaderOr } from "../kinds/draw-targets.ts";
+import type { Fault, When } from "../plan.ts";
+import { type Chain, drawOutage, type FaultChains, interruptionsOf } from "./chains.ts";
+import type { Stage } from "./stage.ts";
+
+/** Healing prefers to keep down the host that a fault of this layer has hit. */
+export const ABANDONED_LAYER = "abandoned-transfer";
+
+/** A node falls behind. Mostly the peer that brings it up to date crashes, so that another one must take over. */
+export function drawAbandoned(random: Random, { abandoned }: FaultChains, stage: Stage): Chain | null {
+  const { nodes, kinds, endUs } = stage;
+  const isPossible = abandoned !== undefined && nodes.length >= 3 && kinds.includes("kill");
+  if (!isPossible || !random.chance(abandoned.perMillion)) return null;
+  const target = random.pick(nodes);
+  // A paused node would find all that it has missed in its socket.
+  const outage = drawOutage(
+    random,
+    target,
+    interruptionsOf(stage).filter((kind) => kind !== "pause"),
+    stage,
+  );
+  const afterUs = outage.atUs! + outage.forUs; // an outage has a time
+  const when: When = {
+    on: "message",
+    name: random.pick(abandoned.transfers),
+    target,
+    count: random.pick([1, 1, 2]),
+    afterUs,
+  };
+  const hosts = [random.chance(800_000) ? "sender" : "trigger"];
+  const crash: Fault = { kind: "kill", hosts, when, forUs: endUs, layer: ABANDONED_LAYER };
+  return { faults: [outage, crash], calmFromUs: afterUs };
+}
+
+export function drawOutlastingCut(random: Random, { longCuts }: FaultChains, stage: Stage): Chain | null {
+  const isPossible = longCuts !== undefined && stage.nodes.length >= 3 && stage.kinds.includes("partition");
+  if (!isPossible || !random.chance(longCuts.perMillion)) return null;
+  const { boundUs, states = [], side = "minority" } = longCuts;
+  const spareUs = stage.endUs - stage.startUs - boundUs;
+  if (spareUs <= 0) return null;
+  const forUs = boundUs + random.between(1, spareUs);
+  const atUs = stage.startUs + random.below(stage.endUs - stage.startUs - forUs + 1);
+  const isTriggered = states.length > 0 && random.chance(750_000);
+  const time = isTriggered
+    ? { when: { on: "state", name: random.pick(states), count: 1, afterUs: atUs } as const }
+    : { atUs };
+  const one = leaderOr(stage, "one");
+  const deafSide = { shape: "one-way", direction: "in", hosts: [side] } as const;
+  const other = random.pick([
+    { shape: "one-way", direction: "out", hosts: [side] },
+    { shape: "one-way", direction: "in", hosts: [one] },
+    { shape: "bridge", hosts: ["one"] },
+    { shape: "ring" },
+    { shape: "link", links: [`${one}>another`] },
+  ] as const);
+  // Those who still hear the deaf side have no reason to act, so only its own timeouts end that situation.
+  const shape = random.chance(600_000) ? deafSide : other;
+  return { faults: [{ kind: "partition", ...shape, ...time, forUs }], calmFromUs: atUs };
+}
