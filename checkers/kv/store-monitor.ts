@@ -110,12 +110,12 @@ export class KvStoreMonitor implements Monitor<KvRecords> {
   }
 
   #write(write: KvWriteRecord): boolean {
-    if (write.f === "delete") {
-      this.#values.delete(write.key);
-      return true;
-    }
-    if (write.f === "cas" && (this.#values.get(write.key) ?? null) !== write.value[0]) return false;
-    this.#values.set(write.key, write.f === "cas" ? write.value[1] : write.value);
+    const { f, key } = write;
+    if (f === "cas" && (this.#values.get(key) ?? null) !== write.value[0]) return false;
+    if (f === "delete") this.#values.delete(key);
+    else if (f === "put") this.#values.set(key, write.value);
+    else if (f === "cas") this.#values.set(key, write.value[1]);
+    else throw new RangeError(`KvStoreMonitor does not know the operation ${JSON.stringify(f satisfies never)}.`);
     return true;
   }
 }

@@ -5,7 +5,6 @@ import { linkOf } from "../../run/environment.ts";
 import type { FaultChains } from "../../nemesis/draw/chains.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import { createKvClient, type KvClientOptions } from "../../systems/kv/client.ts";
-import type { KvOperation } from "../../systems/kv/operation.ts";
 import { KV_CLIENT_DEFAULTS, KV_SERVER_DEFAULTS, type KvServerSettings } from "../../systems/kv/options.ts";
 import { type KvMember, type KvServerOptions, kvServer } from "../../systems/kv/server.ts";
 import { acceptStreams, datagrams, dialStreams } from "../../systems/kv/transport.ts";
@@ -22,7 +21,7 @@ import { type Strays, sendStrays } from "../raft/strays.ts";
 import { replicaClient, replicaNode, watchReplicas } from "./replica.ts";
 import { has, KV_SETTINGS, type KvContext, type KvSettingsOverride } from "./settings.ts";
 import { withStoreMonitor } from "./store-watch.ts";
-import { kvKeys, kvOperations } from "./workload.ts";
+import { asKv, kvKeys, kvOperations } from "./workload.ts";
 import { drillStorage } from "./storage.ts";
 import { type Check, type PlannedOperation, type Scenario, type Specification, scenario } from "../../run/scenario.ts";
 import { CORE_DISK_POINTS } from "../features.ts";
@@ -258,11 +257,4 @@ function livenessOf(process: number, context: KvContext): PlannedOperation[] {
     { process, afterUs: 0, f: "cas", key, value: [value, `${value}.swapped`] },
     { process, afterUs: 0, f: "get", key, value: null },
   ];
-}
-
-function asKv({ f, key, value }: PlannedOperation): KvOperation {
-  const name = key ?? "";
-  if (f === "put") return { f, key: name, value: String(value) };
-  if (f === "cas") return { f, key: name, value: value as unknown as readonly [string | null, string] };
-  return f === "delete" ? { f, key: name } : { f: "get", key: name };
 }

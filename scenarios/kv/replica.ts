@@ -5,10 +5,12 @@ import type { Control } from "../../sim/control.ts";
 import type { Host, Program } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
+import { refuseOperation } from "../../systems/kv/operation.ts";
 import { type Replica, ReplicaError, startReplica } from "../../systems/raft/index.ts";
 import { raftOptions } from "../raft/options.ts";
 import { watchRaft } from "../raft/watch.ts";
 import type { KvContext } from "./settings.ts";
+import { asKv } from "./workload.ts";
 
 type Message = { readonly type: "request" | "reply"; readonly id: string; readonly body: PlannedOperation | Outcome };
 type Command = PlannedOperation & { readonly throws?: true };
@@ -35,7 +37,10 @@ function apply(state: State, command: Command): Outcome {
   return deliver(write(state, command), command);
 }
 
-function write(state: State, { f, key = "", value }: PlannedOperation): Outcome {
+function write(state: State, operation: PlannedOperation): Outcome {
+  const { f, key } = asKv(operation);
+  const { value } = operation;
+  if (f !== "get" && f !== "put" && f !== "delete" && f !== "cas") refuseOperation(f, "the store on startReplica");
   state.values ??= Object.create(null);
   const [from, to] = (f === "cas" ? value : [null, value]) as [string | null, string | null];
   if (f === "cas" && (state.values![key] ?? null) !== from) return { type: "ok", result: false };

@@ -3,16 +3,17 @@
  * stretches.
  */
 import type { Random } from "../../sim/random.ts";
+import { type KvOperation, refuseOperation } from "../../systems/kv/operation.ts";
 import { paced, type PaceOptions } from "../pace.ts";
 import type { PlannedOperation } from "../../run/scenario.ts";
 import { UNTIDY_TEXTS } from "../untidy.ts";
 import { has, type KvContext } from "./settings.ts";
 
-const KINDS = ["get", "put", "cas", "delete"] as const;
-type Kind = (typeof KINDS)[number];
+type Kind = KvOperation["f"];
 
 /** Usual weights; a run doubles, keeps or drops each, but never both ways to write. */
 const WEIGHTS: { readonly [kind in Kind]: number } = { get: 40, put: 35, cas: 18, delete: 7 };
+const KINDS = Object.keys(WEIGHTS) as readonly Kind[];
 const HOT_KEY_PER_MILLION = 500_000;
 /** Clients drift apart from the plan, so a compare-and-set seldom swaps unless its client has just written the key. */
 const PREPARED_PER_MILLION = 750_000;
@@ -83,7 +84,16 @@ function valueNamed(name: string, random: Random, { settings }: KvContext): stri
 
 function argumentOf(kind: Kind, value: string, before: string | null): PlannedOperation["value"] {
   if (kind === "cas") return [before, value];
-  return kind === "put" ? value : null;
+  if (kind === "put") return value;
+  return kind === "get" || kind === "delete" ? null : refuseOperation(kind, "the workload");
+}
+
+/** Every client of this workload starts here, so that the compiler names those that lack a new operation. */
+export function asKv({ f: name, key = "", value }: PlannedOperation): KvOperation {
+  const f = name as Kind;
+  if (f === "put") return { f, key, value: String(value) };
+  if (f === "cas") return { f, key, value: value as unknown as readonly [string | null, string] };
+  return f === "get" || f === "delete" ? { f, key } : refuseOperation(f, "the workload");
 }
 
 /** A kind is repeated to make it likelier. */

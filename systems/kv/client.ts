@@ -9,7 +9,7 @@ import { behavioursOn } from "../../sim/behaviours.ts";
 import type { Address, DatagramSocket, Host, HostRandom, Timer } from "../../sim/host.ts";
 import type { NodeId } from "../raft/message.ts";
 import type { Write } from "./command.ts";
-import type { KvOperation, Outcome } from "./operation.ts";
+import { type KvOperation, type Outcome, refuseOperation } from "./operation.ts";
 import type { KvClientSettings } from "./options.ts";
 import { type KvMessage, type KvReply, type KvRequest, kvCodec, subjectKey, subjectOf } from "./protocol.ts";
 import { datagrams, type KvTransport } from "./transport.ts";
@@ -239,5 +239,8 @@ class Client implements KvClient {
 }
 
 function okOfWrite(write: Write, reply: KvReply): Outcome {
-  return write.f === "cas" ? { type: "ok", value: null, result: reply.isSwapped } : { type: "ok", value: null };
+  if (write.f === "put" || write.f === "delete") return { type: "ok", value: null };
+  return write.f === "cas"
+    ? { type: "ok", value: null, result: reply.isSwapped }
+    : refuseOperation(write, "the client");
 }

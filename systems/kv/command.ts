@@ -6,6 +6,7 @@
  */
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { sizeOfText32 } from "../kit/sizes.ts";
+import { refuseOperation } from "./operation.ts";
 
 export type Write =
   | { readonly f: "put"; readonly key: string; readonly value: string }
@@ -31,9 +32,9 @@ export type Command =
     };
 
 const REGISTER = 1;
-const PUT = 2;
-const DELETE = 3;
-const CAS = 4;
+/** Logs store these codes, so they never change. */
+const CODES: { readonly [f in Write["f"]]: number } = { put: 2, delete: 3, cas: 4 };
+const WRITES = Object.keys(CODES) as readonly Write["f"][];
 
 export function encodeCommand(command: Command): Uint8Array {
   if (command.kind === "register") {
@@ -46,7 +47,7 @@ export function encodeCommand(command: Command): Uint8Array {
   }
   const { write } = command;
   const writer = new ByteWriter(21 + sizeOfWrite(write));
-  writer.byte(write.f === "put" ? PUT : write.f === "delete" ? DELETE : CAS);
+  writer.byte(CODES[write.f]);
   writer.u64(command.proposedUs);
   writer.u48(command.session);
   writer.u48(command.sequence);
@@ -59,6 +60,7 @@ export function sizeOfWrite(write: Write): number {
   const key = sizeOfText32(write.key);
   if (write.f === "put") return key + sizeOfText32(write.value);
   if (write.f === "delete") return key;
+  if (write.f !== "cas") refuseOperation(write, "sizeOfWrite");
   const [from, to] = write.value;
   return key + 1 + (from === null ? 0 : sizeOfText32(from)) + sizeOfText32(to);
 }
@@ -66,7 +68,8 @@ export function sizeOfWrite(write: Write): number {
 export function writeWrite(writer: ByteWriter, write: Write): void {
   writer.text32(write.key);
   if (write.f === "put") writer.text32(write.value);
-  if (write.f !== "cas") return;
+  if (write.f === "put" || write.f === "delete") return;
+  if (write.f !== "cas") refuseOperation(write, "writeWrite");
   const [from, to] = write.value;
   writer.byte(from === null ? 0 : 1);
   if (from !== null) writer.text32(from);
@@ -77,6 +80,7 @@ export function readWrite(reader: ByteReader, f: Write["f"]): Write {
   const key = reader.text32();
   if (f === "put") return { f, key, value: reader.text32() };
   if (f === "delete") return { f, key };
+  if (f !== "cas") refuseOperation(f, "readWrite");
   const from = reader.flag() ? reader.text32() : null;
   return { f, key, value: [from, reader.text32()] };
 }
@@ -92,10 +96,10 @@ export function decodeCommand(bytes: Uint8Array): Command {
     reader.end();
     return { kind: "register", proposedUs, client, registration };
   }
-  if (code > CAS || code < PUT) reader.fail(`command ${code} is unknown.`);
+  const f = WRITES.find((each) => CODES[each] === code) ?? reader.fail(`command ${code} is unknown.`);
   const session = reader.u48();
   const sequence = reader.u48();
-  const write = readWrite(reader, code === PUT ? "put" : code === DELETE ? "delete" : "cas");
+  const write = readWrite(reader, f);
   reader.end();
   return { kind: "write", proposedUs, session, sequence, write };
 }

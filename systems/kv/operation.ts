@@ -18,3 +18,9 @@ export type Outcome =
   | { readonly type: "fail"; readonly error: string }
   /** It may have happened, or may happen yet. */
   | { readonly type: "info"; readonly error: string };
+
+/** Ends a list of cases. It compiles only if they cover every operation, and throws for one that has no case. */
+export function refuseOperation(operation: never, place: string): never {
+  const name = (operation as { readonly f?: string }).f ?? operation;
+  throw new RangeError(`${place} does not know the operation ${JSON.stringify(name)}.`);
+}

@@ -125,7 +125,7 @@ const VARIANTS = {
 /** The names are built once, because the simulator asks for the type of every message. */
 const TYPE_NAMES: ReadonlyMap<string, string> = new Map(Object.keys(VARIANTS).map((name) => [name, `kv-${name}`]));
 
-function variantOf(message: KvMessage): string {
+function variantOf(message: KvMessage): keyof typeof VARIANTS {
   return message.kind === "write" ? message.write.f : message.kind;
 }
 

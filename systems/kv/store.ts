@@ -5,6 +5,7 @@ import { sizeOfText32 } from "../kit/sizes.ts";
 import type { Entry } from "../raft/message.ts";
 import type { StateMachine } from "../raft/state-machine.ts";
 import { type Command, decodeCommand, type Write } from "./command.ts";
+import { refuseOperation } from "./operation.ts";
 import { type SessionLimits, SessionTable } from "./sessions.ts";
 
 export type CommandResult =
@@ -90,6 +91,8 @@ export class KvStore implements StateMachine {
         this.#values.set(write.key, to);
         return true;
       }
+      default:
+        return refuseOperation(write, "the store");
     }
   }
 

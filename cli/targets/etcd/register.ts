@@ -5,7 +5,8 @@ import type { Outcome, PlannedOperation } from "../../../run/scenario.ts";
 import { listOf, textOf } from "../../../checkers/etcd/requests.ts";
 import { Requests, Unanswered } from "../../../scenarios/etcd/requests.ts";
 import { KV_SETTINGS, type KvContext } from "../../../scenarios/kv/settings.ts";
-import { kvKeys, kvOperations } from "../../../scenarios/kv/workload.ts";
+import { refuseOperation } from "../../../systems/kv/operation.ts";
+import { asKv, kvKeys, kvOperations } from "../../../scenarios/kv/workload.ts";
 import { CLIENT_SETTINGS, stubOf } from "./cluster.ts";
 
 /** With `serializable`, members answer reads from their own state, which is not linearizable. */
@@ -47,11 +48,9 @@ export function outcomeOf(error: unknown): Outcome {
   throw error;
 }
 
-async function invoke(
-  requests: Requests,
-  { f, key = "", value }: PlannedOperation,
-  serializable: boolean,
-): Promise<Outcome> {
+async function invoke(requests: Requests, operation: PlannedOperation, serializable: boolean): Promise<Outcome> {
+  const { f, key } = asKv(operation);
+  const { value } = operation;
   if (f === "get") {
     const [found] = listOf((await requests.ask("kv/range", { key, serializable }))["kvs"]);
     return { type: "ok", value: found === undefined ? null : textOf(found["value"]) };
@@ -65,6 +64,7 @@ async function invoke(
     });
     return { type: "ok", result: answered["succeeded"] === true };
   }
+  if (f !== "put" && f !== "delete") refuseOperation(f, "the client of etcd");
   await (f === "put" ? requests.ask("kv/put", { key, value }) : requests.ask("kv/deleterange", { key }));
   return { type: "ok" };
 }
