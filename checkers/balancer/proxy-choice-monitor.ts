@@ -6,7 +6,7 @@ import { addViolation, designRule } from "../design-rule.ts";
 import type { HostRecords, Listeners, Monitor, Violation } from "../monitor.ts";
 import { CLASS_NAMES } from "./candidates.ts";
 import { countMax } from "./load.ts";
-import type { ListedBackend, ProxyRecord, ProxyRecords } from "./proxy-record.ts";
+import type { ListedBackend, ProxyRecord, ProxyRecords, Side } from "./proxy-record.ts";
 import { VIOLATIONS_MAX } from "./violation.ts";
 
 type Limits = {
@@ -16,7 +16,7 @@ type Limits = {
 type Tuning = { readonly costUsMin: number; readonly slownessMax: number; readonly excessMax: number };
 /** `lastUs` is the time of the last failure or probe, and `credit` the number of turns that the weights owe. */
 type Stats = { open: number; failures: number; lastUs: number; costUs: number; sampleUs: number; credit: number };
-type Client = { tried: string[]; stats: Stats | null; sinceUs: number; hasReply: boolean; closes: number };
+type Client = { tried: string[]; stats: Stats | null; sinceUs: number; hasReply: boolean; closed: Set<Side> };
 type Boot = { list: readonly ListedBackend[]; stats: Map<string, Stats>; clients: Map<number, Client> };
 type Candidate = ListedBackend & { stats: Stats; rank: number; costUs: number; score: number };
 type Broken = readonly [property: string, message: string, designRule?: Error];
@@ -69,11 +69,12 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
   #onSocket(boot: Boot, record: ProxyRecord): Broken | null {
     const { type, atUs } = record;
     if (type === "accept")
-      boot.clients.set(record.client, { tried: [], stats: null, sinceUs: 0, hasReply: false, closes: 0 });
+      boot.clients.set(record.client, { tried: [], stats: null, sinceUs: 0, hasReply: false, closed: new Set() });
     const client = boot.clients.get(record.client);
     if (client === undefined) return null;
     if (record.type === "connect") return this.#onChoice(boot, client, record.backend, atUs);
-    const isOver = type === "reset" || (type === "closed" && ++client.closes === 2);
+    const isOver =
+      type === "reset" || ((type === "closed" || type === "close") && client.closed.add(record.side).size === 2);
     if (isOver) boot.clients.delete(record.client);
     const { stats } = client;
     if (stats === null) return null;

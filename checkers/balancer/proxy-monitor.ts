@@ -9,8 +9,14 @@ import { VIOLATIONS_MAX } from "./violation.ts";
 
 export type ProxyLimits = { readonly connectionsMax: number; readonly attemptsMax: number; readonly idleUs: number };
 
-/** One direction, named by the side that it is read from. */
-type Flow = { owedBytes: number; isPaused: boolean; isSinkFull: boolean; end: "open" | "owed" | "passed" };
+/** One direction, named by the side that it is read from. `excessBytes` were read since its sink became full. */
+type Flow = {
+  owedBytes: number;
+  excessBytes: number;
+  isPaused: boolean;
+  isSinkFull: boolean;
+  end: "open" | "owed" | "passed";
+};
 
 type Pair = {
   readonly flows: { readonly [side in Side]: Flow };
@@ -35,6 +41,8 @@ type Boot = {
 
 /** How much later than `idleUs` a connection may be reset. */
 const IDLE_SLACK_US = 50_000;
+/** A proxy may have a buffer of its own, but not one that grows with the stream. */
+const EXCESS_BYTES_MAX = 65_536;
 const DRIFT_US = 2_000;
 const OTHER = { client: "backend", backend: "client" } as const;
 
@@ -107,18 +115,27 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
       case "data":
         from.owedBytes += record.bytes;
         if (pair.state === "joined" && !from.isSinkFull) return null;
+        from.excessBytes += record.bytes;
+        if (from.excessBytes > EXCESS_BYTES_MAX)
+          return ["proxy.buffer", `holds ${from.excessBytes} bytes of the ${record.side}, and goes on reading`];
         return ["proxy.buffer", `read from the ${record.side} while the other side could take nothing`, designRule()];
       case "write":
         into.owedBytes -= record.bytes;
         into.isSinkFull = record.isFull;
         return into.owedBytes >= 0 ? null : ["proxy.forwarding", `wrote unread bytes to the ${record.side}`];
+      case "keep-alive":
+        return null;
+      case "close":
       case "end": {
+        // To its peer, the close of an open socket looks like the end of the stream.
+        if (record.type === "close" && !(pair.open.delete(record.side) && pair.state === "joined")) return null;
         const isOwed = into.end !== "open" && into.owedBytes === 0;
         into.end = "passed";
         return isOwed ? null : ["proxy.end", `ended the stream to the ${record.side}, but its source had not ended`];
       }
       case "drain":
         into.isSinkFull = false;
+        into.excessBytes = 0;
         return null;
       case "peer-end":
         from.end = "owed";
@@ -202,7 +219,7 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
 type Broken = readonly [property: string, what: string, designRule?: Error];
 
 function newPair(isDoomed: boolean): Pair {
-  const flow = (): Flow => ({ owedBytes: 0, isPaused: false, isSinkFull: false, end: "open" });
+  const flow = (): Flow => ({ owedBytes: 0, excessBytes: 0, isPaused: false, isSinkFull: false, end: "open" });
   const flows = { client: flow(), backend: flow() };
   return { flows, tried: [], open: new Set<Side>(["client"]), state: "choosing", isDoomed, activeUs: 0 };
 }

@@ -3,14 +3,15 @@
 export type Side = "client" | "backend";
 
 export type ProxyEvent =
-  | { readonly type: "accept" | "connected" | "connect-failed" }
+  | { readonly type: "accept"; readonly from?: string }
+  | { readonly type: "connected" | "connect-failed" }
   | { readonly type: "connect"; readonly backend: string }
   /** The proxy's inputs. */
   | { readonly type: "data"; readonly side: Side; readonly bytes: number }
   | { readonly type: "drain" | "peer-end" | "closed" | "error"; readonly side: Side }
   /** What it does. */
   | { readonly type: "write"; readonly side: Side; readonly bytes: number; readonly isFull: boolean }
-  | { readonly type: "end" | "reset" | "pause" | "resume"; readonly side: Side };
+  | { readonly type: "end" | "reset" | "close" | "pause" | "resume" | "keep-alive"; readonly side: Side };
 
 /** `client` numbers the accepted connections of a boot. `atUs` is the proxy's monotonic time. */
 export type ProxyRecord = ProxyEvent & { readonly client: number; readonly atUs: number };
@@ -24,7 +25,15 @@ export type ListedBackend = {
   readonly isBreakerOpen: boolean;
 };
 
+/** What the two ends of an exchange report. `from` is the client's address, and `stallUs` how long the ends do not read. */
+export type ExchangeRecord = { readonly id: number } & (
+  | { readonly type: "begin"; readonly from: string; readonly stallUs: number }
+  | { readonly type: "give-up" }
+  | { readonly type: "short"; readonly side: Side; readonly bytes: number; readonly dueBytes: number }
+);
+
 export type ProxyRecords = {
+  readonly "proxy.exchange": ExchangeRecord;
   readonly "proxy.socket": ProxyRecord;
   /** The backends with a positive weight, as the operator has set them. */
   readonly "proxy.backends": readonly string[];

@@ -88,6 +88,10 @@ export function balancerSentences(): Sentences<BalancerRecords & ProxyRecords> &
       about: [`connection ${record.client}`],
     }),
     "proxy.backends": (backends) => `now has the backends ${list(backends)}`,
+    "proxy.exchange": (record) =>
+      record.type === "short"
+        ? `has only ${record.bytes} of ${record.dueBytes} bytes at the end of exchange ${record.id}`
+        : null,
     "proxy.listed": () => null,
     "proxy.stop": () => "is told to stop its proxy",
   };
@@ -170,6 +174,8 @@ function proxyText(record: ProxyRecord): string {
     error: `gets an error on the socket of ${side}`,
     end: `ends its stream to ${side}`,
     reset: `resets ${side}`,
+    close: `closes the socket of ${side}`,
+    "keep-alive": `sets the keep-alive probes to ${side}`,
     pause: `stops reading from ${side}`,
     resume: `resumes reading from ${side}`,
   }[record.type];

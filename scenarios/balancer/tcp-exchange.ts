@@ -2,6 +2,7 @@
  * The clients and backends behind the proxy. A client sends a header and an upload, and the backend a download. Every
  * byte follows from the exchange's id and its offset, so the receiver sees lost, repeated and foreign bytes.
  */
+import type { ExchangeRecord, Side } from "../../checkers/balancer/proxy-record.ts";
 import type { Outcome } from "../../run/scenario.ts";
 import { type Address, type Connection, type ConnectionHandlers, type Host, NetError } from "../../sim/host.ts";
 import { ByteReader, ByteWriter, concatenate } from "../../systems/kit/bytes.ts";
@@ -57,6 +58,11 @@ class Reader {
     return this.#offset === this.#length;
   }
 
+  /** No more bytes will come. */
+  finish(id: number, side: Side): void {
+    if (!this.isComplete) report(this.#host, { type: "short", id, side, bytes: this.#offset, dueBytes: this.#length });
+  }
+
   take(bytes: Uint8Array): void {
     const [stream, offset] = [this.#stream, this.#offset];
     let isIntact = offset + bytes.length <= this.#length;
@@ -64,6 +70,10 @@ class Reader {
     this.#host.always(isIntact, "proxy-bytes-intact", () => ({ stream, offset }));
     this.#offset += bytes.length;
   }
+}
+
+function report(host: Host, record: ExchangeRecord): void {
+  host.observe("proxy.exchange", () => record);
 }
 
 function stall(host: Host, connection: Connection, forUs: number): void {
@@ -112,6 +122,7 @@ export function serveExchanges(host: Host, port: number): void {
         if (exchange.mode === "at-once" || exchange.mode === "client-resets") answer(exchange);
         stall(host, connection, exchange.backendStallUs);
       },
+      onClose: () => known?.upload.finish(known.exchange.id, "backend"),
       onEnd: () => {
         if (known?.upload.isComplete !== true) connection.reset();
         else if (known.exchange.mode === "after-end") answer(known.exchange);
@@ -128,6 +139,7 @@ export function exchangeWith(host: Host, proxy: Address, exchange: Exchange): Pr
   return new Promise((resolve) => {
     let giveUp = (): void => {};
     const timer = host.timers.after(EXCHANGE_US_MAX, () => {
+      report(host, { type: "give-up", id });
       giveUp();
       resolve({ type: "info", error: "timeout" });
     });
@@ -140,6 +152,9 @@ export function exchangeWith(host: Host, proxy: Address, exchange: Exchange): Pr
       connection.setKeepAlive(KEEP_ALIVE);
       const download = new Reader(host, 2 * id + 1, downBytes);
       let isFirst = true;
+      const from = `${connection.local.host}:${connection.local.port}`;
+      const stallUs = exchange.clientStallUs + exchange.backendStallUs;
+      if (mode === "after-end" || mode === "at-once") report(host, { type: "begin", id, from, stallUs });
       connection.write(concatenate([headerOf(exchange), streamOf(2 * id, upBytes)]));
       if (mode === "after-end") connection.end();
       if (mode === "silent") settle({ type: "info", error: "left open" });
@@ -152,6 +167,7 @@ export function exchangeWith(host: Host, proxy: Address, exchange: Exchange): Pr
         },
         onEnd: () => connection.end(),
         onClose: (error) => {
+          download.finish(id, "client");
           const isOk = error === null && download.isComplete;
           settle(isOk ? { type: "ok" } : { type: "info", error: error?.code ?? "truncated" });
         },

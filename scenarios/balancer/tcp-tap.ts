@@ -48,7 +48,7 @@ export function tapped(host: Host): Host {
   const listen: Net["listen"] = (port, accept, options) => {
     const onClient: Accept = (connection) => {
       current = ++accepted;
-      tell(current, { type: "accept" });
+      tell(current, { type: "accept", from: `${connection.remote.host}:${connection.remote.port}` });
       return watch(connection, accept, "client", tell.bind(null, current));
     };
     return host.net.listen(port, onClient, options);
@@ -66,16 +66,32 @@ export function tapped(host: Host): Host {
       throw error;
     });
   };
-  return { ...host, net: { ...host.net, listen, connect } };
+  // A retry after a delay is still for the same client.
+  const after: Host["timers"]["after"] = (delayUs, callback, options) => {
+    const client = current;
+    const resume = (): void | Promise<void> => {
+      current = client;
+      return callback();
+    };
+    return host.timers.after(delayUs, resume, options);
+  };
+  return { ...host, net: { ...host.net, listen, connect }, timers: { ...host.timers, after } };
 }
 
-function watch(real: Connection, accept: Accept, side: Side, tell: (event: ProxyEvent) => void): ConnectionHandlers {
-  const told = (type: "end" | "reset" | "pause" | "resume") => (): void => {
+function watch(
+  real: Connection,
+  accept: Accept,
+  side: Side,
+  tell: (event: ProxyEvent) => void,
+): Required<Omit<ConnectionHandlers, "sync">> {
+  const told = (type: "end" | "reset" | "close" | "pause" | "resume") => (): void => {
     tell({ type, side });
     real[type]();
   };
-  const handlers = accept({
-    ...real,
+  // Nothing is spread, so that a new method of `Connection` does not compile without a record.
+  const connection: Required<Connection> = {
+    local: real.local,
+    remote: real.remote,
     write: (bytes) => {
       const hasRoom = real.write(bytes);
       tell({ type: "write", side, bytes: bytes.length, isFull: !hasRoom });
@@ -85,7 +101,13 @@ function watch(real: Connection, accept: Accept, side: Side, tell: (event: Proxy
     reset: told("reset"),
     pause: told("pause"),
     resume: told("resume"),
-  });
+    close: told("close"),
+    setKeepAlive: (options) => {
+      tell({ type: "keep-alive", side });
+      real.setKeepAlive(options);
+    },
+  };
+  const handlers = accept(connection);
   return {
     onData: (bytes) => {
       tell({ type: "data", side, bytes: bytes.length });

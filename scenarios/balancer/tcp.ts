@@ -3,10 +3,20 @@ import { CORE_STORMS } from "../../run/definition/storm-settings.ts";
 import type { Sentences } from "../../run/definition/sentences.ts";
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import { ProxyMonitor } from "../../checkers/balancer/proxy-monitor.ts";
-import { watchMonitors } from "../../run/monitors.ts";
+import { ExchangeLog } from "../../checkers/balancer/exchanges.ts";
+import type { Verdict } from "../../checkers/verdict.ts";
+import { validVerdict } from "../../run/checks.ts";
+import { listenTo, type MonitorWatch, watchMonitors } from "../../run/monitors.ts";
 import { linkOf } from "../../run/environment.ts";
-import { type PlannedOperation, type Scenario, type ScenarioContext, scenario } from "../../run/scenario.ts";
+import {
+  type PlannedOperation,
+  type RunEnd,
+  type Scenario,
+  type ScenarioContext,
+  scenario,
+} from "../../run/scenario.ts";
 import { behavioursOf } from "../../sim/behaviours.ts";
+import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
 import type { ProxyBackend } from "../../systems/balancer/pool.ts";
@@ -74,14 +84,37 @@ export const balancerTcp: Scenario = scenario({
   },
   watch: (control, { nodes, settings }, options) => {
     const monitor = new ProxyMonitor(settings);
+    const { monitors } = watchMonitors(control, nodes, options, [monitor, choiceMonitor(optionsOf(settings), options)]);
+    const hasExchanges = options.hasMonitors && behavioursOf(settings).checksExchanges;
     return {
-      monitors: watchMonitors(control, nodes, options, [monitor, choiceMonitor(optionsOf(settings), options)]).monitors,
+      monitors: [...monitors, ...(hasExchanges ? wholeStreams(control, nodes, settings.idleUs) : [])],
       silently: [{ name: "proxy-releases", withinUs: 5_000_000, pending: () => monitor.held() }],
     };
   },
   checks: [],
   floors: floorsOf(20),
 });
+
+/** It is checked at the end, when the periods of all faults are known. */
+function wholeStreams(control: Control, nodes: readonly string[], idleUs: number): MonitorWatch["monitors"] {
+  const name = "proxy-streams-whole";
+  const log = new ExchangeLog(idleUs);
+  listenTo(control, log.listens, nodes);
+  const verdict = ({ faultWindows }: RunEnd): Verdict => {
+    const losses = log.losses(faultWindows);
+    const first = losses.find((loss) => loss !== null);
+    if (first === undefined) return validVerdict(name, losses.length);
+    const evidence = {
+      property: name,
+      sentence: first.message,
+      lines: [first.message],
+      proof: [],
+      timeUs: first.timeUs,
+    };
+    return { kind: "invalid", checker: name, operations: losses.length, evidence };
+  };
+  return [{ name, verdict }];
+}
 
 function optionsOf(settings: Context["settings"]): ProxyOptions {
   const { connectionsMax, attemptsMax, connectTimeoutUs, idleUs, failuresMax } = settings;
