@@ -50,8 +50,8 @@ export type CampaignOptions = {
   readonly isVerifyingAll?: boolean;
   /** False disables the monitors. Default: true. */
   readonly hasMonitors?: boolean;
-  /** False disables only the design rules of built-in systems. Default: true. */
-  readonly hasDesignRules?: boolean;
+  /** Whether the design rules of built-in systems fail a run (true) or are ignored (false). By default they warn. */
+  readonly hasDesignRules?: boolean | undefined;
   /** Find the functions of imported packages that are not called, for `tested.functions`. It slows the first runs. */
   readonly countsCalls?: boolean;
   /** The runs use a fixed plan. If none of its faults is injected in a scenario, the verdict is unknown. */

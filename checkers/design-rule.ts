@@ -28,3 +28,28 @@ export function addViolation<V extends Violation>(violations: V[], violation: V,
   const isAlike = (other: V): boolean => (other.designRule === undefined) === (violation.designRule === undefined);
   if (violations.filter(isAlike).length < countMax) violations.push(violation);
 }
+
+const DEPARTURE = "the code differs from this rule of its design (";
+
+export function departureText(place: string, what: string): string {
+  return `${DEPARTURE}${place}): ${what}`;
+}
+
+/** The place in a warning or reason that has a `departureText`. Reports group departures by it. */
+export function placeIn(text: string): string | undefined {
+  return text.split(DEPARTURE)[1]?.split("): ")[0];
+}
+
+/** Obligations find all catalogued bugs of these rules. Stored failures may still have their kinds. */
+const DELETED_KINDS: readonly string[] = [
+  "balancer-forwarding: balancer.forwarding",
+  "balancer-history: balancer.cost",
+  "balancer-listener: balancer.reach-ignored",
+  "balancer-publisher: balancer.publish-exact",
+  "balancer-traffic: balancer.choice-history",
+  "membership-protocol: membership-entropy",
+];
+
+export function isOfDeletedRule(kind: string): boolean {
+  return DELETED_KINDS.includes(kind);
+}

@@ -67,7 +67,7 @@ export type CampaignArguments = BudgetFlags & {
   readonly verifyDeterminism: boolean;
   readonly all: boolean;
   readonly monitors: boolean;
-  readonly designRules?: boolean;
+  readonly designRules?: boolean | undefined;
   readonly validate?: string | false | undefined;
 };
 
@@ -172,7 +172,7 @@ export function flagsOf(args: CampaignArguments, choice: RunChoice): StoredFlags
     onlyFailed,
     all,
     monitors,
-    designRules: args.designRules === false ? false : undefined,
+    designRules: args.designRules,
     validation,
     shard,
     episodes: args.episodes,
@@ -262,7 +262,7 @@ export function optionsOf(args: CampaignArguments): RunningOptions {
     ...(args.until === undefined ? {} : { newPerRunMin: newPerRunOf(args.until) }),
     isVerifyingAll: args.verifyDeterminism,
     hasMonitors: args.monitors,
-    hasDesignRules: args.designRules !== false,
+    hasDesignRules: args.designRules,
     countsCalls: args.verbose,
     validation: validationMode(args.validate),
   };

@@ -2,6 +2,7 @@
  * Opens a repro: finds its scenario, builds its catalogued bug again where it has one, and says what is not as it
  * was.
  */
+import { isOfDeletedRule } from "../checkers/design-rule.ts";
 import { BUGS } from "../scenarios/bugs.ts";
 import { CORRECT_CHANGES } from "../scenarios/correct-changes.ts";
 import { buildMutant, demandSources, loadMutant, type Mutant } from "../campaign/bugs/mutant.ts";
@@ -65,6 +66,8 @@ export async function openRepro(
   const { id, title } = bug?.bug ?? {};
   const applied = title === undefined ? `the correct change ${id}` : `bug ${id} of the bug catalogue (${title})`;
   const notices = bug === null ? [] : [`applied: ${applied}`];
+  for (const kind of repro.kinds?.filter(isOfDeletedRule) ?? [])
+    notices.push(`note: the design rule of this failure has been deleted (${kind})`);
   const later = differencesOfSpecification(target, repro, scenario);
   tell(later);
   return {

@@ -46,7 +46,7 @@ export function campaignTerminal(terminal: Terminal, flags: CampaignFlags): Term
 function wordsOf(flags: CampaignFlags, name: string, { seed, origin }: Named): string[] {
   const { scenarios = [], nemesis, seeds, all, monitors } = flags;
   const campaignOnly = [...flag("--nemesis", nemesis), ...(monitors === false ? ["--no-monitors"] : [])];
-  if (flags.designRules === false) campaignOnly.push("--no-design-rules");
+  if (flags.designRules !== undefined) campaignOnly.push(flags.designRules ? "--design-rules" : "--no-design-rules");
   const campaign = ["campaign", ...scenarios.map(shellPath), ...(all === true ? ["--all"] : []), ...campaignOnly];
   const base = baseOf({ seed, origin });
   if (origin === "baseline") campaign.push(...flag("--baseline", flags.baseline));

@@ -134,25 +134,36 @@ function departing(breaksAt = 0): Monitor<Records> {
 
 const reasons = ({ properties }) => properties.filter(({ verdict }) => verdict === "invalid").map((it) => it.reason);
 
-test("a departure from the design fails the run and names its rule, but the run goes on", async () => {
-  const { result, verdicts } = await execute(counting(departing()), { seed: "1" });
+test("a departure from the design is one warning, but fails a repro of 0.8.0", async () => {
+  const { verdict, warnings, input } = await run(counting(departing()), { seed: "1" });
+  expect([verdict, warnings]).toEqual(["held", [expect.stringMatching(/^the code differs .*: it counted on\.$/)]]);
+  const { hasFixes09: _, ...settings } = input.settings;
+  expect((await run(counting(departing()), { ...input, settings })).verdict).toBe("failed");
+  expect((await run(counting(departing()), { ...input, settings, designRules: "warn" })).verdict).toBe("held");
+});
+
+test("on request, a departure fails the run and names its rule, but the run goes on", async () => {
+  const { result, verdicts } = await execute(counting(departing()), { seed: "1", designRules: "current" });
   expect(reasons(result)).toEqual([
-    expect.stringMatching(/^the code differs from this rule .*: it counted on\.\n.*--no-design-rules/),
+    expect.stringMatching(/^the code differs from this rule .*: it counted on\.\n.*--design-rules/),
   ]);
   expect(verdicts.at(-1)!.verdict.evidence.timeUs).toBeLessThan(result.virtualUs - 500_000);
   const without = await run(counting(departing()), { seed: "1", designRules: "off" });
   expect(without).toMatchObject({ verdict: "held", digest: result.digest, input: { designRules: "off" } });
 });
 
-test.each(["current", "off"])("with the design rules %s, a broken obligation stops the run", async (designRules) => {
-  const result = await run(counting(departing(9)), { seed: "1", designRules });
-  expect(reasons(result)).toEqual(["it counted too far."]);
-  expect(result.virtualUs).toBeLessThan(500_000);
-});
+test.each(["current", "warn", "off"])(
+  "with the design rules %s, a broken obligation stops the run",
+  async (designRules) => {
+    const result = await run(counting(departing(9)), { seed: "1", designRules });
+    expect(reasons(result)).toEqual(["it counted too far."]);
+    expect(result.virtualUs).toBeLessThan(500_000);
+  },
+);
 
 test("a failed check is reported before a departure from the design", async () => {
   const checks = [{ name: "clients", check: () => invalidVerdict("clients", 1, ["a client saw it."]) }];
-  const outcome = await execute({ ...counting(departing()), checks }, { seed: "1" });
+  const outcome = await execute({ ...counting(departing()), checks }, { seed: "1", designRules: "current" });
   expect(signaturesOf(outcome).map(({ property }) => property)).toEqual(["clients", "ticks"]);
 });
 
@@ -169,7 +180,7 @@ test("a flood of records after a departure from the design ends the run", async 
   const node = () => async (host) => {
     for (let tick = 0; tick < 60_000; tick++) host.observe("tick", () => 2);
   };
-  const result = await run({ ...counting(departing()), node }, { seed: "1" });
+  const result = await run({ ...counting(departing()), node }, { seed: "1", designRules: "current" });
   expect(reasons(result)).toEqual([expect.stringMatching(/^the code differs/)]);
   expect(result.virtualUs).toBeLessThan(500_000);
 });

@@ -1,11 +1,13 @@
 /** Hands the records of a run to monitors, stops the run at a violation, and makes verdicts of what they found. */
-import { placeOfRule } from "../checkers/design-rule.ts";
+import { departureText, placeOfRule } from "../checkers/design-rule.ts";
 import { type Comparison, compare } from "../checkers/differences.ts";
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../checkers/monitor.ts";
 import { thin, type Verdict } from "../checkers/verdict.ts";
+import type { Behaviours } from "../sim/behaviours.ts";
 import type { Control } from "../sim/control.ts";
 import type { Machine } from "../sim/machine.ts";
 import { unknownVerdict, validVerdict, violatedVerdict } from "./checks.ts";
+import type { RunInput } from "./result.ts";
 import type { Watch, WatchOptions } from "./scenario.ts";
 
 /** Violations that a verdict shows. */
@@ -141,6 +143,18 @@ export function watchMonitors<Records>(
   return { monitors: options.hasMonitors ? judged : [], noticeHarm: (host) => noticeHarm(control.host(host)) };
 }
 
+/** What a departure from the design does in a run with this input. */
+export function designOptions(
+  input: Pick<RunInput, "designRules">,
+  { warnsOfDesign, separatesDesignRules }: Behaviours,
+  warnings: Set<string>,
+): Pick<WatchOptions, "designRules" | "onDeparture"> {
+  const designRules = input.designRules ?? (!separatesDesignRules ? "exact" : warnsOfDesign ? "warn" : "current");
+  return designRules === "warn"
+    ? { designRules: "current", onDeparture: (text) => warnings.add(text) }
+    : { designRules };
+}
+
 /** The rules of monitors have slack, except in an older repro. */
 export function hasSlack({ designRules }: WatchOptions): boolean {
   return designRules !== "exact";
@@ -153,10 +167,10 @@ function departureOf({ designRule }: Violation, options: WatchOptions): Error | 
   return hasSlack(options) ? designRule : undefined;
 }
 
-/** The broken obligations, or else the departures from the design. */
+/** The broken obligations, or else the departures from the design if they fail this run. */
 function reportedOf(violations: readonly Violation[], options: WatchOptions): readonly Violation[] {
   const broken = violations.filter((each) => departureOf(each, options) === undefined);
-  return broken.length > 0 || options.designRules === "off" ? broken : violations;
+  return broken.length > 0 || options.designRules === "off" || options.onDeparture !== undefined ? broken : violations;
 }
 
 /** Boots and crashes count only for a monitor that listens to nothing else. */
@@ -187,8 +201,8 @@ function verdictOf(
     // What follows a departure comes from a model that no longer describes the system.
     const lines = violations.slice(0, designRule ? 1 : SHOWN_MAX).flatMap(linesOf);
     if (designRule) {
-      lines[0] = `the code differs from this rule of its design (${designRule}): ${lines[0]}`;
-      lines.push("If you intended that, test the change with --no-design-rules, and then update the rule.");
+      lines[0] = departureText(designRule, lines[0]!);
+      lines.push("If you intended that, and the campaign holds without --design-rules, update or delete the rule.");
     }
     const comparison = { ...(finding?.comparison ?? compare(first)), ...(first.kinds?.length && { kinds }) };
     const verdict = violatedVerdict(first.property ?? name, judged, first.message, lines, comparison);
@@ -198,6 +212,9 @@ function verdictOf(
     const added = { ...(atUs < timeUs && { timeUs: atUs }), ...(designRule && { designRule }) };
     return { ...verdict, evidence: { ...verdict.evidence, ...added } };
   }
+  const [departure] = monitor.violations;
+  if (departure?.designRule !== undefined)
+    options.onDeparture?.(departureText(placeOfRule(departure.designRule), departure.message));
   const idle = monitor.idle?.() ?? null;
   return idle === null ? validVerdict(name, judged) : thin(unknownVerdict(name, judged, idle));
 }

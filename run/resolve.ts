@@ -85,8 +85,8 @@ export type Parts = { readonly parts: ResolvedInput; readonly error: unknown; re
 export function resolveParts(scenario: Scenario, input: RunInput): Parts {
   if (input.aim !== undefined && !pairHitsSchema.safeParse(input.aim).success)
     throw new UsageError(`aim: expected counts such as { "disk sync": { kill: 1 } }, found ${quoted(input.aim)}.`);
-  if (![undefined, "current", "off"].includes(input.designRules))
-    throw new UsageError(`designRules: expected "current" or "off", found ${quoted(input.designRules)}.`);
+  if (![undefined, "current", "warn", "off"].includes(input.designRules))
+    throw new UsageError(`designRules: expected "current", "warn" or "off", found ${quoted(input.designRules)}.`);
   const settings = settingsOf(scenario, input);
   const context = contextOf(settings, scenario);
   let parts: ResolvedInput = { seed: input.seed, settings, choices: input.choices ?? [], reseeds: input.reseeds ?? [] };

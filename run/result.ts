@@ -35,8 +35,11 @@ export type RunInput = {
   readonly reseeds?: readonly Reseed[];
   /** Switches off the monitors, like the option of that name. The resolved input keeps it, and so does a repro. */
   readonly hasMonitors?: false;
-  /** Switches off the design rules of built-in systems, or applies the current ones to the input of an older repro. */
-  readonly designRules?: "current" | "off";
+  /**
+   * Whether a departure from a design rule of a built-in system fails the run ("current"), gives a warning, or is
+   * ignored. Default: "warn", but an older repro keeps the rules of its release.
+   */
+  readonly designRules?: "current" | "warn" | "off";
 };
 
 /**

@@ -22,6 +22,7 @@ import { callScenario } from "./definition/checked-scenario.ts";
 import { ScenarioError } from "./definition/scenario-error.ts";
 import { environmentOf } from "./environment.ts";
 import type { Extension } from "./extension.ts";
+import { designOptions } from "./monitors.ts";
 import { enforceProductionLimits } from "./production-limits.ts";
 import { clientHostsOf, contextOf, faultOptions, groupsOf, type WholeInput } from "./resolve.ts";
 import type { SimulationOptions } from "./run-options.ts";
@@ -168,8 +169,8 @@ export class Run {
     const onViolation = options.goesOnAfterMonitors === true ? () => {} : this.stopEarly;
     const ownTopics = world.observedTopics();
     if (scenario.watch !== undefined && scenario.service === undefined) followUnplanned(control, this.unplanned);
-    const designRules = input.designRules ?? (behaviours.separatesDesignRules ? "current" : "exact");
-    this.watch = scenario.watch?.(control, context, { hasMonitors: this.hasMonitors, onViolation, designRules }) ?? {};
+    const rules = designOptions(input, behaviours, this.warnings);
+    this.watch = scenario.watch?.(control, context, { hasMonitors: this.hasMonitors, onViolation, ...rules }) ?? {};
     for (const { monitor } of this.extensions)
       if (monitor) this.watch = { ...this.watch, monitors: [monitor, ...(this.watch.monitors ?? [])] };
     this.topics = world.observedTopics().filter((topic) => !ownTopics.includes(topic));

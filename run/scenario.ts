@@ -190,6 +190,8 @@ export type WatchOptions = {
   readonly onViolation: () => void;
   /** Which design rules apply. "exact": those of an older repro, which stop the run. Default: "current". */
   readonly designRules?: "current" | "exact" | "off";
+  /** If present, a departure from a design rule does not fail the run, and this gets its warning. */
+  readonly onDeparture?: (warning: string) => void;
 };
 
 /** A TLA+ specification to validate runs against, and their mapping to its behaviors (docs/simulation/tla.md). */

@@ -29,14 +29,14 @@ export type Bug = {
   readonly settings?: { readonly [name: string]: string };
   /** The properties that are expected to fail. */
   readonly checks: readonly string[];
+  /** It only wastes time or memory, so no obligation sees it, and its search has the design rules. */
+  readonly isWaste?: true;
   readonly difficulty: Difficulty;
   /** The rule for checks and workloads (1 to 10, in CONTRIBUTING.md) without which campaigns miss the bug. */
   readonly rule?: number;
 };
 
 /** What it takes to run a bug or a correct change. */
-export type Patch = Pick<Bug, "id" | "scenario" | "settings"> & {
+export type Patch = Pick<Bug, "id" | "scenario" | "settings" | "isWaste"> & {
   readonly title?: string;
-  /** For a correct change: the monitor whose design rule it breaks. It runs without the design rules. */
-  readonly differsFrom?: string;
 };

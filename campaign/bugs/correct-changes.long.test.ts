@@ -21,7 +21,7 @@ for (const change of CORRECT_CHANGES) {
     const { loadScenario } = await load(folder, "campaign/catalog.ts");
     const scenario = await loadScenario({ name: change.scenario, file: null });
     for (let seed = 0; seed < sweep(2, 20); seed++) {
-      const input = { seed: `correct/${seed}`, designRules: change.differsFrom === undefined ? "current" : "off" };
+      const input = { seed: `correct/${seed}` };
       const { properties } = await run(scenario, input);
       expect(properties.filter(({ verdict }) => verdict === "invalid")).toEqual([]);
       expect(properties.some(({ monitor, verdict }) => monitor && verdict === "valid")).toBe(true);

@@ -225,7 +225,7 @@ class Search {
     const job = {
       id: ordinal,
       scenario,
-      input: this.#bug.differsFrom === undefined ? input : { ...input, designRules: "off" as const },
+      input: this.#bug.isWaste ? { ...input, designRules: "current" as const } : input,
       hasStates: isGuided(this.#options.strategy),
       isDeepChecking: false,
       isTracing: false,

@@ -1,4 +1,5 @@
 /** Adds up what the entries of the corpus did in a campaign. */
+import { isOfDeletedRule } from "../../checkers/design-rule.ts";
 import { compareText } from "../../checkers/values.ts";
 import { shortId } from "./file.ts";
 import { isKnown } from "../failures/kinds.ts";
@@ -38,6 +39,8 @@ export type CorpusReport = {
   readonly suspended?: readonly EntryName[];
   /** The entries whose property the scenario no longer checks; absent if none. */
   readonly unchecked?: readonly (EntryName & { readonly property: string })[];
+  /** The entries that were kept for a design rule which has been deleted; absent if none. */
+  readonly ofDeletedRules?: readonly EntryName[];
   /** A sentence for each file of entries whose scenario has moved to a file outside the campaign; absent if none. */
   readonly moved?: readonly string[];
   /** The entries that their scenario cannot run. */
@@ -71,6 +74,7 @@ export function corpusReport(
   const unchecked = lines.flatMap((line) =>
     lostProperty(line, entries).map((property) => ({ ...nameOf(line), property })),
   );
+  const ofDeletedRules = lines.filter((line) => keptOf(line, entries)?.kinds?.some(isOfDeletedRule));
   return {
     entries: sum((line) => refusalOf(line) === undefined),
     known: sum(({ entry }) => entry?.known !== undefined),
@@ -86,7 +90,7 @@ export function corpusReport(
         ...(line.entry?.isOtherKind && { isOtherKind: true as const }),
       })),
     gone: lines.flatMap((line) => {
-      if (lostProperty(line, entries).length > 0) return [];
+      if (lostProperty(line, entries).length > 0 || ofDeletedRules.includes(line)) return [];
       const { known, goneKinds: kinds } = line.entry ?? {};
       return known === "gone" || kinds !== undefined
         ? { ...nameOf(line), ...(kinds && { kinds, ...repairOf(line) }) }
@@ -94,6 +98,7 @@ export function corpusReport(
     }),
     ...(unconfirmed.length > 0 && { unconfirmed }),
     ...(unchecked.length > 0 && { unchecked }),
+    ...(ofDeletedRules.length > 0 && { ofDeletedRules: ofDeletedRules.map(nameOf) }),
     ...(suspended.length > 0 && { suspended }),
     refused: lines.flatMap((line) => {
       const reason = refusalOf(line);
@@ -103,10 +108,13 @@ export function corpusReport(
   };
 }
 
+function keptOf({ corpusId, scenario }: RunLine, entries: readonly PlannedRun[]): Repro | undefined {
+  return entries.find((each) => each.corpusId === corpusId && each.kept?.scenario === scenario)?.kept;
+}
+
 /** A failure is news, whatever else is wrong with the entry. */
 function lostProperty(line: RunLine, entries: readonly PlannedRun[]): string[] {
-  const { kept } =
-    entries.find((each) => each.corpusId === line.corpusId && each.kept?.scenario === line.scenario) ?? {};
+  const kept = keptOf(line, entries);
   if (!kept?.property || line.tested === undefined || (line.verdict === "failed" && !isKnown(line))) return [];
   return wasDeclared(kept) && !Object.hasOwn(line.tested.properties, kept.property) ? [kept.property] : [];
 }

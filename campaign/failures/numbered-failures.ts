@@ -1,5 +1,6 @@
 /** The failures of a campaign in the order of its output. Their numbers stand for their repros on the command line. */
 import * as path from "node:path";
+import { placeIn } from "../../checkers/design-rule.ts";
 import { Aggregate } from "../summary/aggregate.ts";
 import { ENTRY_PROPERTY } from "../corpus/report.ts";
 import type { FailureKindReport } from "./kinds.ts";
@@ -7,12 +8,12 @@ import { StoredCampaign, type StoredReport } from "../store/stored-campaign.ts";
 
 type Report = Pick<StoredReport, "failureKinds" | "scenarios">;
 
-/** The kinds that have the same run as their example. The first is the one that shrinking keeps. */
+/** The kinds that have the same run or design rule as their example. The first is the one that shrinking keeps. */
 export type KindGroup = readonly [FailureKindReport, ...FailureKindReport[]];
 
 /** Without known failures, and without the findings of episodes, which are grouped by their cause. */
 export function kindGroups({ failureKinds = [], scenarios }: Report): KindGroup[] {
-  return scenarios.flatMap(({ name, episodes, failures }) => {
+  const all = scenarios.flatMap(({ name, episodes, failures }) => {
     const groups = new Map<string, FailureKindReport[]>();
     for (const each of failureKinds) {
       if (each.scenario !== name || each.known !== undefined) continue;
@@ -27,10 +28,19 @@ export function kindGroups({ failureKinds = [], scenarios }: Report): KindGroup[
       return [first!, ...others] as const;
     });
   });
+  // A design rule gets one example, whichever scenarios have departed from it.
+  const byRule = new Map<string | KindGroup, KindGroup>();
+  for (const group of all) {
+    const key = placeIn(group[0].reason) ?? group;
+    const earlier = byRule.get(key);
+    byRule.set(key, earlier === undefined ? group : [...earlier, ...group]);
+  }
+  return [...byRule.values()];
 }
 
 /** The kinds of a group that also occurred without any fault, each with that run as its example. */
 export function calmExamples(group: KindGroup): FailureKindReport[] {
+  if (placeIn(group[0].reason) !== undefined) return [];
   return group.flatMap(({ isCorpus: _, origin: __, ...row }) =>
     row.withoutFaults ? { ...row, ...row.withoutFaults } : [],
   );

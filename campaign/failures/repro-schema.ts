@@ -33,7 +33,7 @@ const input = z.strictObject({
   choices: z.array(z.strictObject({ at: z.string(), bits: z.int().min(0).max(0xffffffff) })),
   reseeds: z.array(z.strictObject({ atEvent: z.int().nonnegative(), seed: z.string().min(1) })),
   hasMonitors: z.literal(false).optional(),
-  designRules: z.enum(["current", "off"]).optional(),
+  designRules: z.enum(["current", "warn", "off"]).optional(),
 });
 
 export const reproSchema: z.ZodType = z.strictObject({

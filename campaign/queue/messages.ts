@@ -89,7 +89,7 @@ const job = z.strictObject({
     choices: z.array(z.looseObject({ at: z.string(), bits: index })).optional(),
     reseeds: z.array(z.looseObject({ atEvent: index, seed: z.string() })).optional(),
     hasMonitors: z.literal(false).optional(),
-    designRules: z.enum(["current", "off"]).optional(),
+    designRules: z.enum(["current", "warn", "off"]).optional(),
   }),
   runMsMax: count.optional(),
   hasMonitors: z.boolean(),

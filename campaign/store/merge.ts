@@ -168,7 +168,7 @@ export function checksOf(flags: StoredFlags): Pick<RunningOptions, "hasMonitors"
   const { validation } = flags;
   return {
     hasMonitors: flags["monitors"] !== false,
-    hasDesignRules: flags["designRules"] !== false,
+    hasDesignRules: flags["designRules"] as boolean | undefined,
     validation: validation === "all" || validation === "none" ? validation : "sampled",
   };
 }

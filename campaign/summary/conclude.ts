@@ -35,7 +35,7 @@ export type Conclusion = {
   readonly setAside?: readonly (Task & { readonly killed: Killed })[];
   readonly lacksShards?: boolean;
   readonly hasMonitors?: boolean;
-  readonly hasDesignRules?: boolean;
+  readonly hasDesignRules?: boolean | undefined;
   readonly validation?: unknown;
   /** The tool itself failed in a run. */
   readonly hasBug: boolean;

@@ -1,7 +1,6 @@
 /** Builds jobs. A job has all that decides its result, and a repro stores that, so every later execution is alike. */
 import type { RunInput } from "../../run/result.ts";
 import { hasSpecification, isValidated, type ValidationMode } from "../../run/specification/validation.ts";
-import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Cataloged } from "../catalog.ts";
 import type { Job } from "./protocol.ts";
 import { nameOf, type PlannedRun, type RunPlan } from "../runs/run-plan.ts";
@@ -14,7 +13,7 @@ type NewJob = Omit<Job, "id">;
 type JobOptions = {
   readonly runMsMax?: number;
   readonly hasMonitors?: boolean;
-  readonly hasDesignRules?: boolean;
+  readonly hasDesignRules?: boolean | undefined;
   readonly countsCalls?: boolean;
   readonly newPerRunMin?: number;
   readonly validation?: ValidationMode;
@@ -52,9 +51,9 @@ export function plannedJobOf(run: PlannedRun, options: JobOptions, isGuided: boo
 /** An entry of the corpus must hold after a correct change. Only a known failure needs the rules of its release. */
 function inputOf({ input, kept, entry }: PlannedRun, { hasDesignRules }: JobOptions): RunInput {
   if (hasDesignRules === false) return { ...input, designRules: "off" };
-  const isRegression = kept !== undefined && kept.kept?.known === undefined && entry.ref.file === null;
-  const isOlder = !behavioursOf(input.settings ?? {}).separatesDesignRules;
-  return isRegression && isOlder ? { ...input, designRules: "current" } : input;
+  if (kept?.kept?.known !== undefined) return input;
+  if (hasDesignRules === true) return { ...input, designRules: "current" };
+  return kept !== undefined && entry.ref.file === null ? { ...input, designRules: "warn" } : input;
 }
 
 export function campaignJobOf(

@@ -199,13 +199,6 @@ test("rejects a stampede to a backend that has never answered", () => {
   expect(properties(monitor)).toEqual(["balancer.choice-score", "balancer.choice-newcomer"]);
 });
 
-test("rejects a choice that has forgotten what a backend just cost", () => {
-  const monitor = traffic();
-  exchange(monitor, "success", choice(candidate(A), candidate(B)), 500);
-  monitor.onChoice(choice(candidate(A), candidate(B), 10));
-  expect(properties(monitor)).toEqual(["balancer.choice-history"]);
-});
-
 test("rejects more than one probe of a tripped backend in a backoff, and takes any when all are tripped", () => {
   const failing = (monitor: TrafficMonitor): void => {
     for (let i = 0; i < 2; i += 1) exchange(monitor, "failure", choice(candidate(A), candidate(B)));

@@ -16,9 +16,6 @@ const B = "n2/n2:9001";
 const OPTIONS = {
   connectTimeoutUs: 10_000,
   responseTimeoutUs: 20_000,
-  idleUs: 100_000,
-  connectionsMax: 1,
-  decayUs: 1_000,
   reconcileUs: 50_000,
   pollUs: 1_000,
   pollBackoffUsMax: 4_000,
@@ -72,24 +69,14 @@ describe("forwarding", () => {
   const syn = sent("n2", { type: "syn", boot: 1, connection: 1, protocol: "tcp", port: 9001 });
   const synAck = { type: "syn-ack", boot: 1, connection: 1 };
   const accept = sent("c1", { type: "accept", source: 7, via: "n1/1/1" });
-  const full = sent("c1", { type: "refuse", source: 8, reason: "full" });
   const opened = [SERVICE, ROUTE, ...handled("c1", open, choice(), attempt("begin"), syn)];
   const accepted = [...opened, 5, ...handled("n2", synAck, attempt("success", 5), accept)];
   const failedLate = [...opened, 50_000, RESUMED, attempt("failure", 50_000)];
   judge(ForwardingMonitor, [
     ["a connection opens, and is dropped when idle", [...accepted, 100_005, attempt("forget")], null],
-    ["an answer is ignored", [...opened, ...handled("n2", synAck)], "forwarding"],
-    ["a stranger's answer is ignored", [...opened, ...handled("n3", synAck)], null],
-    ["a stranger's answer counts", [...opened, ...handled("n3", synAck, attempt("success"), accept)], "forwarding"],
-    ["a full table refuses", [...opened, ...handled("c1", { ...open, source: 8 }, full)], null],
-    ["a table with room refuses", [SERVICE, ROUTE, ...handled("c1", { ...open, source: 8 }, full)], "forwarding"],
-    ["a packet has no cause", [accept], "forwarding"],
     ["an attempt fails at its timeout", [...opened, 10_000, attempt("failure", 10_000)], null],
     ["an attempt fails early", [...opened, 9_999, attempt("failure", 9_999)], "unjustified-end"],
-    ["a connection is dropped early", [...accepted, 100_004, attempt("forget")], "unjustified-end"],
     ["an attempt outlasts its timeout", [...opened, 11_000, poll()], "overdue"],
-    ["a scan misses a timeout", [...opened, 10_000, ["balancer.idle", {}]], "overdue"],
-    ["a connection outlasts its timeout", [...accepted, 101_000, poll()], "overdue"],
     ["the answer comes after the pause", [...failedLate, 50_001, ...handled("n2", synAck, accept)], null],
     ["the answer waited during the pause", [...failedLate, ...handled("n2", synAck, accept)], "own-pause"],
   ]);
@@ -100,9 +87,6 @@ describe("history", () => {
   const removed = step("remove-service", { vip: WEB });
   const forgot: Line = ["balancer.forgot", { backend: B }];
   judge(HistoryMonitor, [
-    ["a cost fades to 1/e in a time constant", [...used, 1_000, choice(9_417)], null],
-    ["a cost fades too fast", [...used, 1_000, choice(9_300)], "cost"],
-    ["a peak is averaged", [...used, attempt("success", 200), choice(25_600)], "cost"],
     ["an unused backend is forgotten", [...used, attempt("forget"), removed, forgot], null],
     ["a backend of a service is forgotten", [...used, attempt("forget"), forgot], "forgot"],
     ["a backend with a connection is forgotten", [...used, removed, forgot], "forgot"],
@@ -119,8 +103,6 @@ describe("publisher", () => {
   judge(PublisherMonitor, [
     ["a weight changes on request", [task, stale, write([`${OWN}*0`], [`${OWN}*1`]), 1_000, poll()], null],
     ["a weight was not requested", [task, poll(), write([`${OWN}*1`])], "unrequested"],
-    ["a request is ignored", [task, poll(), 1_000, poll()], "publish-exact"],
-    ["a change takes two writes", [task, stale, write([], [`${OWN}*1`])], "publish-exact"],
     ["the backoff doubles, and ends", [failed, 2_000, failed, 6_000, poll(), 7_000, poll()], null],
     ["the backoff does not double", [failed, 1_000, failed, 2_000, poll()], "poll-interval"],
     ["a poll is late", [poll(), 2_000, poll()], "poll-interval"],
@@ -133,7 +115,6 @@ describe("listener", () => {
   const told = [write([`${B}*1`]), ["membership.kv-taken", {}]] as const;
   const whole = poll({ map, installed: map, names: { "web.shop": "11.0.0.1" } });
   const removed = step("remove-service", { vip: WEB });
-  const reach = (kind: string, ...reachable: string[]): Line => [`${kind}.reach`, { reachable }];
   judge(ListenerMonitor, [
     [
       "an entry is installed and withdrawn",
@@ -152,7 +133,5 @@ describe("listener", () => {
       [...told, ["balancer.notice-lost", {}], 51_000, poll({ map })],
       "tables-behind",
     ],
-    ["reachability is followed", [reach("membership", "n1"), reach("balancer", "n1"), choice()], null],
-    ["reachability is ignored", [reach("balancer", "n1"), reach("membership", "n1", "n2"), choice()], "reach-ignored"],
   ]);
 });

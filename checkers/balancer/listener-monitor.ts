@@ -4,7 +4,6 @@
  * - Every backend or weight that a table gains or loses was requested by a write to the map. No step is needless.
  * - Within `applyUsMax` of the last change of the node's map, all of it is installed, with routes and names. A lost
  *   notice adds one reconciliation interval.
- * - A choice uses the reachable nodes that membership reported last.
  */
 import type { MembershipRecords } from "../membership/record.ts";
 import type { HostRecords, Listeners, Monitor } from "../monitor.ts";
@@ -31,9 +30,7 @@ type State = {
   leaving: readonly string[];
   /** When the balancer has heard of the last change; null once its tables were checked. */
   toldUs: number | null;
-  /** The reachable nodes according to membership, and to the balancer. */
-  offered: string | null;
-  used: string;
+  hasStarted: boolean;
 };
 
 export class ListenerMonitor implements Monitor<Records> {
@@ -50,20 +47,11 @@ export class ListenerMonitor implements Monitor<Records> {
     "balancer.poll": (record) => this.#onPoll(record),
     "membership.kv-taken": (record) => this.#expect(record, 0),
     "balancer.notice-lost": (record) => this.#expect(record, this.#options.reconcileUs),
-    "membership.reach": (record) => {
-      this.#boots.of(record).offered = record.reachable.join(" ");
-    },
     "balancer.reach": (record) => {
       const state = this.#boots.of(record);
       // The first one is the start of the balancer.
-      if (state.used === NOT_STARTED) this.#expect(record, 0);
-      state.used = record.reachable.join(" ");
-    },
-    "balancer.choice": (record) => {
-      const { offered, used } = this.#boots.of(record);
-      if (offered === null || offered === used) return;
-      const message = `the choice for ${record.vip} took [${used}] as reachable, but membership reported [${offered}]`;
-      this.#boots.violate("balancer.reach-ignored", record, message);
+      if (!state.hasStarted) this.#expect(record, 0);
+      state.hasStarted = true;
     },
     "host.resumed": (_host, moment) => this.#boots.resumed(moment),
   };
@@ -79,8 +67,7 @@ export class ListenerMonitor implements Monitor<Records> {
       tables: new Installed(),
       leaving: [],
       toldUs: null,
-      offered: null,
-      used: NOT_STARTED,
+      hasStarted: false,
     }));
     this.violations = this.#boots.violations;
   }
@@ -119,8 +106,6 @@ export class ListenerMonitor implements Monitor<Records> {
       this.#boots.violate("balancer.tables-behind", record, `the map has not changed for a while, but ${fault}`);
   }
 }
-
-const NOT_STARTED = "?";
 
 function isNeedless({ tables, leaving }: State, step: StepRecord): boolean {
   switch (step.kind) {

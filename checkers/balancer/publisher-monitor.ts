@@ -1,7 +1,7 @@
 /**
  * Checks each publisher against its inputs, also during faults.
  *
- * - After a poll it writes exactly the difference between its node's entries in the map and what the tasks request.
+ * - After a poll it writes only the difference between its node's entries in the map and what the tasks request.
  * - It polls again after `pollUs`, or after a backoff that doubles with each failed poll or refused write.
  */
 import type { Slack } from "../design-rule.ts";
@@ -58,8 +58,6 @@ export class PublisherMonitor implements Monitor<BalancerRecords> {
 
   #onPoll(record: PollRecord): void {
     const state = this.#boots.of(record);
-    for (const change of state.due)
-      this.#boots.violate("balancer.publish-exact", record, `the publisher did not ${change}, as its tasks require`);
     if (state.due.size > 0) state.due.clear();
     this.#checkInterval(state, record);
     state.round = { endUs: this.#options.clockOf(record.host), hasFailed: !record.isAnswered };
@@ -82,10 +80,6 @@ export class PublisherMonitor implements Monitor<BalancerRecords> {
     for (const change of changes.length === 0 ? [`write ${vip} unchanged`] : changes)
       if (!due.delete(change))
         this.#boots.violate("balancer.unrequested", record, `no task asked the publisher to ${change}`);
-    // In two writes, a backend whose weight changes could be missing in between.
-    const rest = [...due].find((change) => change.split(" ")[1] === vip);
-    if (rest !== undefined)
-      this.#boots.violate("balancer.publish-exact", record, `the write of ${vip} did not ${rest}`);
   }
 
   #checkInterval(state: State, record: PollRecord): void {

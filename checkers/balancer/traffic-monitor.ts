@@ -3,7 +3,7 @@
  *
  * - pending equals the attempts in flight, at every step, and a connection keeps its backend;
  * - an attempt succeeds by the answer to its own request;
- * - two candidates are distinct, the better score wins, what was learned of a backend counts, and one of which nothing
+ * - two candidates are distinct, the better score wins, and one of which nothing
  *   is known gets one connection until it has answered;
  * - they are drawn from all that may get connections by what the node knows, and from nothing else (candidates.ts);
  * - a tripped backend gets at most one probe in a backoff, unless all are tripped;
@@ -50,6 +50,7 @@ const NOTABLE_US = 16;
 type BackendStats = {
   inFlight: number;
   failures: number;
+  isTripped: boolean;
   /** Of the last failure or probe. */
   lastUs: number;
   /** The last sample of latency; null: nothing was heard of it, good or bad. */
@@ -166,6 +167,11 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
     }
     if (record.kind !== "begin" && record.kind !== "forget") learn(known, record);
     if (record.kind === "failure" && known.failures === this.#options.failuresMax) this.trips += 1;
+    if (record.isTripped && !known.isTripped && known.failures < this.#options.failuresMax) {
+      const message = `${record.backend} was taken out of service after ${known.failures} failures in a row; the limit is ${this.#options.failuresMax}`;
+      this.#violate("balancer.breaker-cause", record, message);
+    }
+    known.isTripped = record.isTripped === true;
     restart(ledger, record.backend, record.atUs);
     if (record.pending === known.inFlight) return;
     const message = `pending of ${record.backend} is ${record.pending} after ${record.kind} of connection ${record.connection}, with ${known.inFlight} attempts in flight`;
@@ -212,13 +218,6 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
     }
     const scored = scoreFault(candidate);
     if (scored !== null) this.#violate("balancer.choice-score", record, scored);
-    const { sample } = known;
-    const isFresh =
-      sample !== null && sample.tookUs >= NOTABLE_US && record.atUs - sample.atUs <= this.#options.decayUs;
-    if (isFresh && candidate.costQ8 === 0) {
-      const message = `${candidate.backend} took ${sample.tookUs} us ${record.atUs - sample.atUs} us ago, but the choice for ${record.vip} had no cost for it`;
-      this.#violate("balancer.choice-history", record, message);
-    }
   }
 
   #checkPair(ledger: Ledger, record: ChoiceRecord, other: CandidateRecord): void {
@@ -354,7 +353,7 @@ function learn(known: BackendStats, record: AttemptRecord): void {
 function knownOf(ledger: Ledger, backend: string): BackendStats {
   let known = ledger.backends.get(backend);
   if (known === undefined) {
-    known = { inFlight: 0, failures: 0, lastUs: 0, sample: null };
+    known = { inFlight: 0, failures: 0, isTripped: false, lastUs: 0, sample: null };
     ledger.backends.set(backend, known);
   }
   return known;

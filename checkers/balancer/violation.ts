@@ -4,28 +4,26 @@ import type { Difference } from "../differences.ts";
 import type { Violation } from "../monitor.ts";
 import type { Origin } from "./record.ts";
 
-/** The design rules. Those of forwarding share one model of the connections. All other properties are obligations. */
+/** The design rules. All other properties are obligations. */
 const OF_DESIGN = [
   "balancer.choice-distinct",
   "balancer.choice-score",
   "balancer.choice-pool",
   "balancer.choice-newcomer",
-  "balancer.choice-history",
   "balancer.load-spread",
-  "balancer.forwarding",
   "balancer.unjustified-end",
-  "balancer.own-pause",
   "balancer.overdue",
-  "balancer.cost",
   "balancer.forgot",
-  "balancer.publish-exact",
   "balancer.poll-interval",
   "balancer.needless-step",
-  "balancer.reach-ignored",
 ] as const;
 
 export type BalancerProperty =
   | (typeof OF_DESIGN)[number]
+  // No monitor reports these five any more, but stored results may have them.
+  | `balancer.${"choice-history" | "forwarding" | "cost" | "publish-exact" | "reach-ignored"}`
+  | "balancer.own-pause"
+  | "balancer.breaker-cause"
   | "balancer.pending"
   | "balancer.connection-moved"
   | "balancer.answer-of-another"
@@ -50,10 +48,8 @@ export type BalancerViolation = Violation & Origin & { readonly property: Balanc
 
 /** What a property is about besides the objects that its messages name. */
 const OBJECTS: { readonly [property in BalancerProperty]?: readonly string[] } = {
-  "balancer.forwarding": ["packets"],
   "balancer.own-pause": ["packets"],
   "balancer.poll-interval": ["publisher"],
-  "balancer.reach-ignored": ["reachable nodes"],
 };
 
 /** The violation of a rule that depends on one node only. */

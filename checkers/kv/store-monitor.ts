@@ -11,7 +11,7 @@
  * linearizability checker.
  */
 
-import { designRule } from "../design-rule.ts";
+import { addViolation, designRule } from "../design-rule.ts";
 import type { Listeners, Monitor, Violation } from "../monitor.ts";
 import type { KvAppliedRecord, KvCommandRecord, KvRecords, KvResultRecord, KvWriteRecord } from "./record.ts";
 
@@ -39,6 +39,8 @@ export class KvStoreMonitor implements Monitor<KvRecords> {
   readonly #values: Map<string, string> = new Map();
   /** The right answer to each entry, by index. */
   readonly #answers: Map<number, string> = new Map();
+  /** The entry in which each request took effect. However sessions are kept, there is only one. */
+  readonly #performedAt: Map<string, number> = new Map();
   #lastIndex = 0;
   #logTimeUs = 0;
   #hasEvicted = false;
@@ -48,9 +50,20 @@ export class KvStoreMonitor implements Monitor<KvRecords> {
   }
 
   /** In the order of the replicas' steps: nobody restores a snapshot of entries that nobody had applied before. */
-  applied({ host, index, command, result }: KvAppliedRecord): void {
+  applied(record: KvAppliedRecord): void {
     // With other sessions, the store also performs other writes.
-    if (this.violations.at(-1)?.designRule !== undefined) return;
+    if (this.violations.every((each) => each.designRule === undefined)) this.#compare(record);
+    const { host, index, command, result } = record;
+    if (command.kind !== "write" || result.status !== "applied" || result.isRepeated) return;
+    const request = `request ${command.sequence} of session ${command.session}`;
+    const first = this.#performedAt.get(request) ?? index;
+    this.#performedAt.set(request, first);
+    if (first === index) return;
+    const message = `${host} performed ${request} twice: in the entries ${first} and ${index}.`;
+    addViolation(this.violations, { message, about: ["sessions", "snapshot"] }, 1);
+  }
+
+  #compare({ host, index, command, result }: KvAppliedRecord): void {
     if (index > this.#lastIndex) {
       this.#lastIndex = index;
       this.#answers.set(index, textOf(this.#execute(index, command)));

@@ -12,6 +12,7 @@ import {
   STRATEGY,
   VALIDATE,
   WORKERS,
+  DESIGN_RULES,
 } from "./flags.ts";
 import {
   enabled,
@@ -69,7 +70,7 @@ const CAMPAIGN_INPUT = {
     resume: text("continue the interrupted campaign in this directory"),
     all: toggle("include scenarios that are not run by default"),
     monitors: enabled("check internal invariants (--no-monitors: check only what clients see)"),
-    "design-rules": enabled("compare built-in systems with their design (--no-design-rules: check only obligations)"),
+    "design-rules": DESIGN_RULES,
     shrink: enabled("shrink the first failure of each kind (--no-shrink: do not)"),
     "shrink-attempts": text("shrink each kind of failure for this many runs, with no time limit"),
     "shrink-budget": text("time limit for all shrinking (default 30s)"),

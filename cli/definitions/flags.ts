@@ -64,3 +64,12 @@ export const TARGET: Positional<string> = required("a repro file, or a scenario 
 export const ISOLATION: Flag<boolean> = enabled(
   "run real processes in namespaces (--no-isolation: only in a disposable container)",
 );
+
+/** It has no default, because without either form the rules warn. */
+export const DESIGN_RULES: Flag<boolean | undefined> = {
+  options: {
+    type: "boolean",
+    describe: "fail if a built-in system departs from its design (default: warn; --no-design-rules: ignore)",
+  },
+  isNegatable: true,
+};

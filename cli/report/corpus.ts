@@ -80,6 +80,9 @@ export function corpusConcerns({ corpus, failureKinds = [], vacuous = [] }: Repo
     gone.some((each) => each.id === id) && failed.some((each) => each.id === id && each.isOtherKind && !each.isNear);
   const lines = [
     ...(corpus?.moved ?? []).map((sentence) => `corpus: ${sentence}`),
+    ...(corpus?.ofDeletedRules ?? []).map(
+      ({ scenario, id }) => `corpus: entry ${id} of ${scenario} was kept for a design rule that has been deleted`,
+    ),
     ...refused.map(
       ({ scenario, id, reason }) =>
         `corpus: ${scenario} cannot run entry ${id}: ${reason.replace(/\s*\n\s*/g, " ")} Edit the entry, or remove it: ${command(`corpus remove ${id}`)}`,

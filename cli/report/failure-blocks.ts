@@ -114,11 +114,12 @@ export function blockLines(report: CampaignReport, examples: readonly Example[],
 export function block(report: CampaignReport, example: Example, { style, isNumbered, nextOf }: BlockWish): string[] {
   const { kinds, run, record } = example;
   const [first] = kinds;
-  const { runs, corpusRuns } = report.scenarios.find(({ name }) => name === first.scenario)!;
   const counts = kinds.map((each) => {
+    const { runs, corpusRuns } = report.scenarios.find(({ name }) => name === each.scenario)!;
+    const where = each.scenario === first.scenario ? "" : ` of ${each.scenario}`;
     const kind = each.kind.length > KIND_WIDTH_MAX ? `${each.kind.slice(0, KIND_WIDTH_MAX - 1)}…` : each.kind;
     if (each.repro === each.withoutFaults?.repro) return `  kind: ${kind}, as above, but without any fault`;
-    const share = `in ${grouped(each.count)} of ${counted(runs + corpusRuns, "run")} (${shareText(each.share)})`;
+    const share = `in ${grouped(each.count)} of ${counted(runs + corpusRuns, "run")}${where} (${shareText(each.share)})`;
     return `  kind: ${[kind, share, ...remarksOf(each)].join(", ")}`;
   });
   if (counts.length > KIND_LINES_MAX)

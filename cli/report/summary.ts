@@ -12,6 +12,7 @@ import { limitWarnings } from "../../run/production-limits.ts";
 import { accountLines } from "./account.ts";
 import { codeCoverageLines } from "./code-coverage.ts";
 import { corpusConcerns, corpusLine } from "./corpus.ts";
+import { placeIn } from "../../checkers/design-rule.ts";
 import { costLines } from "./costs.ts";
 import { episodeLines, isRealTime } from "./episodes.ts";
 import { baselineLines, remarksOf, shareText } from "./kinds.ts";
@@ -87,7 +88,7 @@ export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: Sum
     ...(isPlanGiven === true && !isVerbose ? scenarios.flatMap(notInjectedLine) : []),
     ...scenarios.flatMap(({ name, marks, specification, warnings = [] }) =>
       [
-        ...(isVerbose ? warnings : briefWarnings(warnings)),
+        ...(isVerbose ? warnings : briefWarnings(warnings)).filter((line) => placeIn(line) === undefined),
         ...limitWarnings(marks),
         ...(specification?.warnings ?? []),
       ].map((line) => `${name}: ${line}`),
@@ -98,7 +99,17 @@ export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: Sum
       : [`untested: ${counted(unreached.length, "rare situation")} that no run reached (see --verbose)`]),
   ];
   const notes = noteLines(scenarios, false);
-  return isVerbose ? gaps : [...oneLine(notes), ...oneLine(gaps.filter((line) => !notes.includes(line)))];
+  const shown = isVerbose ? gaps : [...oneLine(notes), ...oneLine(gaps.filter((line) => !notes.includes(line)))];
+  return [...departureLines(scenarios), ...shown];
+}
+
+/** One line for each design rule, however many scenarios departed from it. */
+function departureLines(scenarios: readonly ScenarioReport[]): string[] {
+  const all = scenarios.flatMap(({ warnings = [] }) => warnings.filter((line) => placeIn(line) !== undefined));
+  const lines = [...new Map(all.map((line) => [placeIn(line), `warning: ${line}`])).values()];
+  return lines.length === 0
+    ? []
+    : [...lines, "  If you did not intend that, --design-rules gives a failure to explain."];
 }
 
 /** A field that a codec cannot carry is often in every type of message, and one example is enough. */

@@ -194,9 +194,9 @@ function inputMonitors(
   const balancer = balancerOptions(settings);
   const applyUsMax = Math.max(APPLY_US_MAX, APPLY_STEPS_MAX * balancer.stepUs);
   const options = { ...balancer, clockOf, applyUsMax, hasSlack: hasSlack(watch) };
-  // These two have no obligations, and a verdict about nothing must not count as a pass.
-  const ofDesign = watch.designRules === "off" ? [] : [new ForwardingMonitor(options), new HistoryMonitor(options)];
-  return [...ofDesign, new PublisherMonitor(options), new ListenerMonitor(options)];
+  // This one has no obligations, and a verdict about nothing must not count as a pass.
+  const ofDesign = watch.designRules === "off" ? [] : [new HistoryMonitor(options)];
+  return [new ForwardingMonitor(options), ...ofDesign, new PublisherMonitor(options), new ListenerMonitor(options)];
 }
 
 /** Since when a node is down, or runs this boot. */

@@ -192,7 +192,7 @@ function episodesOf({ isKeyed }: StoreKind, { mode, healing }: CrdtContext["sett
   const updates = isKeyed ? "objects" : mode === "deltas" ? "delta" : "operations";
   const recovery = { disk: ["write", "sync", "rename"], message: [...transfers, updates] };
   const abandoned = { transfers: isKeyed ? transfers : ["part", "part", updates], perMillion: 700_000 };
-  return { recovery, transfers, ...(healing === "core" && { abandoned }) };
+  return { recovery, transfers, ...(healing !== "all" && { abandoned }) };
 }
 
 function storeOptions(name: string, { nodes, settings }: CrdtContext): Omit<StoreOptions, "trimming"> {

@@ -149,18 +149,6 @@ const CASES: { readonly [detector: string]: Case[] } = {
       omit,
       /^membership-subscriptions: .*did not notify.*\/subscriptions\.ts:\d+\)$/,
     ],
-    [
-      "a page without a key",
-      /"sent".*"page".*"keys":\[{/,
-      replace(/"keys":\[.*\]/, '"keys":[]'),
-      /^membership-entropy: .*wrong page/,
-    ],
-    [
-      "an exchange noted without its keys",
-      /^membership.kv-known.*"key"/,
-      replace(/"entries":.*\]/, '"entries":[]'),
-      /^membership-entropy: .*noted wrongly/,
-    ],
   ],
   swim: [
     ["ignored news", /"heard"/, omit, /^membership-news: .*accepted the wrong news/],

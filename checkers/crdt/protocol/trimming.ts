@@ -60,7 +60,11 @@ export class Trimming {
     turn.trimmedAt = Math.max(turn.trimmedAt, stable);
     if (turn.after.trimmedAt <= turn.trimmedAt) return;
     const why = obstacle ?? `only ${stable} is stable`;
-    boot.violate("crdt-releases", `trimmed its history up to time ${turn.after.trimmedAt}, though ${why}`);
+    const what = `trimmed its history up to time ${turn.after.trimmedAt}, though ${why}`;
+    // Until all peers have named the same boots, one of them may still accept an older update from an ended boot.
+    if (boot.peers.every((peer) => isSame(this.#reports.get(peer)?.boots ?? NONE, boots)))
+      boot.violate("crdt-releases", what);
+    else boot.breach("crdt-releases", what);
   }
 
   #timeOf(actor: string, sequence: number): number {

@@ -64,7 +64,6 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
       if (node.held.has(key)) node.emit("durable", { key, clock });
       else node.held.set(key, clock); // found on the disk at boot
     }),
-    "membership.kv-known": this.#at((node, record) => node.emit("known", record)),
     "membership.view-file": this.#at((node, record) => node.emit("viewFile", record)),
     "membership.recommended": this.#at((node, peer) => node.emit("recommended", peer)),
     "membership.down": this.#at((node, record) => node.emit("down", record)),

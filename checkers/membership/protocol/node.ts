@@ -1,7 +1,7 @@
 /** One boot of a node as the protocol rules see it: its events, the state that all rules share, and its duties. */
 import { designRule } from "../../design-rule.ts";
 import type { Difference } from "../../differences.ts";
-import type { DetectorRecord, DownRecord, KvClock, KvKnown, MulticastRecord, ViewFileRecord } from "../record.ts";
+import type { DetectorRecord, DownRecord, KvClock, MulticastRecord, ViewFileRecord } from "../record.ts";
 import type { BoundaryEvents, Datagram, KeyClock, Layer, Member, Names, Wires } from "./boundary.ts";
 import { Agenda, Duties, SLACK_US } from "./duties.ts";
 import { differenceOf, matches, shown } from "./values.ts";
@@ -28,7 +28,6 @@ export type NodeEvents = Omit<BoundaryEvents, "received" | "handled" | "sent"> &
   readonly durable: KeyClock;
   /** A remote value was news. The senders that may have brought it; null stands for the multicast. */
   readonly news: readonly (string | null)[];
-  readonly known: KvKnown;
   readonly resumed: { readonly pausedAtUs: number };
 };
 

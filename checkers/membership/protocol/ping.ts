@@ -67,6 +67,7 @@ export function pingRules(node: NodeModel, limits: PingLimits): void {
         : probe === undefined
           ? "without an unanswered ping"
           : `after ${waitedUs} us, but the timeout is ${probe.waitUs} us`;
-    suspicions.fail(`declared ${peer} dead ${why}`);
+    const isOwnPause = node.nowUs === node.awakeUs && probe !== undefined && waitedUs > probe.waitUs;
+    (isOwnPause ? node.obligations("membership-suspicion") : suspicions).fail(`declared ${peer} dead ${why}`);
   });
 }

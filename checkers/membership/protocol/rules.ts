@@ -1,5 +1,4 @@
 /** The rules of all layers, put together. */
-import { type EntropyLimits, entropyRules } from "./entropy.ts";
 import { type MapLimits, mapRules } from "./map.ts";
 import { MapValues } from "./map-values.ts";
 import { type MemberLimits, memberRules } from "./members.ts";
@@ -22,7 +21,7 @@ export type ProtocolLimits = {
   readonly probe: ProbeLimits;
   readonly routes: RouteLimits;
   readonly multicast: MulticastLimits;
-  readonly kv: MapLimits & EntropyLimits & { readonly flushUs: number };
+  readonly kv: MapLimits & { readonly flushUs: number };
 };
 
 /** The rules for the nodes of one run. */
@@ -42,6 +41,5 @@ export function protocolRules(limits: ProtocolLimits): ProtocolParts["attach"] {
     multicastRules(node, limits.multicast);
     mapRules(node, limits.kv, values);
     subscriptionRules(node, limits.kv);
-    entropyRules(node, limits.kv);
   };
 }

@@ -11,6 +11,7 @@ import { objectsOf } from "../objects.ts";
 import type { RaftRecords, RaftStateRecord, RaftStepRecord, RaftTurnRecord } from "../record.ts";
 import { CompactionRules } from "./compaction.ts";
 import { Debts } from "./debts.ts";
+import { Duties } from "./duties.ts";
 import { ElectionRules } from "./elections.ts";
 import { FollowerRules } from "./following.ts";
 import { LeadershipRules } from "./leadership.ts";
@@ -103,6 +104,7 @@ class NodeRules {
   readonly #reader = new ReaderRules(this.#debts);
   readonly #compaction = new CompactionRules();
   readonly #elections: ElectionRules;
+  readonly #duties: Duties;
   readonly #terms: number[] = [];
   #leading: Leading | null = null;
   #steps: RaftStepRecord[] = [];
@@ -111,6 +113,7 @@ class NodeRules {
 
   constructor(boot: Turn) {
     this.#last = boot;
+    this.#duties = new Duties(boot);
     this.#elections = new ElectionRules(boot, this.#debts);
   }
 
@@ -165,6 +168,7 @@ class NodeRules {
     }
     this.#last = turn;
     this.#steps = [];
+    if (hasSlack) this.#duties.judgeVoter(turn);
     this.#elections.judge(turn, this.#following.isInstalling);
     this.#following.judge(turn);
     this.#reader.judge(turn);
@@ -192,6 +196,7 @@ class NodeRules {
     if (leading === null) judgeRequestOfFollower(turn, this.#debts);
     else if (after.term === before.term) {
       leading.leadership.judge(turn);
+      if (turn.hasSlack) this.#duties.judgeLeader(turn, leading.leadership);
       leading.requests.judge(turn);
       leading.confirmations.judge(turn);
     }

@@ -178,7 +178,10 @@ export class ConfirmationRules {
     this.#waiting = this.#waiting.filter((each) => each !== read);
     if (read !== undefined && read.round < this.#answeredRound(turn)) this.#answer(turn, read, read.index);
     else
-      turn.report("raft.reads", `confirmed read ${context} of node ${from} before a quorum had answered a later round`);
+      (read === undefined ? turn.report : turn.breach)(
+        "raft.reads",
+        `confirmed read ${context} of node ${from} before a quorum had answered a later round`,
+      );
   }
 
   #answer({ node, after }: Turn, { from: to, context }: Request, index: number): void {

@@ -50,6 +50,7 @@ export const BUGS: readonly Bug[] = [
     mechanism:
       "A new backend has zero cost, and the clause that should penalize it until its first response never matches. It wins every choice in which it is drawn.",
     invariant: "a backend that has never responded gets one connection while others are available",
+    isWaste: true,
     scenario: "balancer",
     checks: TRAFFIC,
     difficulty: "easy",
@@ -137,8 +138,9 @@ export const BUGS: readonly Bug[] = [
     mechanism:
       "The scan stops at the first active connection. Newer idle connections stay in the table until the older one ends.",
     invariant: "an idle connection is dropped after its timeout, regardless of other connections",
+    isWaste: true,
     scenario: "balancer",
-    checks: ["balancer-idle", "balancer-forwarding"],
+    checks: ["balancer-idle"],
     difficulty: "easy",
   },
   {
@@ -149,7 +151,7 @@ export const BUGS: readonly Bug[] = [
       "An operator takes a running task out of service with weight 0. The publisher substitutes the default of 1, so the backend stays in service with a weight that nobody requested.",
     invariant: "every weight in the map was requested for its task",
     scenario: "balancer",
-    checks: ["balancer-publisher", "balancer-truth"],
+    checks: ["balancer-publisher", "balancer-truth", "balancer-converges"],
     difficulty: "easy",
     rule: 4,
   },

@@ -41,7 +41,8 @@ export async function playProxy(root: string, exchange: Partial<Exchange>): Prom
     control.addHost({ name: "client", program: client });
     for (const { name } of control.hosts) control.boot(name, true);
     await control.run(2_000_000);
-    const violated = [...new Set(monitor.violations.map(({ property }) => property ?? monitor.name))];
+    const broken = monitor.violations.filter(({ designRule }) => designRule === undefined);
+    const violated = [...new Set(broken.map(({ property }) => property ?? monitor.name))];
     return { violated, told: `the exchange ${outcome}` };
   });
 }

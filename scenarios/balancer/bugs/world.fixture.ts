@@ -187,7 +187,9 @@ function verdictOf(violations: readonly BalancerViolation[]): Verdict {
   const first = violations[0];
   if (first === undefined) return { violated: [], told: "everything was as it should be" };
   return {
-    violated: [...new Set(violations.map(({ property }) => property))],
+    violated: [
+      ...new Set(violations.map(({ property, designRule }) => (designRule ? `design: ${property}` : property))),
+    ],
     told: `${first.host}: ${first.message}`,
   };
 }

@@ -32,7 +32,7 @@ async function openReplica(root: string): Promise<Replica> {
 }
 
 function verdictOf({ monitor }: Replica, told: { readonly held: string; readonly broke: string }): Verdict {
-  const [first] = monitor.violations;
+  const first = monitor.violations.find(({ designRule }) => designRule === undefined);
   if (first === undefined) return { violated: [], told: told.held };
   return { violated: ["kv.answer-follows-log"], told: `${told.broke} (${first})` };
 }
