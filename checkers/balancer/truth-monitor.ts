@@ -25,6 +25,7 @@ import type {
   VerifiedRecord,
 } from "./record.ts";
 import { entriesOf } from "./texts.ts";
+import { staleUs, type View } from "./view.ts";
 import { type BalancerProperty, type BalancerViolation, VIOLATIONS_MAX } from "./violation.ts";
 
 export type TruthOptions = {
@@ -36,19 +37,6 @@ export type TruthOptions = {
 };
 
 type Running = { readonly backend: string; readonly entries: readonly string[] };
-
-/** What one boot of a node was told. */
-type View = {
-  readonly incarnation: number;
-  readonly entries: Map<string, readonly string[]>;
-  readonly services: Map<string, readonly string[]>;
-  /** Since when a backend is in no entry of a VIP any more, by VIP and backend. */
-  readonly goneSince: Map<string, number>;
-  /** Since when an agent is out of reach, and since when in it. */
-  readonly lostSince: Map<string, number>;
-  readonly foundSince: Map<string, number>;
-  stalledUs: number;
-};
 
 export class TruthMonitor {
   readonly name = "balancer-truth";
@@ -158,7 +146,7 @@ export class TruthMonitor {
   onChoice(record: ChoiceRecord, nowUs: number): void {
     const view = this.#view(record);
     const { backend } = record.chosen;
-    const goneUs = this.#staleUs(view, view.goneSince.get(`${record.vip} ${backend}`), nowUs);
+    const goneUs = staleUs(view, view.goneSince.get(`${record.vip} ${backend}`), nowUs);
     if (goneUs > this.#options.staleUsMax) {
       const message = `a connection to ${record.vip} went to ${backend}, whose entry was gone for ${goneUs} us`;
       this.#violate("balancer.traffic-to-removed", record, message);
@@ -229,7 +217,7 @@ export class TruthMonitor {
 
   #noteBounds(view: View, vip: string, nowUs: number): void {
     const { staleUsMax, deadUsMax, steadyForUs } = this.#options;
-    const isStale = (sinceUs: number): boolean => this.#staleUs(view, sinceUs, nowUs) > staleUsMax;
+    const isStale = (sinceUs: number): boolean => staleUs(view, sinceUs, nowUs) > staleUsMax;
     this.outlasted["traffic-to-removed"] ||= [...view.goneSince].some(
       ([name, us]) => name.startsWith(`${vip} `) && isStale(us),
     );
@@ -244,11 +232,11 @@ export class TruthMonitor {
   #checkReach(view: View, record: ChoiceRecord, nowUs: number): void {
     const { staleUsMax } = this.#options;
     const agent = agentOf(record.chosen.backend);
-    const lostUs = this.#staleUs(view, view.lostSince.get(agent), nowUs);
+    const lostUs = staleUs(view, view.lostSince.get(agent), nowUs);
     if (lostUs <= staleUsMax) return;
     const better = (view.services.get(record.vip) ?? []).find((text) => {
       const [backend, weight] = splitBackend(text);
-      return weight > 0 && this.#staleUs(view, view.foundSince.get(agentOf(backend)), nowUs) > staleUsMax;
+      return weight > 0 && staleUs(view, view.foundSince.get(agentOf(backend)), nowUs) > staleUsMax;
     });
     if (better === undefined) return;
     const message = `a connection to ${record.vip} went to ${record.chosen.backend}, whose agent was unreachable for ${lostUs} us, although ${better} was reachable`;
@@ -264,11 +252,6 @@ export class TruthMonitor {
     if (deadUs <= this.#options.deadUsMax) return;
     const message = `after the cluster settled, a connection to ${record.vip} went to ${backend}, where no task has run for ${deadUs} us`;
     this.#violate("balancer.traffic-to-dead", record, message);
-  }
-
-  /** How long something has been so, as far as the host could have noticed; -1 when it is not so. */
-  #staleUs(view: View, sinceUs: number | undefined, nowUs: number): number {
-    return sinceUs === undefined ? -1 : nowUs - Math.max(sinceUs, view.stalledUs);
   }
 
   /** What the tasks of a node ask for. */

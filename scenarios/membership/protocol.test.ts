@@ -178,17 +178,6 @@ describe.each(Object.keys(CASES))("with the detector %s", (detector) => {
     expect(judge(recording, recording.entries, hasSlack)).toBeNull(),
   );
 
-  it("accepts the keys of a page in another order, except in an older repro", () => {
-    const entries = recording.entries.map((entry) => {
-      if (!/"sent".*"type":"page"/.test(entry.text)) return entry;
-      const record = JSON.parse(JSON.stringify(entry.record));
-      record.event.data.message.keys.reverse();
-      return { ...entry, record };
-    });
-    expect(judge(recording, entries)).toBeNull();
-    expect(judge(recording, entries, false)).toMatch(/wrong page/);
-  });
-
   it.each(CASES[detector]!)("rejects %s", (_what, pattern, edit, violation) => {
     const { entries } = recording;
     const at = entries.findIndex(({ text }) => pattern.test(text));

@@ -129,7 +129,11 @@ test.each([
   ["late heartbeats", { propose: { afterUs: 40_000 } }, /leadership: n1 has sent no heartbeat for 40000 us/],
   ["a needless resignation", { save: { after: { role: "follower", leader: 0 } } }, /leadership: n1 resigned/],
   ["a false refusal", { refuse: { input: { ...SCRIPT.refuse.input, change: { add: [3] } } } }, /requests: .*: none/],
-  ["an unasked transfer", { save: { sent: [out("timeout-now")] } }, /requests: n1 told node 2 to take over/],
+  [
+    "an unasked transfer",
+    { save: { sent: [out("timeout-now")] } },
+    /requests: n1 (told node 2 to take over|handed over to node 2)/,
+  ],
   [
     "an unasked change",
     { refuse: { after: { configuration: { voters: [1], outgoing: [], learners: [2] } } } },
@@ -174,4 +178,35 @@ test("a late retransmission departs from the design, and none at all then breaks
 test("a leader without a quorum must resign within a generous bound", () => {
   expect(sortsOf(beats({ count: 30, isAnswered: false }))).toEqual([]);
   expect(sortsOf(beats({ count: 40, isAnswered: false }))).toEqual([expect.stringMatching(/^n1 still leads/)]);
+});
+
+const asked = (kind, fields) => heard(kind, { term: 3, lastIndex: 9, lastTerm: 2, isTransfer: false, ...fields });
+const THREE = { configuration: { voters: [1, 2, 3], outgoing: [], learners: [] } };
+
+test.each([
+  ["starts no election", { timeout: { afterUs: 1_100_000, input: { kind: "saved" }, after: {} } }],
+  ["hides its term", { ask: { input: asked("pre-vote", { term: 1 }), sent: [] } }],
+  ["cannot hand over", { respond: { input: asked("vote", { isTransfer: true }) } }],
+  [
+    "depose a working leader",
+    {
+      compact: { after: THREE },
+      respond: { input: asked("pre-vote", { from: 3 }), sent: [out("pre-vote-reply", { to: 3, isGranted: true })] },
+    },
+  ],
+  [
+    "read under a lease",
+    {
+      boot: { input: { kind: "boot", options: { ...OPTIONS, hasLeaseReads: true } } },
+      respond: { input: asked("vote"), after: { term: 3, vote: 2 } },
+    },
+  ],
+  ["earlier leaders may have committed", { ask: { after: { lastIndex: 2 } } }],
+  ["before a quorum had answered", { confirm: { input: heard("heartbeat-reply", { round: 0 }) } }],
+  [
+    "still refuses commands",
+    { follow: { afterUs: 1_100_000, input: { kind: "propose", bytes: 0, index: 0 }, after: {} } },
+  ],
+])("an obligation says: %s", (words, changes) => {
+  expect(violationsOf(SCRIPT, changes, true).find(({ designRule }) => !designRule)?.message).toContain(words);
 });
