@@ -87,6 +87,8 @@ export type Happened = {
   readonly leftOut?: readonly string[];
   /** Those of the scenario's `leftOut` that do not apply to this run, because it opened no connection. */
   readonly inapplicable?: readonly string[];
+  /** Those of `leftOut` that are limits of Seedbed. A campaign reports one even if a single run has met it. */
+  readonly limits?: readonly string[];
 };
 
 export type Counts = { readonly [name: string]: number };

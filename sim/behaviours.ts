@@ -126,6 +126,11 @@ const CORRECTIONS = {
     isCommon: true,
     behaviours: {
       // Guests.
+      containsCrypto: "More of node:crypto is seeded, and its jobs report results and errors in an event.",
+      hidesEventTimes: "A printed `Event` shows the time of its host.",
+      skipsLoaderHooks: "A guest goes on after `module.register`, without the hooks.",
+      linksAsCompiled: "TypeScript that mixes `export` with CommonJS has the live exports that `tsc` gives it.",
+      findsFormOwners: "A flow takes a form's hidden inputs by the rules of HTML.",
       // Runs.
       countsAllTraffic: "Costs include requests over TLS, and the writes of each connection that is not decoded.",
       // Built-in scenarios.

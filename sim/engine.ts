@@ -63,7 +63,7 @@ export type HostGlobals = {
   readonly hasHost?: ((name: string) => boolean) | undefined;
   /** Records something that the host's program asked for and did not get. It does not change the run. */
   readonly deny?: (kind: "refused" | "optional" | "unresolved", what: string, refusal?: Refusal) => void;
-  /** Records what no run can test with this server of Seedbed's, for the line `untested:`. */
+  /** Records what a limit of Seedbed keeps this run from testing, for the line `untested:`. */
   readonly leaveOut?: (what: string) => void;
   /** A Node or Go program begins. Returns null if the run does not look for stuck guests. */
   readonly startGuest?: (kind: "service" | "script") => LoopWatch | null;

@@ -54,7 +54,7 @@ export class Properties {
   readonly marks: Map<string, number> = new Map();
   /** One for each host and subject. */
   readonly denials: Map<string, Denial> = new Map();
-  /** What Seedbed's own servers in this run cannot show. */
+  /** What the limits of Seedbed and its servers keep this run from testing. */
   readonly leftOut: Set<string> = new Set();
   /** Called at each recorded violation; the run may want to stop. */
   onViolation: () => void = () => {};

@@ -151,6 +151,7 @@ const lineSchema = z.looseObject({
       connectionBroke: z.boolean().optional(),
       clientWasHit: z.boolean().optional(),
       leftOut: z.array(z.string()).optional(),
+      limits: z.array(z.string()).optional(),
       inapplicable: z.array(z.string()).optional(),
     })
     .optional(),

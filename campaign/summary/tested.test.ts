@@ -143,3 +143,10 @@ test("only what every run has left out is untested, and a run without a result s
   never.add({ happened: { leftOut: [] } });
   expect(never.report()).toEqual({});
 });
+
+test("a limit of Seedbed is reported although only one run has met it", () => {
+  const sum = new TestedSum();
+  sum.add({ seed: "1", happened: { leftOut: ["storms", "hooks"], limits: ["hooks"] } });
+  sum.add({ seed: "2", happened: { leftOut: [] } });
+  expect(sum.report().never.leftOut).toEqual(["hooks"]);
+});

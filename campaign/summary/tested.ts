@@ -62,11 +62,11 @@ export class TestedSum {
   readonly #failures: Examples = new Map();
 
   add({ tested, untested, happened = {}, restarts, failedWrites, seed, origin, isCorpus }: RunLine): void {
-    const { monitors, channels, notes, connectionBroke, clientWasHit, leftOut, inapplicable = [] } = happened;
+    const { monitors, channels, notes, connectionBroke, clientWasHit, leftOut, limits, inapplicable = [] } = happened;
     const omitted = leftOut && { leftOut, notTested: [...leftOut, ...inapplicable], totals: { withLeftOut: 1 } };
     // An entry of the corpus is shrunk to what one failure needed, so what it leaves out is no gap.
     const faults = { connectionBroke, clientWasHit };
-    addTo(this.#sums, { restarts, monitors, channels, notes, faults, ...omitted }, { skipsZero: isCorpus });
+    addTo(this.#sums, { restarts, monitors, channels, notes, faults, limits, ...omitted }, { skipsZero: isCorpus });
     if (isCorpus) return;
     const run = referenceTo({ seed, origin });
     const { errors = [], errorsWithFaults = [], openCalls = [], openCallsWithFaults = [], ...counts } = tested ?? {};
@@ -126,7 +126,8 @@ export class TestedSum {
     const [monitors, channels] = [inRuns("monitors"), inRuns("channels")];
     const notes = Object.keys(this.#counts("notes")).slice(0, monitors.length + channels.length > 0 ? NOTES_MAX : 0);
     const applicable = this.#counts("leftOut");
-    const leftOut = inRuns("notTested", this.#counts("totals")["withLeftOut"]).filter((what) => applicable[what]);
+    const inAll = inRuns("notTested", this.#counts("totals")["withLeftOut"]).filter((what) => applicable[what]);
+    const leftOut = [...new Set([...inAll, ...Object.keys(this.#counts("limits"))])];
     const lists = Object.entries({ monitors, channels, notes, leftOut }).filter(([, names]) => names.length > 0);
     return Object.fromEntries([...lists, ...inRuns("faults").map((name) => [name, true])]);
   }

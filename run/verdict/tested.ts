@@ -242,6 +242,7 @@ function omitted({ scenario, control, context, keptDown, watch }: Run, { verdict
   const moot = untested.filter(({ unless }) => unless === HALF_OPEN && control.network.connectionsOpened === 0);
   return {
     leftOut: untested.filter((each) => !moot.includes(each)).map(({ what }) => what),
+    ...(control.world.properties.leftOut.size > 0 && { limits: [...control.world.properties.leftOut] }),
     ...(moot.length > 0 && { inapplicable: moot.map(({ what }) => what) }),
   };
 }

@@ -6,10 +6,23 @@
  */
 import { createPrivateKey, KeyObject, type webcrypto } from "node:crypto";
 import { isCryptoKey, isKeyObject } from "node:util/types";
+import { behavioursOn } from "../../sim/behaviours.ts";
 import type { HostGlobals } from "../../sim/engine.ts";
 import { wallMs } from "./clocks.ts";
 import { bindContext } from "./contexts.ts";
-import { type AnyFunction, refusalOf, nodeRequire, type Owner, perHost, type Replace, runAs, simulate } from "./kit.ts";
+import { guardKeyExport } from "./encrypted-keys.ts";
+import {
+  type AnyFunction,
+  current,
+  refusalOf,
+  nodeRequire,
+  type Owner,
+  perHost,
+  type Replace,
+  runAs,
+  simulate,
+  warnOfChance,
+} from "./kit.ts";
 
 const BYTES_MAX = 2 ** 31 - 1;
 const RANDOM_VALUES_BYTES_MAX = 65_536;
@@ -32,6 +45,19 @@ export function later(owner: HostGlobals, callback: unknown, ...results: unknown
     pendingJobsOf(owner).count--;
     bound(...results);
   });
+}
+
+/** Computes at once what `real` would leave to the thread pool. The last of `args` is the callback. */
+export function runJob(owner: HostGlobals, real: AnyFunction, args: unknown[], compute: () => unknown[]): void {
+  try {
+    later(owner, args.at(-1), null, ...compute());
+  } catch (error) {
+    const isRefusal = ["GuardError", "GuestError"].includes(Object(error).name);
+    if (isRefusal || !behavioursOn(owner).containsCrypto) throw error;
+    // Only Node knows which errors it throws before a job starts. If it starts this one, its result goes nowhere.
+    runAs(null, () => real(...args.slice(0, -1), () => {}));
+    later(owner, args.at(-1), error);
+  }
 }
 
 function uuidOf(bytes: Uint8Array, version: number): string {
@@ -63,6 +89,8 @@ export function guardChance(replace: Replace): void {
   guardNumbers(replace, crypto);
   guardThreads(replace, crypto);
   guardSignatures(replace, crypto);
+  guardKeyExport(replace);
+  guardUnseeded(replace, crypto);
 }
 
 function guardBytes(replace: Replace, crypto: Owner): void {
@@ -74,7 +102,12 @@ function guardBytes(replace: Replace, crypto: Owner): void {
     if (callback === undefined) return made;
     return later(owner, callback, null, made);
   });
-  for (const name of ["randomBytes", "pseudoRandomBytes", "prng", "rng"]) replace(crypto, name, bytes);
+  replace(crypto, "randomBytes", bytes);
+  const alias = simulate((owner, self, args, real) =>
+    (behavioursOn(owner).containsCrypto ? bytes(real) : real).apply(self, args),
+  );
+  // Each is a getter until it is first read, and the guard belongs on the function.
+  for (const name of ["pseudoRandomBytes", "prng", "rng"]) if (crypto[name] !== undefined) replace(crypto, name, alias);
   replace(
     crypto,
     "randomFillSync",
@@ -173,10 +206,37 @@ function guardThreads(replace: Replace, crypto: Owner): void {
       simulate((owner, self, args, real) => {
         const callback = args.at(-1);
         if (typeof callback !== "function") return real.apply(self, args);
-        return later(owner, callback, null, twin(...args.slice(0, -1)));
+        return runJob(owner, real, args, () => [twin(...args.slice(0, -1))]);
       }),
     );
   }
+  // The callback is the last declared parameter. Before Node 23.11, diffieHellman has none, and ignores one.
+  const withOptionalCallback = simulate((owner, self, args, real) => {
+    const declared = args.slice(0, real.length);
+    if (typeof args[real.length - 1] !== "function" || !behavioursOn(owner).containsCrypto)
+      return real.apply(self, args);
+    return runJob(owner, real, declared, () => [real(...declared.slice(0, -1))]);
+  });
+  for (const name of ["diffieHellman", "decapsulate"]) replace(crypto, name, withOptionalCallback);
+}
+
+/** These draw from OpenSSL's generator for some values of their first argument. */
+function guardUnseeded(replace: Replace, crypto: Owner): void {
+  const warnIf = (name: string, draws: (first: unknown) => boolean): void => {
+    const checked = (args: unknown[]): unknown[] => {
+      if (current() !== null && draws(args[0])) warnOfChance(current()!, `crypto.${name}(${JSON.stringify(args[0])})`);
+      return args;
+    };
+    const handler: ProxyHandler<AnyFunction> = {
+      apply: (real, self, args) => real.apply(self, checked(args)),
+      construct: (real, args, target) => Reflect.construct(real, checked(args), target),
+    };
+    replace(crypto, name, (real) => new Proxy(real, handler));
+  };
+  warnIf("DiffieHellman", (prime) => typeof prime === "number");
+  // The key wrap of RFC 3217 chooses its own initialization vector.
+  for (const name of ["createCipheriv", "Cipheriv"])
+    warnIf(name, (cipher) => /des3-wrap|3deswrap/i.test(String(cipher)));
 }
 
 const PKCS1_PSS = 6;
@@ -208,7 +268,7 @@ function guardSignatures(replace: Replace, crypto: Owner): void {
         if (name === "sign") checkKey(owner, "crypto.sign", args[2]);
         const callback = args[name === "sign" ? 3 : 4];
         if (typeof callback !== "function") return real.apply(self, args);
-        return later(owner, callback, null, real(...args.slice(0, -1)));
+        return runJob(owner, real, args, () => [real(...args.slice(0, -1))]);
       }),
     );
   }

@@ -1,4 +1,5 @@
 /** Clocks: Date, performance, hrtime, the default date of Intl, Temporal.Now, time stamps of events and files. */
+import { behavioursOn } from "../../sim/behaviours.ts";
 import { CLOCK_POINT, type HostGlobals } from "../../sim/engine.ts";
 import { FineClock } from "./fine-clock.ts";
 import {
@@ -72,6 +73,13 @@ export function guardClocks(replace: Replace): void {
   replace(clock, "now", simulate(monotonicMs));
   replace(clock, "timeOrigin", simulate(timeOriginMs));
   replace(Event.prototype, "timeStamp", simulate(stampMs));
+  // Node prints an event's private field, which has the real time.
+  const shown = simulate((owner, self, args, real) => {
+    const text = real.apply(self, args);
+    if (typeof text !== "string" || !behavioursOn(owner).hidesEventTimes) return text;
+    return text.replace(/(timeStamp: (?:.\[33m)?)[\d.]+/, (_, name) => name + (self as Event).timeStamp);
+  });
+  replace(Event.prototype, Symbol.for("nodejs.util.inspect.custom"), shown);
   const buffer = nodeRequire("node:buffer") as Owner;
   for (const owner of [globalThis, buffer]) replace(owner, "File", simulatedFile);
   guardIntl(replace);

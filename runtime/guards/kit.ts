@@ -38,6 +38,17 @@ export function refusalOf(what: string, by: HostGlobals, instead: Advice): Error
   return guestRefusals.get(by)?.(what, guest) ?? new GuardError(what, by, host);
 }
 
+/** For what is neither simulated nor refused. A campaign lists it as untested, and a failing run gets a note. */
+export function warn(owner: HostGlobals, untested: string, reason: string): void {
+  owner.leaveOut?.(`${untested} (${reason})`);
+  owner.deny?.("refused", `${reason}.`);
+}
+
+/** For a call that cannot be seeded, and that earlier releases have allowed. */
+export function warnOfChance(owner: HostGlobals, what: string): void {
+  warn(owner, "exact replay", `${what} draws from a generator without a seed`);
+}
+
 export type SwitchListener = (from: HostGlobals | null, to: HostGlobals | null) => void;
 
 /** The boots whose event was abandoned from outside. The ticks that they have queued would continue the loop. */

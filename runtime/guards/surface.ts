@@ -254,7 +254,7 @@ export const SURFACES: readonly Surface[] = [
     label: "crypto.",
     find: module("node:crypto"),
     simulated:
-      "randomBytes pseudoRandomBytes prng rng randomFill randomFillSync randomInt randomUUID randomUUIDv7 getRandomValues pbkdf2 scrypt hkdf argon2 checkPrime sign verify publicEncrypt createDiffieHellman",
+      "randomBytes pseudoRandomBytes prng rng randomFill randomFillSync randomInt randomUUID randomUUIDv7 getRandomValues pbkdf2 scrypt hkdf argon2 checkPrime sign verify publicEncrypt createDiffieHellman diffieHellman decapsulate DiffieHellman createCipheriv Cipheriv",
     forbidden: [
       [
         "generateKey generateKeySync generateKeyPair generateKeyPairSync generatePrime generatePrimeSync encapsulate",
@@ -265,12 +265,12 @@ export const SURFACES: readonly Surface[] = [
     ],
     harmless: [
       [
-        "checkPrimeSync createCipheriv createDecipheriv createDiffieHellmanGroup createECDH createHash createHmac createMac createPrivateKey createPublicKey createSecretKey createSign createVerify createCipher createDecipher diffieHellman decapsulate getDiffieHellman hkdfSync pbkdf2Sync scryptSync argon2Sync privateDecrypt privateEncrypt publicDecrypt timingSafeEqual hash parsePKCS12",
+        "checkPrimeSync createDecipheriv createDiffieHellmanGroup createECDH createHash createHmac createMac createPrivateKey createPublicKey createSecretKey createSign createVerify createCipher createDecipher getDiffieHellman hkdfSync pbkdf2Sync scryptSync argon2Sync privateDecrypt privateEncrypt publicDecrypt timingSafeEqual hash parsePKCS12",
         PURE,
       ],
       ["getCiphers getCipherInfo getCurves getHashes getMacs getFips fips constants", CONSTANT],
       [
-        "Certificate Cipher Cipheriv Decipher Decipheriv DiffieHellman DiffieHellmanGroup ECDH Hash Hmac Mac KeyObject Sign Verify X509Certificate webcrypto subtle",
+        "Certificate Cipher Decipher Decipheriv DiffieHellmanGroup ECDH Hash Hmac Mac KeyObject Sign Verify X509Certificate webcrypto subtle",
         CLASS,
       ],
     ],

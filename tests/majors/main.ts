@@ -24,7 +24,13 @@ const FILTERS = {
   golden: ["tests/golden"],
   guards: ["--project", "!long", "tests/guards"],
   host: ["--project", "!long", "tests/conformance"],
-  guests: ["tests/guests/packages.long", "-t", "every package outlives"],
+  guests: [
+    "tests/guests/packages.long",
+    "tests/guests/harmless.long",
+    "library/key-pairs",
+    "-t",
+    "every package outlives|is noticed|those of Node|encrypted key",
+  ],
 } as const;
 type Suite = keyof typeof FILTERS;
 const SUITES = Object.keys(FILTERS) as Suite[];

@@ -1,12 +1,10 @@
 import { execFileSync } from "node:child_process";
-import { verify } from "node:crypto";
+import { createHash, createPrivateKey, verify } from "node:crypto";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { validVerdict } from "../../../run/checks.ts";
-import { execute } from "../../../run/execute.ts";
-import { scenario } from "../../../run/scenario.ts";
 import { guest } from "../guest.ts";
 import { projects, runScript } from "../project.fixture.ts";
+import { runWith } from "../../../tests/guests/settings.fixture.ts";
 import { simulate } from "../run.fixture.ts";
 
 const PROGRAM = fileURLToPath(new URL("../fixtures/signs.mjs", import.meta.url));
@@ -39,14 +37,12 @@ test("the seed determines keys and signatures, and real Node verifies them", asy
 
 test("keys that cannot be seeded are refused", async () => {
   const main = `const { generateKeyPairSync, createECDH } = require("node:crypto");
-    const privateKeyEncoding = { type: "pkcs8", format: "pem", cipher: "aes-256-cbc", passphrase: "p" };
     for (const attempt of [
       () => generateKeyPairSync("dsa", { modulusLength: 2048 }),
       () => generateKeyPairSync("ec", { namedCurve: "secp224r1" }),
-      () => generateKeyPairSync("ed25519", { privateKeyEncoding }),
       () => createECDH("secp224r1").generateKeys(),
     ]) try { attempt(); } catch (error) { console.log(error.name); }`;
-  expect((await runScript(project({ "main.js": main }))).lines).toEqual(Array(4).fill("GuestError"));
+  expect((await runScript(project({ "main.js": main }))).lines).toEqual(Array(3).fill("GuestError"));
 });
 
 test("an older repro is still refused compression streams and key pairs", async () => {
@@ -57,19 +53,78 @@ test("an older repro is still refused compression streams and key pairs", async 
       () => require("crypto").generateKeyPairSync("ed25519"),
       () => crypto.subtle.generateKey("Ed25519", true, ["sign"]),
     ]) (async () => attempt())().then(() => console.log("works"), (error) => console.log(error.name));`;
-  const program = guest(project({ "main.js": main }));
-  const probing = scenario({
-    name: "probing",
-    title: "a program that falls back",
-    nodeNames: ["n1"],
-    node: () => program,
-    client: () => ({ invoke: async () => ({ type: "ok" }) }),
-    operations: () => [{ process: 0, afterUs: 0, f: "read", value: null }],
-    faults: { kinds: [] },
-    checks: [{ name: "any", check: () => validVerdict("any", 1) }],
-  });
   const printed = async (hasFixes08: boolean) =>
-    (await execute(probing, { seed: "1", settings: { hasFixes08 } })).prints.map(({ text }) => text).sort();
+    (await runWith(project({ "main.js": main }), { hasFixes08 })).prints.map(({ text }) => text).sort();
   expect(await printed(true)).toEqual(Array(4).fill("works"));
   expect(await printed(false)).toEqual(["GuardError", "GuardError", "GuestError", "GuestError"]);
+});
+
+test("a seed has the RSA-PSS signatures that it had in 0.8.0", async () => {
+  const main = `const { generateKeyPairSync, sign, verify } = require("node:crypto");
+    for (const modulusLength of [1024, 1025, 1031]) {
+      const { privateKey } = generateKeyPairSync("rsa", { modulusLength, publicExponent: 3 });
+      for (const hash of ["sha1", "sha384"]) for (const saltLength of [-2, -1, 5]) {
+        const key = { key: privateKey, padding: 6, saltLength };
+        const signature = sign(hash, Buffer.from("data"), key);
+        console.log(verify(hash, Buffer.from("data"), key, signature), signature.toString("hex"));
+      }
+    }`;
+  const { lines } = await runScript(project({ "main.js": main }));
+  expect(lines.filter((line) => line.startsWith("true"))).toHaveLength(18);
+  expect(createHash("sha256").update(lines.join()).digest("hex").slice(0, 16)).toBe("77b62a2c28aa475a");
+});
+
+test("the seed determines an encrypted key, and real Node decrypts it", async () => {
+  const main = `const { generateKeyPairSync } = require("node:crypto");
+    for (const [kind, type, format] of [["ed25519", "pkcs8", "pem"], ["rsa", "pkcs8", "der"], ["rsa", "pkcs1", "pem"], ["ec", "sec1", "pem"]])
+      for (const [cipher, passphrase] of [["aes-256-cbc", "é"], ["des-ede3-cbc", Buffer.from("é")], ["AES-128-CFB", "é"]]) {
+        const privateKeyEncoding = { type, format, cipher, passphrase };
+        const { privateKey } = generateKeyPairSync(kind, { modulusLength: 512, namedCurve: "P-256", privateKeyEncoding });
+        console.log(JSON.stringify({ type, format, encoding: "base64", key: Buffer.from(privateKey).toString("base64") }));
+      }`;
+  const entry = project({ "main.js": main });
+  const { lines } = await runScript(entry);
+  expect(lines).toHaveLength(12);
+  for (const options of lines.map((line) => JSON.parse(line))) {
+    expect(createPrivateKey({ ...options, passphrase: Buffer.from("é") }).type).toBe("private");
+    expect(() => createPrivateKey({ ...options, passphrase: Buffer.from("wrong") })).toThrow();
+  }
+  expect((await runScript(entry)).lines).toEqual(lines);
+});
+
+test("constructors, callbacks and errors are those of Node", async () => {
+  const main = `import crypto from "node:crypto";
+    const ec = crypto.generateKeyPairSync("ec", { namedCurve: "P-256" });
+    const other = crypto.generateKeyPairSync("ec", { namedCurve: "P-384" });
+    const small = crypto.generateKeyPairSync("rsa", { modulusLength: 512 });
+    const data = Buffer.from("a");
+    for (const signer of [new crypto.Sign("sha256"), crypto.Sign("sha256"), crypto.createSign("sha256")])
+      console.log(signer instanceof crypto.Sign, crypto.verify("sha256", data, ec.publicKey, signer.update(data).sign(ec.privateKey)));
+    console.log(crypto.ECDH.convertKey(new crypto.ECDH("prime256v1").generateKeys(), "prime256v1").length);
+    for (const [name, ...args] of [
+      ["pseudoRandomBytes", 4], ["prng", 4], ["rng", -1],
+      ["diffieHellman", ec], ["diffieHellman", { ...ec, publicKey: other.publicKey }], ["diffieHellman", {}],
+      ["sign", "sha512", data, small.privateKey], ["sign", "none", data, ec.privateKey], ["sign", "sha256", data, "no key"],
+      ["generateKeyPair", "rsa", { modulusLength: 8 }], ["generateKeyPair", "ec", { namedCurve: "none" }],
+      ["generateKeyPair", "ed25519", { privateKeyEncoding: {} }], ["pbkdf2", "a", "b", 1, 1, "none"],
+    ]) console.log(name, await new Promise((resolve) => {
+      const result = crypto[name](...args, (error, value) => resolve(error ? "passes " + error.name : value.length));
+      if (result !== undefined) resolve("returns");
+    }).catch((error) => "throws " + error.code));`;
+  const entry = project({ "main.mjs": main });
+  const real = execFileSync(process.execPath, [entry], { encoding: "utf8", env: {} });
+  expect(real).toContain("sign passes Error");
+  expect((await runScript(entry)).lines).toEqual(real.trimEnd().split("\n"));
+});
+
+test("a call that cannot be seeded and used to work goes on, with a warning", async () => {
+  const main = `setInterval(() => {}, 60000);
+    new (require("crypto").DiffieHellman)(512);
+    require("crypto").createCipheriv("des3-wrap", Buffer.alloc(24), null);`;
+  const { verdict, happened } = (await runWith(project({ "main.js": main }))).result;
+  expect(verdict).toBe("held");
+  expect(happened.limits).toEqual([
+    "exact replay (crypto.DiffieHellman(512) draws from a generator without a seed)",
+    'exact replay (crypto.createCipheriv("des3-wrap") draws from a generator without a seed)',
+  ]);
 });

@@ -23,7 +23,7 @@ const RSA_BITS = { model: 512, max: 16_384 };
 export const FIXED_KEY = "its key would not depend on the seed: import a fixed key.";
 
 /** Loads a package only when a guest needs it. */
-export function packageOnDemand(name: string): Internal {
+function packageOnDemand(name: string): Internal {
   return runAs(null, () => nodeRequire(name));
 }
 
@@ -88,9 +88,12 @@ function drawRsa(bits: number, e: bigint): Internal {
 
 /** With its two highest bits set, so that the product of two has the full length. */
 function drawPrime(bits: number, e: bigint): bigint {
-  const { gcd } = packageOnDemand("micro-rsa-dsa-dh/utils.js");
   const drawn = BigInt.asUintN(bits, BigInt(`0x${crypto.randomBytes(Math.ceil(bits / 8)).toString("hex")}`));
   let candidate = drawn | (3n << BigInt(bits - 2)) | 1n;
   while (gcd(candidate - 1n, e) !== 1n || !crypto.checkPrimeSync(candidate)) candidate += 2n;
   return candidate;
+}
+
+function gcd(a: bigint, b: bigint): bigint {
+  return b === 0n ? a : gcd(b, a % b);
 }

@@ -1,7 +1,8 @@
 /** The members of a guest's `node:crypto` that would draw from OpenSSL's generator. Those left out stay refused. */
 import crypto, { type KeyObject } from "node:crypto";
 import { isKeyObject } from "node:util/types";
-import { later, privateKeyOf } from "../../guards/chance.ts";
+import { behavioursOn } from "../../../sim/behaviours.ts";
+import { privateKeyOf, runJob } from "../../guards/chance.ts";
 import { type AnyFunction, current, disguise, runAs } from "../../guards/kit.ts";
 import { refusedCall } from "../errors.ts";
 import type { Internal } from "../internals.ts";
@@ -12,7 +13,7 @@ import { signerOf } from "./signatures.ts";
 const node: Internal = crypto;
 const { Sign: NodeSign, ECDH: NodeEcdh } = node;
 
-export function seededCryptoMembers(): Internal {
+export function seededCryptoMembers(hasConstructors: boolean): Internal {
   class Sign extends NodeSign {
     readonly #hash: string;
     readonly #chunks: Buffer[] = [];
@@ -52,7 +53,9 @@ export function seededCryptoMembers(): Internal {
     createSign: (hash: string, options?: unknown) => new Sign(hash, options),
     createECDH: (curve: string) => new ECDH(curve),
     sign: (...args: unknown[]) =>
-      typeof args[3] === "function" ? later(current()!, args[3], null, sign(...args)) : sign(...args),
+      typeof args[3] === "function"
+        ? runJob(current()!, node["sign"], args.slice(0, 4), () => [sign(...args)])
+        : sign(...args),
     generateKeySync,
     generateKeyPairSync,
     generateKey: withCallback("generateKey", (type, options) => [generateKeySync(type, options)]),
@@ -62,14 +65,19 @@ export function seededCryptoMembers(): Internal {
   };
   // `util.promisify` reads the names of the results from the real function.
   for (const [name, each] of Object.entries(functions)) disguise(each, node[name]);
-  return functions;
+  return hasConstructors ? { ...functions, Sign: callable(Sign), ECDH: callable(ECDH) } : functions;
+}
+
+/** Node's constructors also work without `new`. */
+function callable(type: new (name: string) => object): object {
+  return new Proxy(type, { apply: (_type, _self, args) => Reflect.construct(type, args) });
 }
 
 function withCallback(name: string, compute: (type: string, options?: Internal) => unknown[]): AnyFunction {
   return (...args) => {
     const callback = args.at(-1);
     if (typeof callback !== "function") return runAs(null, () => node[name](...args));
-    return later(current()!, callback, null, ...compute(...(args.slice(0, -1) as [string])));
+    return runJob(current()!, node[name], args, () => compute(...(args.slice(0, -1) as [string])));
   };
 }
 
@@ -80,7 +88,7 @@ function generateKeySync(type: string, options?: Internal): KeyObject {
 
 function generateKeyPairSync(type: string, options?: Internal): Internal {
   const { publicKeyEncoding, privateKeyEncoding, ...others } = options ?? {};
-  if (privateKeyEncoding?.cipher)
+  if (privateKeyEncoding?.cipher && !behavioursOn(current() ?? {}).containsCrypto)
     throw refusedCall("crypto.generateKeyPair with a cipher", "its salt is random: leave the key unencrypted.");
   const { publicKey, privateKey } = drawKeys(type, options && others);
   return {

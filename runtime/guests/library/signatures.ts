@@ -1,7 +1,7 @@
 /** The signatures that have a random part, ECDSA and RSA-PSS, with that part from the seed. Node makes all others. */
 import crypto, { type KeyObject } from "node:crypto";
 import { runAs } from "../../guards/kit.ts";
-import { curveOf, packageOnDemand } from "./key-pairs.ts";
+import { curveOf } from "./key-pairs.ts";
 
 /** As in `crypto.sign`. */
 export type SignOptions = { readonly dsaEncoding?: string; readonly padding?: number; readonly saltLength?: number };
@@ -27,21 +27,31 @@ function digestOf(hash: string, data: Uint8Array): Buffer {
   return crypto.createHash(hash).update(data).digest();
 }
 
-/** The package draws its salt with `crypto.getRandomValues`, which the guards have seeded. */
-function signPss(key: KeyObject, name: string, data: Uint8Array, { saltLength = -2 }: SignOptions): Buffer {
-  const { PSS, mgf1 } = packageOnDemand("micro-rsa-dsa-dh/rsa.js");
-  const create = (): object => {
-    const state = crypto.createHash(name);
-    return Object.assign(state, { digestInto: (target: Uint8Array) => target.set(state.digest()) });
-  };
-  const outputLen = digestOf(name, new Uint8Array()).length;
-  const hash = Object.assign((bytes: Uint8Array) => digestOf(name, bytes), { outputLen, create });
-  const modulus = Buffer.from(key.export({ format: "jwk" }).n!, "base64url");
+/** Pads as in RFC 8017, section 9.1.1. OpenSSL does the exponentiation. */
+function signPss(key: KeyObject, hash: string, data: Uint8Array, { saltLength = -2 }: SignOptions): Buffer {
+  const bits = key.asymmetricKeyDetails!.modulusLength!;
+  const digest = digestOf(hash, data);
+  const blockBytes = Math.ceil((bits - 1) / 8) - digest.length - 1;
   // Node's other negative lengths ask for the longest salt that fits.
-  const longest = Math.ceil((key.asymmetricKeyDetails!.modulusLength! - 1) / 8) - outputLen - 2;
-  const length = saltLength === RSA_PSS_SALTLEN_DIGEST ? outputLen : saltLength < 0 ? longest : saltLength;
-  // With the exponent 1, the package only pads the message, and OpenSSL does the slow exponentiation.
-  const padded = PSS(hash, mgf1(hash), length).sign({ n: BigInt(`0x${modulus.toString("hex")}`), d: 1n }, data);
-  const block = Buffer.concat([Buffer.alloc(modulus.length - padded.length), padded]);
-  return crypto.privateEncrypt({ key, padding: RSA_NO_PADDING }, block);
+  const length = saltLength === RSA_PSS_SALTLEN_DIGEST ? digest.length : saltLength < 0 ? blockBytes - 1 : saltLength;
+  const salt = crypto.randomBytes(length);
+  const salted = digestOf(hash, Buffer.concat([Buffer.alloc(8), digest, salt]));
+  const block = Buffer.concat([Buffer.alloc(blockBytes - length - 1), Buffer.of(1), salt]);
+  const mask = maskOf(hash, salted, blockBytes);
+  const masked = block.map((byte, i) => byte ^ mask[i]!);
+  // The message has one bit less than the modulus, which can make it a byte shorter.
+  const leadingBits = (bits - 1) % 8;
+  if (leadingBits > 0) masked[0]! &= (1 << leadingBits) - 1;
+  const padded = Buffer.concat([Buffer.alloc(leadingBits > 0 ? 0 : 1), masked, salted, Buffer.of(0xbc)]);
+  return crypto.privateEncrypt({ key, padding: RSA_NO_PADDING }, padded);
+}
+
+/** MGF1 of the same RFC. `seed` is a digest. */
+function maskOf(hash: string, seed: Buffer, bytes: number): Buffer {
+  const input = Buffer.concat([seed, Buffer.alloc(4)]);
+  const parts = Array.from({ length: Math.ceil(bytes / seed.length) }, (_, i) => {
+    input.writeUInt32BE(i, seed.length);
+    return digestOf(hash, input);
+  });
+  return Buffer.concat(parts);
 }

@@ -1,7 +1,7 @@
 /** Links and evaluates the ES modules of one boot, which transform.ts has turned into `System.register` calls. */
 import type { Internal } from "../internals.ts";
 
-type Setter = (namespace: Internal) => void;
+export type Setter = (namespace: Internal) => void;
 type Declared = { readonly setters: readonly (Setter | null)[]; readonly execute: () => Promise<void> | undefined };
 
 /** What a module passes to `System.register`. */
@@ -18,6 +18,10 @@ export type EsHooks = {
   peek(specifier: string): EsModule | null;
   meta(): object;
   onEvaluated(): void;
+  /** Keeps the imports from a CommonJS module current. */
+  follow(specifier: string, namespace: Internal, setter: Setter): void;
+  /** For compiled code that also uses `exports` or `module.exports`: its `module`. */
+  readonly commonJs: { readonly exports: Internal } | undefined;
 };
 
 /** Shared, since a property of each namespace would cost every boot. */
@@ -49,8 +53,14 @@ export class EsModule {
       else namespace = typeof name === "string" ? { [name]: value } : name;
       return value;
     }, this);
-    namespace ??= {};
+    namespace = hooks.commonJs === undefined ? (namespace ?? {}) : Object.assign(hooks.commonJs.exports, namespace);
     this.namespace = isCompiled ? markAsCompiled(namespace) : Object.setPrototypeOf(namespace, NAMESPACE);
+  }
+
+  /** What the module has assigned to `module.exports`. Importers get that instead of the namespace. */
+  get replacement(): Internal | undefined {
+    const exports = this.#hooks.commonJs?.exports;
+    return exports === this.namespace ? undefined : exports;
   }
 
   get meta(): object {
@@ -119,12 +129,15 @@ export class EsModule {
   #link(index: number, dependency: EsModule | Internal): void {
     const setter = this.#declared.setters[index];
     if (!setter) return;
-    if (dependency instanceof EsModule) dependency.#importers.push(setter);
-    setter(dependency instanceof EsModule ? dependency.namespace : dependency);
+    setter(importedFrom(dependency));
+    if (!(dependency instanceof EsModule)) this.#hooks.follow(this.#specifiers[index]!, dependency, setter);
+    else if (dependency.replacement === undefined) dependency.#importers.push(setter);
   }
 
   #execute(): Promise<void> | undefined {
     const running = this.#declared.execute();
+    // An assignment to `exports` has notified no importer.
+    if (this.#hooks.commonJs !== undefined) for (const setter of this.#importers) setter(this.namespace);
     if (running !== undefined) return running.then(() => this.#hooks.onEvaluated());
     this.#hooks.onEvaluated();
     return undefined;
@@ -140,6 +153,11 @@ export class EsModule {
   }
 }
 
+function importedFrom(module: EsModule | Internal): Internal {
+  if (!(module instanceof EsModule)) return module;
+  return module.replacement === undefined ? module.namespace : compiledNamespaceOf(module.replacement);
+}
+
 function differs(namespace: Internal, exported: Internal): boolean {
   return Object.keys(exported).some((key) => !Object.is(namespace[key], exported[key]) || !(key in namespace));
 }
@@ -151,7 +169,7 @@ export async function importWith(hooks: Pick<EsHooks, "dependency">, specifier: 
   if (!(found instanceof EsModule)) return found;
   const running = found.evaluate();
   if (running !== undefined) await running;
-  return found.namespace;
+  return importedFrom(found);
 }
 
 export function markAsCompiled(namespace: Internal): Internal {

@@ -36,16 +36,26 @@ const CONTEXT = /^\]?(?:System\.register\(\[\])?, function\(\w+, (\w+)\)/m;
 const require = createRequire(import.meta.url);
 
 /** `inputMap` is the source map of `text`, if it is compiled code itself. Throws a SyntaxError that has a `line`. */
-export function transform(file: string, text: string, format: Format, inputMap: string | null): Transformed {
-  const options = { ...optionsOf(file, format), inputSourceMap: inputMap ?? false };
+export function transform(file: string, text: string, format: Format | "mixed", inputMap: string | null): Transformed {
+  const options = { ...optionsOf(file, format === "mixed" ? "module" : format), inputSourceMap: inputMap ?? false };
   const { version } = require("@swc/core/package.json") as { version: string };
-  const key = sha256(JSON.stringify([CACHE_VERSION, version, options]) + text);
+  const key = sha256(JSON.stringify([CACHE_VERSION, version, format, options]) + text);
   const cacheFile = cacheFileOf(file);
   const cached = readCache(cacheFile, key);
   if (cached !== null) return cached;
-  const { code, map } = compile(text, options);
+  const { code, map } = format === "mixed" ? compileMixed(text, options) : compile(text, options);
   writeCache(cacheFile, `${key}\n${map}\n${code}\n${key}`);
   return { code, map: () => map };
+}
+
+/** For an ES module with import assignments. In one pass, swc would give them a namespace instead of the exports. */
+function compileMixed(text: string, options: object): { code: string; map: string } {
+  const { code, map } = compile(text, { ...options, module: undefined });
+  return compile(code, {
+    ...options,
+    inputSourceMap: map,
+    jsc: { target: "es2022", parser: { syntax: "ecmascript" } },
+  });
 }
 
 function compile(text: string, options: object): { code: string; map: string } {

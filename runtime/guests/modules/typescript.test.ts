@@ -1,5 +1,6 @@
 /** TypeScript loads as if the project's compiler had run first. */
 import { expect, test } from "vitest";
+import { runWith } from "../../../tests/guests/settings.fixture.ts";
 import { guest } from "../guest.ts";
 import { projects, runScript } from "../project.fixture.ts";
 
@@ -63,4 +64,58 @@ test("a syntax error names its line: before the run if Node would not start, and
   );
   const late = write({ "main.mts": 'import("./broken").catch((error) => console.log(String(error)));', ...broken });
   expect((await runScript(late)).lines).toEqual(["SyntaxError: Expression expected (/app/broken.ts:3)"]);
+});
+
+test("files that mix export with CommonJS import each other as the output of tsc does, except in an older repro", async () => {
+  const entry = write({
+    "main.ts": `import Client, { count, Part } from "./index";
+      const { log } = console; setInterval(() => {}, 60000);
+      log(require("./index") === Client, new Part().owner() === Client, Client.early, count, require("./part").twice());`,
+    "index.ts": `exports = module.exports = require("./client").default;
+      export { default, count } from "./client"; export * from "./part";`,
+    "client.ts": `import Emitter = require("events");
+      import Absent = require("only-types");
+      import { Part } from "./part";
+      export let count: Absent = Number(Emitter === require("events"));
+      class Client extends Emitter {}
+      export default Client;
+      Client.early = new Part().owner().name; count++;`,
+    "part.ts": `import Client from "./client"; export class Part { owner() { return Client; } }
+      export const once = () => 21; export const twice = () => 2 * exports.once();`,
+  });
+  expect((await runWith(entry)).prints.map(({ text }) => text)).toEqual(["true true Client 2 42"]);
+  expect(JSON.stringify(await runWith(entry, { hasFixes09: false }))).toContain("Cannot access '_default' before");
+});
+
+test("a name from a CommonJS module stays current, also in a cycle", async () => {
+  const entry = write({
+    "main.ts": `import { connect, db } from "./old"; import { next, n } from "compiled"; connect(); next(); console.log(db, n);`,
+    "old.js": `const { name } = require("./user"); exports.db = null; exports.prefix = () => "a";
+      exports.connect = () => { exports.db = name(); };`,
+    "user.ts": 'import { prefix } from "./old"; export const name = () => prefix() + "b";',
+    "node_modules/compiled/index.js": "exports.__esModule = true; exports.n = 0; exports.next = () => exports.n++;",
+  });
+  expect((await runScript(entry)).lines).toEqual(["ab 1"]);
+});
+
+test("a stack names the line of a file with an import assignment", async () => {
+  const main = 'import os = require("os");\ntype A = 1;\n\nexport const a = os;\nconsole.log(new Error().stack);';
+  expect((await runScript(write({ "main.ts": main }))).lines.join()).toContain("/app/main.ts:5)");
+});
+
+test("loader hooks are skipped with a note, and refused in an older repro", async () => {
+  const entry = write({
+    "main.mjs": `import { register } from "node:module"; setInterval(() => {}, 60000);
+      const { port1, port2 } = new MessageChannel();
+      register("tracer/hook.mjs", import.meta.url, { data: { addHookMessagePort: port2 }, transferList: [port2] });
+      port1.on("message", console.log).postMessage(["http"]);`,
+  });
+  expect(await runWith(entry)).toMatchObject({
+    prints: [{ text: "ack" }],
+    result: {
+      verdict: "held",
+      happened: { limits: ['loader hooks (the hooks of module.register("tracer/hook.mjs") are skipped)'] },
+    },
+  });
+  expect((await runWith(entry, { hasFixes09: false })).result.verdict).toBe("unknown");
 });
