@@ -119,3 +119,24 @@ test("a page is read as a browser reads it", () => {
   });
   expect(Object.keys(valuesIn(html, "/").input)).toEqual(["token"]);
 });
+
+test.each([
+  ["<form></form><X><form></form>", [0, 0]],
+  ["<X form=b><form></form><form id=b></form>", [0, 1]],
+  ["<form id=a></form><form><X form=a></form>", [1, 0]],
+  ["<form id=''><X form=absent><X form=''></form>", [0]],
+  ["<p id=a></p><form id=a><X form=a></form>", [0]],
+  ["<template><p id=a></template><form id=a></form><X form=a>", [1]],
+  ["<form><X disabled><datalist><X></datalist><template><X></template></form>", [0]],
+  ["<form><fieldset disabled><legend><X></legend><legend><X></legend><X></fieldset></form>", [1]],
+  ["<form><div disabled><X></div><form><X></form>", [2]],
+  ["<table><form><tr><td><X></td></tr></form><tr><td><X></table>", [1]],
+  ["<form><div></form><X></div><X>", [1]],
+])("the forms of %s have %j of the hidden inputs X", (page, counts) => {
+  const { forms } = valuesIn(page.replaceAll("<X", "<input type=hidden name=x"), "/");
+  expect(forms.map(({ hidden }) => hidden.length)).toEqual(counts);
+});
+
+test("in an older repro, a hidden input belongs to the last form that began", () => {
+  expect(valuesIn("<form></form><input type=hidden name=x>", "/", false).forms[0].hidden).toEqual([["x", ""]]);
+});

@@ -1,4 +1,4 @@
-import { type DefaultTreeAdapterTypes, parse } from "parse5";
+import { type DefaultTreeAdapterTypes, defaultTreeAdapter, parse } from "parse5";
 import type { PlainJson } from "../../checkers/history.ts";
 import { entriesOf } from "./form.ts";
 
@@ -8,6 +8,7 @@ export type Form = { readonly action: string; readonly hidden: [name: string, va
 export type PageValues = Record<"input" | "meta" | "link" | "form", { [name: string]: string }>;
 
 type Node = DefaultTreeAdapterTypes.Node;
+type Element = DefaultTreeAdapterTypes.Element;
 
 /** Those that template engines write when they escape a value. */
 const ENTITIES = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'", nbsp: "\u00a0" };
@@ -16,9 +17,13 @@ const ENTITIES = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'", nbsp: "\u00
 export function valuesIn(
   html: string,
   path: string,
+  findsOwners: boolean = true,
 ): PageValues & { readonly forms: readonly Form[]; readonly passwords: readonly string[] } {
   const [input, meta, link, form] = Array.from({ length: 4 }, () => Object.create(null));
-  const forms: Form[] = [];
+  const { elements, ownerOf } = parsePage(html);
+  const forms = new Map<Element | undefined, Form>();
+  const hidden: { owner: Element | undefined; name: string; value: string }[] = [];
+  let lastForm: Element | undefined;
   const passwords: string[] = [];
   let base = path;
   const pathOf = (target: string): string => {
@@ -26,8 +31,7 @@ export function valuesIn(
     const url = URL.canParse(target, origin) ? new URL(target, origin) : null;
     return url?.protocol.startsWith("http") ? url.pathname + url.search : target;
   };
-  for (const element of nodesIn(parse(html, { scriptingEnabled: false }))) {
-    if (!("tagName" in element)) continue;
+  for (const element of elements) {
     const {
       id,
       name,
@@ -46,16 +50,66 @@ export function valuesIn(
     if (tag === "input") add(input, value, name ?? id);
     if (tag === "input" && /^password$/i.test(type)) passwords.push(name ?? id ?? "");
     if (tag === "meta") add(meta, content, name, property);
-    if (tag === "form") add(form, pathOf(action), String(forms.length), id, name);
-    if (tag === "form") forms.push({ action: pathOf(action), hidden: [] });
-    if (tag === "input" && name && /^hidden$/i.test(type)) forms.at(-1)?.hidden.push([name, value]);
+    if (tag === "form") {
+      add(form, pathOf(action), String(forms.size), id, name);
+      forms.set(element, { action: pathOf(action), hidden: [] });
+      lastForm = element;
+    }
+    if (tag === "input" && name && /^hidden$/i.test(type))
+      hidden.push({ owner: findsOwners ? ownerOf(element) : lastForm, name, value });
     if (href === undefined) continue;
     if (tag === "base") base = pathOf(href);
     const texts = tag === "a" ? [...nodesIn(element)].map((each) => ("value" in each ? each.value : "")) : [];
     const text = texts.join("").replace(/\s+/g, " ");
     if (tag === "a" || tag === "link") add(link, pathOf(href), text.trim(), id, rel);
   }
-  return { input, meta, link, form, forms, passwords };
+  for (const { owner, name, value } of hidden) forms.get(owner)?.hidden.push([name, value]);
+  return { input, meta, link, form, forms: [...forms.values()], passwords };
+}
+
+/** `ownerOf` gives an input's form owner, as HTML defines it, unless a browser would not submit that input. */
+function parsePage(html: string): { elements: Element[]; ownerOf: (input: Element) => Element | undefined } {
+  // A form inside a table has no children, but owns the inputs that the parser meets before its end tag.
+  const openForms = new Map<Element, Element | null>();
+  const treeAdapter: typeof defaultTreeAdapter = {
+    ...defaultTreeAdapter,
+    onElementCreated: (element, { formElement, isInTemplate }) =>
+      openForms.set(element, isInTemplate ? null : formElement),
+  };
+  const elements = [...nodesIn(parse(html, { scriptingEnabled: false, treeAdapter }))].filter(
+    (node) => "tagName" in node,
+  );
+  const ownerOf = (input: Element): Element | undefined => {
+    const lineage = lineageOf(input);
+    if (lineage.some((each, i) => withholds(each, lineage[i - 1]))) return undefined;
+    const id = attributeOf(input, "form");
+    if (id === undefined) return openForms.get(input) ?? lineage.find(({ tagName }) => tagName === "form");
+    // The content of a template is a tree of its own.
+    const root = lineage.at(-1)!.parentNode;
+    return elements.find(
+      (each) => id !== "" && attributeOf(each, "id") === id && lineageOf(each).at(-1)!.parentNode === root,
+    );
+  };
+  return { elements, ownerOf };
+}
+
+/** Whether an input, or its ancestor, keeps it from being submitted. `child` leads from the ancestor to the input. */
+function withholds(element: Element, child: Element | undefined): boolean {
+  if (element.tagName === "datalist") return true;
+  if (attributeOf(element, "disabled") === undefined) return false;
+  if (element.tagName !== "fieldset") return child === undefined;
+  return child !== element.childNodes.find(({ nodeName }) => nodeName === "legend");
+}
+
+/** An element and its ancestors, the nearest first. */
+function lineageOf(element: Element): Element[] {
+  const lineage: Element[] = [];
+  for (let node: Node | null = element; node !== null && "tagName" in node; node = node.parentNode) lineage.push(node);
+  return lineage;
+}
+
+function attributeOf({ attrs }: Element, name: string): string | undefined {
+  return attrs.find((each) => each.name === name)?.value;
 }
 
 /** In the order of the document, and without recursion, since a page may nest deeply. */

@@ -1,6 +1,8 @@
 /** One execution of a flow: the responses so far and their cookies, with which it turns steps into requests. */
 import { isUtf8 } from "node:buffer";
 import type { PlainJson } from "../../checkers/history.ts";
+import { current } from "../../runtime/guards/kit.ts";
+import { behavioursOn } from "../../sim/behaviours.ts";
 import { filled } from "../default-client/http-request.ts";
 import { revealed, SECRET } from "../secret-variables.ts";
 import { captured } from "./capture.ts";
@@ -118,7 +120,7 @@ export class Session {
       cookies: allDecoded(set),
       jar: (use) => allDecoded(use.jars.get(step.as ?? "")!),
       html: ({ path, body }) => {
-        page ??= valuesIn(response.text, ownPath());
+        page ??= valuesIn(response.text, ownPath(), behavioursOn(current() ?? {}).findsFormOwners);
         const { forms, passwords: _, ...values } = page;
         return { ...values, submitted: submittedAmong(forms, path, body) };
       },
