@@ -132,11 +132,13 @@ test.each([
     fs.writeFileSync(path.join(root, file), content);
   printed(root);
   const workflow = parse(fs.readFileSync(path.join(root, ".github/workflows/seedbed.yml"), "utf8"));
-  expect(workflow.jobs.campaign.steps[2]).toEqual({ run: `npx --yes ${manager} install` });
+  expect(workflow.jobs.campaign.steps[2]).toEqual({
+    run: `npx --yes ${manager} install --config.strict-dep-builds=false`,
+  });
 });
 
 test.each([
-  [["pnpm-workspace.yaml", "pnpm-lock.yaml"], { run: "npx --yes pnpm install" }],
+  [["pnpm-workspace.yaml", "pnpm-lock.yaml"], { run: "npx --yes pnpm install --config.strict-dep-builds=false" }],
   [["yarn.lock"], { run: expect.stringContaining("yarn install") }],
   [["package-lock.json"], { run: "npm ci" }],
   [["yarn.lock", "app/package-lock.json"], { run: "npm ci", "working-directory": "app" }],
@@ -148,4 +150,24 @@ test.each([
   printed(path.join(root, "app"));
   const workflow = parse(fs.readFileSync(path.join(root, ".github/workflows/seedbed-app.yml"), "utf8"));
   expect(workflow.jobs.campaign.steps[2]).toEqual(step);
+});
+
+test.each([
+  ["file:vendor/s.tgz", "package-lock.json", "npm ci", "installs Seedbed from vendor/s.tgz. Commit it"],
+  ["file:../s.tgz", "package-lock.json", "npm ci", "cannot reach file:../s.tgz"],
+  ["git+file:///clone", "package-lock.json", "npm ci --allow-git=root", "cannot reach git+file:///clone"],
+  ["github:owner/seedbed", "package-lock.json", "npm ci --allow-git=root", "wrote .gitignore\n\nNext"],
+  ["file:s.tgz", "pnpm-lock.yaml", "npx --yes pnpm install --config.strict-dep-builds=false", "allowBuilds"],
+  ["./s.tgz", "yarn.lock", "npx --yes --package @yarnpkg/cli-dist@4 yarn install --immutable", "from s.tgz."],
+])("with Seedbed from %s and %s, init says what the workflow needs", (seedbed, lock, run, note) => {
+  const root = temporary();
+  fs.mkdirSync(path.join(root, ".git"));
+  fs.writeFileSync(
+    path.join(root, "package.json"),
+    JSON.stringify({ scripts: { seedbed: "./x" }, devDependencies: { seedbed } }),
+  );
+  fs.writeFileSync(path.join(root, lock), "__metadata:");
+  expect(printed(root)).toContain(note);
+  const workflow = parse(fs.readFileSync(path.join(root, ".github/workflows/seedbed.yml"), "utf8"));
+  expect(workflow.jobs.campaign.steps[2]).toEqual({ run });
 });

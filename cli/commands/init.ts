@@ -3,7 +3,16 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { makeFolder, writeWhole } from "../../campaign/store/store.ts";
-import { compilerSettings, goStarterOf, INSTALLS, REGISTER, type Starter, starterOf, workflowOf } from "../starter.ts";
+import {
+  ANY_INSTALL,
+  compilerSettings,
+  goStarterOf,
+  INSTALLS,
+  REGISTER,
+  type Starter,
+  starterOf,
+  workflowOf,
+} from "../starter.ts";
 import { typeScriptStarterOf } from "../model-starter.ts";
 import { shellIn } from "../../runtime/shell.ts";
 import { makeTerminal } from "../terminal.ts";
@@ -16,6 +25,8 @@ export type InitArguments = {
   readonly color?: boolean | undefined;
 };
 
+/** Also the short forms, such as `github:owner/name` and `owner/name`. */
+const GIT_URL = /^(?:git|bitbucket:|\w[\w-]*\/)|\.git(?:#|$)/;
 const NODE_TYPES = path.join("node_modules", "@types", "node");
 
 export function initCommand(args: InitArguments): number {
@@ -25,9 +36,10 @@ export function initCommand(args: InitArguments): number {
   const starter = starterFor(args, folder);
   // The settings of a project around the starter are the project's.
   const needsSettings = starter.scenario.endsWith(".ts") && nearestWith("tsconfig.json", folder) === null;
+  const workflow = workflowFor(starter, folder);
   const files: { [name: string]: string } = {
     ...starter.files,
-    ...workflowFile(starter, folder),
+    [workflow.name]: workflow.text,
     ...(needsSettings && { "tsconfig.json": compilerSettings(nearestWith(NODE_TYPES, folder) !== null) }),
   };
   // The toys of all workloads share it.
@@ -61,6 +73,7 @@ export function initCommand(args: InitArguments): number {
     terminal.out(
       `GitHub runs the workflow only if that folder is the top of a repository. For a folder inside of one, run git init before init.\n`,
     );
+  for (const note of workflow.notes) terminal.out(`${note}\n`);
   // The register has cheap runs, and with fewer a campaign would often name a rare setting as untested.
   const next = `npx seedbed campaign ${starter.scenario} --seeds ${starter === REGISTER ? 200 : 50}`;
   terminal.out(`\nNext: ${folder === process.cwd() ? next : shellIn(args.folder, next)}\n`);
@@ -89,7 +102,7 @@ const IGNORED = [".seedbed/", "node_modules/", "seedbed-results/"];
 /** Results of campaigns and packages do not belong into git. Says whether there was anything to add. */
 function ignoreStore(folder: string): boolean {
   const file = path.join(folder, ".gitignore");
-  const before = fs.existsSync(file) ? fs.readFileSync(file, "utf8") : "";
+  const before = textIn(folder, ".gitignore");
   const lines = before.split(/\r?\n/);
   const missing = IGNORED.filter((name) => !lines.includes(name) && !lines.includes(name.slice(0, -1)));
   if (missing.length === 0) return false;
@@ -99,7 +112,7 @@ function ignoreStore(folder: string): boolean {
 }
 
 /** GitHub reads workflows only at the root of the repository. The name is relative to `folder`. */
-function workflowFile(starter: Starter, folder: string): { [name: string]: string } {
+function workflowFor(starter: Starter, folder: string): { name: string; text: string; notes: string[] } {
   const root = nearestWith(".git", folder) ?? folder;
   const fromRoot = (directory: string): string => path.relative(root, directory).split(path.sep).join("/");
   // A package of a workspace is installed from the workspace's root, unless it has a lock file of its own.
@@ -112,21 +125,59 @@ function workflowFile(starter: Starter, folder: string): { [name: string]: strin
   const place = { folder: fromRoot(folder), project: fromRoot(project) };
   const words = ["seedbed", ...place.folder.split(/\W+/), starter === REGISTER ? "" : starter.name].filter(Boolean);
   const file = path.join(root, ".github", "workflows", `${words.join("-")}.yml`);
-  return { [path.relative(folder, file)]: workflowOf(starter, place, withOwnVersion(installIn(project), project)) };
+  const holder = projects.find(sourceIn) ?? project;
+  const install = withOwnVersion(installIn(project) ?? ANY_INSTALL, project);
+  // npm 12 refuses a git dependency by default. "root" would not cover that of a package in a workspace.
+  const allowGit = `$& --allow-git=${holder === project ? "root" : "all"}`;
+  const command = GIT_URL.test(sourceIn(holder)) ? install.replace(/\bnpm (?:ci|install)/g, allowGit) : install;
+  const notes = tarballNotes(holder, root);
+  if (
+    installIn(project)?.includes("pnpm") &&
+    !/@swc\/core["']?: *(?:true|false)/.test(textIn(project, "pnpm-workspace.yaml"))
+  )
+    notes.push(
+      'If pnpm install fails for ignored build scripts, add this to pnpm-workspace.yaml: allowBuilds: { "@swc/core": false, esbuild: false }',
+    );
+  return { name: path.relative(folder, file), text: workflowOf(starter, place, command), notes };
+}
+
+/** Where a package takes Seedbed from. Empty if it does not depend on it. */
+function sourceIn(folder: string): string {
+  return /[dD]ependencies"\s*:\s*\{[^}]*"seedbed"\s*:\s*"([^"]*)"/.exec(textIn(folder, "package.json"))?.[1] ?? "";
+}
+
+/** The workflow's runner has only the files of the repository. */
+function tarballNotes(holder: string, root: string): string[] {
+  const source = sourceIn(holder);
+  if (!/^(?:(?:git\+)?file:|\.|\/)/.test(source)) return [];
+  const file = source.replace(/^(?:git\+)?file:/, "");
+  const fromRoot = path.relative(root, path.resolve(holder, file));
+  if (path.isAbsolute(file) || fromRoot.startsWith(".."))
+    return [
+      `The workflow cannot reach ${source}. Copy Seedbed's tarball into the repository, install it by its relative path, and commit it.`,
+    ];
+  return [`The workflow installs Seedbed from ${fromRoot}. Commit it there, even if .gitignore lists it.`];
 }
 
 /** Without a version, npx fetches the newest package manager, which may refuse what the project's own installs. */
-function withOwnVersion(install: string | undefined, project: string): string | undefined {
+function withOwnVersion(install: string, project: string): string {
   // pnpm records its version at each installation, in the same form as the manifest's field.
-  const files = ["package.json", "node_modules/.modules.yaml"].map((name) => path.join(project, name));
-  const text = files.flatMap((file) => (fs.existsSync(file) ? fs.readFileSync(file, "utf8") : [])).join("\n");
-  const [, name, major] = /\bpackageManager"?\s*:\s*["']?(pnpm|bun)@(\d+)/.exec(text) ?? [];
-  return name === undefined ? install : install?.replace(`--yes ${name} `, `--yes ${name}@${major} `);
+  const text = textIn(project, "package.json") + textIn(project, "node_modules/.modules.yaml");
+  const [, name, major] = /\bpackageManager"?\s*:\s*["']?(pnpm|bun|yarn)@(\d+)/.exec(text) ?? [];
+  // Without that field, corepack starts Yarn 1, which cannot read the lock file of a later one.
+  if (name !== "yarn" && install.includes("yarn") && textIn(project, "yarn.lock").includes("__metadata:"))
+    return "npx --yes --package @yarnpkg/cli-dist@4 yarn install --immutable";
+  return name === undefined ? install : install.replace(`--yes ${name} `, `--yes ${name}@${major} `);
+}
+
+/** Empty for a file that does not exist. */
+function textIn(folder: string, name: string): string {
+  const file = path.join(folder, name);
+  return fs.existsSync(file) ? fs.readFileSync(file, "utf8") : "";
 }
 
 function workspaceOf(folder: string): string | null {
-  const manifest = path.join(folder, "package.json");
-  const isDeclared = fs.existsSync(manifest) && /"workspaces"\s*:/.test(fs.readFileSync(manifest, "utf8"));
+  const isDeclared = /"workspaces"\s*:/.test(textIn(folder, "package.json"));
   if (isDeclared || fs.existsSync(path.join(folder, "pnpm-workspace.yaml"))) return folder;
   return path.dirname(folder) === folder ? null : workspaceOf(path.dirname(folder));
 }

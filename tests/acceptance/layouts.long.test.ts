@@ -2,12 +2,8 @@
  * Seedbed installed in each supported way, and next to other versions of the packages that its features use. As for a new
  * user, there is no lock file, and install scripts are not switched off.
  */
-import { execFileSync } from "node:child_process";
-import * as fs from "node:fs";
-import * as path from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { nodeOf } from "../majors/nodes.ts";
-import { repository } from "../package/pack.ts";
 import { addFixtures, FEATURES, type FeatureName } from "./features.ts";
 import { NPM_INSTALL, Project, tarball } from "./project.ts";
 
@@ -39,29 +35,7 @@ const WITH_PACKAGES: readonly FeatureName[] = [
   "queue",
 ];
 
-/** A repository with the files of this working tree, committed or not. */
-async function commitWorkingTree(clone: Project): Promise<void> {
-  const names = execFileSync("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], {
-    cwd: repository,
-  });
-  for (const name of String(names).split("\0")) {
-    const file = path.join(repository, name);
-    if (fs.lstatSync(file, { throwIfNoEntry: false })?.isFile()) fs.cpSync(file, path.join(clone.folder, name));
-  }
-  const settings = "-c user.name=test -c user.email=test@localhost -c commit.gpgsign=false";
-  await clone.expect(`git init -q && git add -A && git ${settings} commit -qm sources`);
-}
-
 const LAYOUTS: readonly Layout[] = [
-  {
-    name: "from a git URL",
-    install: async (root) => {
-      await commitWorkingTree(root.at("clone"));
-      await root.expect(`${NPM_INSTALL} git+file://${root.folder}/clone`);
-      return root;
-    },
-    features: ["campaign", "lua"],
-  },
   {
     name: "with pnpm, without hoisting, next to the newest versions",
     node: 22,

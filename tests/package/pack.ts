@@ -13,6 +13,7 @@ export function stage(staged: string): void {
   const atRoot = fs.readdirSync(repository).filter((name) => name.endsWith(".md"));
   for (const name of ["package.json", "LICENSE", ...atRoot])
     fs.copyFileSync(path.join(repository, name), path.join(staged, name));
+  fs.cpSync(path.join(repository, "cli", "bin.mjs"), path.join(staged, "cli", "bin.mjs"));
   // npm 10 runs this script even when it packs with --ignore-scripts.
   fs.cpSync(path.join(repository, "runtime", "prepare.mjs"), path.join(staged, "runtime", "prepare.mjs"));
   fs.cpSync(path.join(repository, "docs"), path.join(staged, "docs"), { recursive: true });

@@ -1,0 +1,113 @@
+/** The manual's ways to install Seedbed, with each package manager, in an empty folder and without a terminal. */
+import { execFileSync } from "node:child_process";
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { parse } from "yaml";
+import { blocksOf, readPage } from "../docs/pages.ts";
+import { nodeOf } from "../majors/nodes.ts";
+import { repository } from "../package/pack.ts";
+import { addFixtures, FEATURES } from "./features.ts";
+import { NPM_INSTALL, Project, tarball } from "./project.ts";
+
+const GUIDE = blocksOf(readPage("docs/guide/first-campaign.md"));
+const [TARBALLS, GIT_URLS] = readPage("docs/start/install.md").split("## From a git URL");
+const TIMEOUT_MS = 900_000;
+
+/** An empty project, whose commands find this package manager first. */
+async function projectWith(manager: string, node: number): Promise<Project> {
+  const root = Project.create({}, nodeOf(node).execPath);
+  onTestFinished(() => root.remove(), 120_000);
+  await root.expect(`${NPM_INSTALL} ${manager} && rm package.json package-lock.json`);
+  root.write({ ".yarnrc.yml": "enableTelemetry: false\n" });
+  const project = root.at("demo");
+  await project.expect("npm init --yes && git init -q");
+  return project;
+}
+
+function commandIn(section: string, row: string): string {
+  return new RegExp(`^\\| ${row}.*\\| \`(.*)\` \\|$`, "m").exec(section)[1];
+}
+
+/** Runs the workflow of `init`, with fewer seeds, on the files that a commit would have. */
+async function runWorkflow(project: Project): Promise<void> {
+  await project.expect("git add -A && git checkout-index -a --prefix=../checkout/");
+  const { steps } = parse(project.read(".github/workflows/seedbed.yml")).jobs.campaign;
+  const script = steps.flatMap(({ run }) => run?.replace("--seeds 200", "--seeds 12 --workers 1") ?? []).join(" && ");
+  expect(await project.at("../checkout").expect(`export CI=true GITHUB_SHA=6f2c19a0; ${script}`)).toContain(
+    "held: 12 runs",
+  );
+}
+
+/** A repository with the files of this working tree, committed or not. */
+async function commitWorkingTree(clone: Project): Promise<void> {
+  const names = execFileSync("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], {
+    cwd: repository,
+  });
+  for (const name of String(names).split("\0")) {
+    const file = path.join(repository, name);
+    if (fs.lstatSync(file, { throwIfNoEntry: false })?.isFile()) fs.cpSync(file, path.join(clone.folder, name));
+  }
+  const settings = "-c user.name=test -c user.email=test@localhost -c commit.gpgsign=false";
+  await clone.expect(`git init -q && git add -A && git ${settings} commit -qm sources`);
+}
+
+test.each([
+  ["npm@latest", 26, "npm"],
+  ["npm@11", 22, "npm"],
+  ["npm@10", 20, "npm"],
+  ["pnpm@latest", 24, "pnpm"],
+  ["@yarnpkg/cli-dist@4", 24, "Yarn"],
+])(
+  "the tarball with %s on Node %i: the guide's first page, init and its workflow",
+  async (manager, node, row) => {
+    const project = await projectWith(manager, node);
+    expect(GUIDE[0].text).toContain(commandIn(TARBALLS, "npm"));
+    await project.expect(`cp ${tarball()} seedbed-1.tgz && ${commandIn(TARBALLS, row)}`);
+    for (const { text } of GUIDE.filter(({ info }) => info === "sh guide"))
+      expect(
+        await project.expect(text.replace("--base", "--workers 1 --base"), text.includes("# exit 1") ? 1 : 0),
+      ).toMatch(/^(?:held|failed): \d+ runs/m);
+    expect(await project.expect("npx seedbed init")).toContain("installs Seedbed from seedbed-1.tgz");
+    await runWorkflow(project);
+  },
+  TIMEOUT_MS,
+);
+
+test.each([
+  ["npm@11", "npm 10 and 11"],
+  ["npm@12", "npm 12"],
+])(
+  "the git URL with %s",
+  async (manager, row) => {
+    const project = await projectWith(manager, 24);
+    const clone = project.at("../clone");
+    await commitWorkingTree(clone);
+    await project.expect(commandIn(GIT_URLS, row).replace("URL", `git+file://${clone.folder}`));
+    if (manager === "npm@12") {
+      await project.expect("npx seedbed init");
+      await runWorkflow(project);
+    } else {
+      addFixtures(project);
+      await FEATURES.campaign(project);
+      await FEATURES.lua(project);
+    }
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  "a package without its build prints the command that repairs it",
+  async () => {
+    const project = await projectWith("npm@11", 24);
+    const clone = project.at("../clone");
+    await commitWorkingTree(clone);
+    project.write({ ".npmrc": "ignore-scripts=true\n" });
+    await project.expect(`${NPM_INSTALL} git+file://${clone.folder}`);
+    const message = await project.expect("npx --no-install seedbed --version", 64);
+    expect(message).toContain("installed without its build");
+    await project.expect(/Run: (.*)/.exec(message)[1]);
+    expect(await project.expect("npx --no-install seedbed --version")).toMatch(/^\d+\.\d+\.\d+$/m);
+  },
+  TIMEOUT_MS,
+);
