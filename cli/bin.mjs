@@ -7,7 +7,8 @@ import * as path from "node:path";
 const EXIT_USAGE = 64;
 
 const root = path.dirname(import.meta.dirname);
-if (fs.existsSync(path.join(root, "dist/cli/main.js"))) await import("../dist/cli/main.js");
+const main = new URL("../dist/cli/main.js", import.meta.url);
+if (fs.existsSync(main)) await import(main.href);
 else {
   console.error(
     `seedbed: the package was installed without its build, probably because install scripts are switched off.\n${remedy()}`,

@@ -6,7 +6,7 @@ import crypto, { type KeyExportOptions, type KeyObject } from "node:crypto";
 import { behavioursOn } from "../../sim/behaviours.ts";
 import { type Replace, simulate, warnOfChance } from "./kit.ts";
 
-type Options = Required<KeyExportOptions<"pem" | "der">>;
+type Options = KeyExportOptions<"pem" | "der"> & { cipher: string; passphrase: string | Buffer };
 
 /** Node does not export the class of private keys. This is an Ed25519 key of zeros, from which to take it. */
 const ANY_KEY = { kty: "OKP", crv: "Ed25519", d: "A".repeat(43), x: "O2onvM62pC1io6jQKm8Nc2UyFXcd4kOmOsBIoYtZ2ik" };

@@ -1,5 +1,5 @@
 /** The jobs of Web Crypto, which Node runs on its thread pool. Here each is computed at once, and ends in a later event. */
-import { pendingJobsOf } from "../../guards/chance.ts";
+import { pendingJobsOf } from "../../guards/crypto-callbacks.ts";
 import { current } from "../../guards/kit.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";

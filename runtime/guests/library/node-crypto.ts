@@ -2,7 +2,8 @@
 import crypto, { type KeyObject } from "node:crypto";
 import { isKeyObject } from "node:util/types";
 import { behavioursOn } from "../../../sim/behaviours.ts";
-import { privateKeyOf, runJob } from "../../guards/chance.ts";
+import { privateKeyOf } from "../../guards/chance.ts";
+import { runJob } from "../../guards/crypto-callbacks.ts";
 import { type AnyFunction, current, disguise, runAs } from "../../guards/kit.ts";
 import { refusedCall } from "../errors.ts";
 import type { Internal } from "../internals.ts";
