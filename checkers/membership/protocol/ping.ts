@@ -67,7 +67,7 @@ export function pingRules(node: NodeModel, limits: PingLimits): void {
         : probe === undefined
           ? "without an unanswered ping"
           : `after ${waitedUs} us, but the timeout is ${probe.waitUs} us`;
-    const isOwnPause = node.nowUs === node.awakeUs && probe !== undefined && waitedUs > probe.waitUs;
+    const isOwnPause = node.nowUs === node.awakeUs && waitedUs > (probe?.waitUs ?? 0);
     (isOwnPause ? node.obligations("membership-suspicion") : suspicions).fail(`declared ${peer} dead ${why}`);
   });
 }

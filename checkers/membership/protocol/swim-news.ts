@@ -8,6 +8,7 @@ import type { NodeModel } from "./node.ts";
 export type NewsLimits = Numbers<"repeatFactor" | "newsMax">;
 
 const RANK = { alive: 0, suspect: 1, dead: 2 } as const;
+const SILENT_REPLIES_MAX = 2;
 
 /** Returns what the node must hold of a peer. */
 export function swimNewsRules(node: NodeModel, limits: NewsLimits): (peer: string) => News | undefined {
@@ -112,5 +113,19 @@ export function swimNewsRules(node: NodeModel, limits: NewsLimits): (peer: strin
     }
   });
 
+  demandAccusations(node, held);
   return (peer) => held.get(peer);
+}
+
+/** A running peer can refute only what it hears, so a node that keeps answering it must repeat the accusation. */
+function demandAccusations(node: NodeModel, held: ReadonlyMap<string, News>): void {
+  const obligations = node.obligations("membership-news");
+  const silentReplies = new Map<string, number>();
+  node.onSent("swim", ({ kind, news }, peer) => {
+    const condition = held.get(peer)?.condition ?? "alive";
+    if (condition === "alive" || news.some((each) => each.node === peer)) silentReplies.delete(peer);
+    else if (kind === "ack") silentReplies.set(peer, (silentReplies.get(peer) ?? 0) + 1);
+    if ((silentReplies.get(peer) ?? 0) > SILENT_REPLIES_MAX)
+      obligations.fail(`holds ${peer} ${condition} and keeps answering it, but gives it no chance to refute that`);
+  });
 }

@@ -8,13 +8,15 @@ import type { LeadershipRules } from "./leadership.ts";
 import { describe, patienceUsMax, type Turn } from "./turn.ts";
 
 export class Duties {
-  #leaderHeardUs = Number.NEGATIVE_INFINITY;
+  #leaderHeardUs: number;
   /** The latest reason not to campaign, and the start of a transfer after which it has accepted no command. */
   #deferredUs: number;
   #transferUs = Number.POSITIVE_INFINITY;
 
   constructor(boot: Turn) {
     this.#deferredUs = boot.nowUs;
+    // The boot before may have answered a leader just now.
+    this.#leaderHeardUs = boot.after.term > 0 ? boot.nowUs : Number.NEGATIVE_INFINITY;
   }
 
   judgeVoter(turn: Turn): void {
