@@ -16,8 +16,8 @@ import { UNCONFIRMED_PROPERTY } from "../corpus/known-failures.ts";
 import { isKnown } from "../failures/kinds.ts";
 import { ADDED_SEEDS_MAX } from "../runs/added-seeds.ts";
 import type { Gap, ScenarioReport } from "./aggregate.ts";
-import type { NeverReport, TestedReport } from "./tested.ts";
-import { undrawnValues } from "./undrawn.ts";
+import type { TestedReport } from "./tested.ts";
+import { idleMonitors, undrawnValues } from "./never.ts";
 import { runLabel, type RunOrigin } from "../runs/run-name.ts";
 import { isWarnedOf, kindWarnings } from "../../run/obstacles.ts";
 import { ACTION_ROW } from "../../run/actions/actions.ts";
@@ -278,28 +278,4 @@ function knownFailures(report: ScenarioReport, { aggregate }: Conclusion, scenar
   const remedy =
     "Fix the failure. If it used to be rarer, look for a second bug of its kind, which more seeds would hide";
   return [grave(`${what}, and ${heldRuns} held. A pass needs as many that hold, or ${HELD_MIN}. ${remedy}`)];
-}
-
-function idleMonitors({ name, failed, never = {} }: ScenarioReport): Gap[] {
-  if (never.monitors === undefined || failed > 0) return [];
-  return [grave(`${listed("monitor", never.monitors)} checked nothing in any run of ${name}: ${silence(never)}`)];
-}
-
-/** The remarks on what else never happened. They name no scenario, so that a summary prints each once for all. */
-export function neverSentences({ failed, never = {} }: Pick<ScenarioReport, "failed" | "never">): string[] {
-  if (failed > 0) return [];
-  return [
-    ...(never.channels && !never.monitors ? [silence(never)] : []),
-    ...(never.connectionBroke ? ['no connection broke ("reset" in faults.kinds tests reconnection)'] : []),
-    ...(never.clientWasHit ? ["no client was hit (faults.clientKinds, or a workload's faults.participants)"] : []),
-  ];
-}
-
-function silence({ channels, notes = [] }: NeverReport): string {
-  const cause = channels && `nothing was published on ${listed("channel", channels)}`;
-  return [cause ?? 'if that is expected, add "monitors: NAME" to acceptedGaps', ...notes].join("\n  note: ");
-}
-
-function listed(noun: string, names: readonly string[]): string {
-  return `the ${noun}${names.length === 1 ? "" : "s"} ${names.map((name) => JSON.stringify(name)).join(", ")}`;
 }

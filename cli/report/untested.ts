@@ -1,6 +1,6 @@
 /** The lines of a campaign's summary about restarts, and about runs that passed although they tested little. */
 import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
-import { neverSentences } from "../../campaign/summary/gaps.ts";
+import { neverSentences } from "../../campaign/summary/never.ts";
 import { isExpectedInSomeRuns } from "../../run/verdict/tested.ts";
 import { counted, grouped } from "./style.ts";
 import { runLabel } from "../../campaign/runs/run-name.ts";

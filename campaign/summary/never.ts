@@ -1,0 +1,43 @@
+/** The gaps and remarks about what happened in no run of a scenario. */
+import type { Scenario } from "../../run/scenario.ts";
+import { coveredSettings } from "../../run/settings.ts";
+import type { Gap, ScenarioReport } from "./aggregate.ts";
+import type { Conclusion } from "./conclude.ts";
+import type { NeverReport } from "./tested.ts";
+
+/** The values of settings with `isCovered` that no run had. */
+export function undrawnValues(report: ScenarioReport, { leftOut }: Conclusion, scenario?: Scenario): Gap[] {
+  const drawn = report.tested?.values;
+  const fixed = leftOut?.fixed;
+  if (scenario === undefined || drawn === undefined || fixed === undefined || report.failed > 0) return [];
+  return coveredSettings(scenario).flatMap(({ name, values }) => {
+    const missing = values.filter((value) => drawn[`${name}=${value}`] === undefined);
+    if (missing.length === 0 || fixed.includes(name)) return [];
+    return { text: `${report.name} with ${name}=${missing.join(", ")}`, isUnknown: false };
+  });
+}
+
+export function idleMonitors({ name, failed, never = {} }: ScenarioReport): Gap[] {
+  if (never.monitors === undefined || failed > 0) return [];
+  const text = `${listed("monitor", never.monitors)} checked nothing in any run of ${name}: ${silence(never)}`;
+  return [{ text, isUnknown: true }];
+}
+
+/** The remarks on what else never happened. They name no scenario, so that a summary prints each once for all. */
+export function neverSentences({ failed, never = {} }: Pick<ScenarioReport, "failed" | "never">): string[] {
+  if (failed > 0) return [];
+  return [
+    ...(never.channels && !never.monitors ? [silence(never)] : []),
+    ...(never.connectionBroke ? ['no connection broke ("reset" in faults.kinds tests reconnection)'] : []),
+    ...(never.clientWasHit ? ["no client was hit (faults.clientKinds, or a workload's faults.participants)"] : []),
+  ];
+}
+
+function silence({ channels, notes = [] }: NeverReport): string {
+  const cause = channels && `nothing was published on ${listed("channel", channels)}`;
+  return [cause ?? 'if that is expected, add "monitors: NAME" to acceptedGaps', ...notes].join("\n  note: ");
+}
+
+function listed(noun: string, names: readonly string[]): string {
+  return `the ${noun}${names.length === 1 ? "" : "s"} ${names.map((name) => JSON.stringify(name)).join(", ")}`;
+}
