@@ -40,7 +40,7 @@ export type CostRow = {
 
 /** One cost of one seed. It has a `change` if reruns have confirmed the rise. */
 export type Outlier = CostRow & {
-  /** "noise": other seeds fell about as far. "open": it was not rerun. "unconfirmed": most reruns did not show it. */
+  /** "noise": chance can explain it. "open": it was not rerun. "unconfirmed": most reruns did not show it. */
   readonly status: "confirmed" | "open" | "unconfirmed" | "noise";
 };
 

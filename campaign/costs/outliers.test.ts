@@ -34,6 +34,20 @@ test("a seed far above the limit is open, or noise if another has fallen as far,
   }
 });
 
+test.each([
+  [1_000_000, { syncs: "open", recoveryUs: "open", "faultMeanUs get": "noise" }],
+  [300_000, { syncs: "open", recoveryUs: "noise", "faultMeanUs get": "noise" }],
+])("a fall of another cost is noise for times, but not for totals: %i", (bytes, statuses) => {
+  const usual = { syncs: 1_000_000, recoveryUs: 1_000_000, "faultMeanUs get": 1_000_000, bytes: 1_000_000 };
+  const changes = [{ syncs: 8_000_000, recoveryUs: 8_000_000, "faultMeanUs get": 8_000_000 }, { bytes }];
+  const pairs = changes.map((change) => ({
+    before: { ...sample(), costs: usual },
+    after: { ...sample(), costs: { ...usual, ...change } },
+  }));
+  const outliers = findOutliers(compareCosts(new Map([["s", pairs]])), pairs);
+  expect(Object.fromEntries(outliers.map(({ cost, status }) => [cost, status]))).toEqual(statuses);
+});
+
 test("a small count, and a run in which only the number of successes has changed, are no outliers", () => {
   expect(compared([12], { usual: 1 }).outliers).toEqual([]);
   expect(compared([200], { operations: 10 }).outliers).toEqual([]);

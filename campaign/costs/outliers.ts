@@ -25,7 +25,7 @@ export function findOutliers(rows: readonly CostRow[], pairs: readonly Pair[], l
   const falls = new Map<string, number>();
   for (const { cost } of comparable.filter(({ change }) => change !== "less")) {
     const own = pairs.map(({ before, after }) => (after === undefined ? 1 : riseOf(cost, after, before)));
-    falls.set(groupOf(cost), Math.max(falls.get(groupOf(cost)) ?? 1, ...own));
+    falls.set(cost, Math.max(1, ...own));
   }
   const outliers: Outlier[] = [];
   for (const { scenario, cost, isExempt } of comparable) {
@@ -35,7 +35,7 @@ export function findOutliers(rows: readonly CostRow[], pairs: readonly Pair[], l
       if (rise < far) continue;
       const { seed, before, after, log } = pointOf(pair, cost, costNamed(cost)!)!; // it has risen
       const values = { before: rounded(before), after: rounded(after), ratio: rounded(Math.exp(log)) };
-      const status = rise < far * (falls.get(groupOf(cost)) ?? 1) ? "noise" : "open";
+      const status = rise < far * noiseOf(cost, falls) ? "noise" : "open";
       outliers.push({ scenario, cost, seeds: 1, seed, ...values, status });
     }
   }
@@ -66,5 +66,14 @@ function riseOf(cost: string, before: Sample, after: Sample): number {
 
 const isTotal = (cost: string): boolean => costNamed(cost)?.subject === "";
 
-/** Few seeds may have a subject, so the subjects of one kind share their estimate of the noise. */
-const groupOf = (cost: string): string => (isTotal(cost) ? cost : `subjects of ${costNamed(cost)?.kind}`);
+/** The factor by which chance may have raised this cost in one seed. Chance is as likely to cause the `falls`. */
+function noiseOf(cost: string, falls: ReadonlyMap<string, number>): number {
+  const { kind, subject } = costNamed(cost)!; // a row has a known cost
+  // One call that happens to wait for the end of a fault multiplies these.
+  if (kind === "faultMeanUs" || kind === "faultMedianUs") return Number.POSITIVE_INFINITY;
+  const isSteady = kind === "requests" ? !subject.includes(" ") : isTotal(cost) && !kind.endsWith("Us");
+  if (isSteady) return falls.get(cost) ?? 1;
+  // A few events decide a time or a single subject, so its own falls say little about how far it can jump.
+  const largest = Math.max(1, ...falls.values());
+  return largest * largest;
+}

@@ -18,7 +18,7 @@ const STATUS_TEXTS: { readonly [Status in Outlier["status"]]: string } = {
   confirmed: "reruns with other timing confirm it",
   open: "it was not settled by reruns",
   unconfirmed: "most reruns with other timing do not show it",
-  noise: "other seeds fell about as far",
+  noise: "this cost varies widely between runs",
 };
 
 /** What rose, what fell, what rose in single seeds, and what was not compared. */
