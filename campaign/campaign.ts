@@ -124,6 +124,7 @@ export class Campaign {
       workers,
       taskOf: (index, run) => this.#task(index, run),
       onEntry: (task, result) => this.#take(task, result),
+      onNotice: (message) => this.#options.onEvent?.({ type: "notice", message }),
       stopReason: () => this.#stopReason,
     });
   }

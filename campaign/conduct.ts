@@ -70,7 +70,10 @@ export type CampaignRequest = {
 };
 
 /** `budgetMs` covers all failures together, `attemptsMax` each of them. */
-export type ShrinkBudget = Pick<FailureLimits, "budgetMs" | "firstStepsMs" | "isProcessorTime" | "attemptsMax">;
+export type ShrinkBudget = Pick<
+  FailureLimits,
+  "budgetMs" | "firstStepsMs" | "isProcessorTime" | "attemptsMax" | "earlier"
+>;
 
 export type CampaignStep =
   /** The store is open, and the first run is about to start. */
@@ -266,6 +269,7 @@ async function shrinkAfterwards(
       ...(running.timeLimitMs !== undefined && { firstStepsMs: budgetMs, isProcessorTime: false }),
       workers: running.workers,
       executor,
+      onNotice,
       onProgress: onShrinking,
       onRun: onShrinkRun,
     };

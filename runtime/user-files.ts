@@ -14,13 +14,17 @@ import { installGuards } from "./guards.ts";
 import { entryPointsOfPlain, importsOf, specifiersIn } from "./imports.ts";
 import { registerHooks } from "./loader/hooks.mjs";
 import { overlayFolder } from "./loader/overlay.mjs";
-import { noteRead } from "./loader/read-files.mjs";
+import { IS_NOTING, noteLookup, noteRead } from "./loader/read-files.mjs";
+import { noteRealReads } from "./loader/real-reads.mjs";
 import { isInPackages } from "./paths.ts";
 import { ENTRY_POINTS } from "./layers.ts";
 import { registerTypeScript } from "./loader/typescript.mjs";
 import { testFile } from "./vitest-worker.ts";
 
 const IS_COMPILED = !import.meta.url.endsWith(".ts");
+const OWN_URL = bundleUrl ?? new URL("..", import.meta.url).href;
+
+if (IS_NOTING) noteRealReads(OWN_URL);
 
 let readyForPlain: Promise<void> | null = null;
 let readyForAll: Promise<void> | null = null;
@@ -51,6 +55,7 @@ async function prepareForAll(specifiers: readonly string[]): Promise<void> {
   installGuards();
   await readyForPlain;
   await preload(specifiers);
+  if (readyForPlain === null) await registerRealReads();
   if (IS_COMPILED || isBuilt()) await registerTypeScript();
   // The last hook is asked first, so this one follows tsx even if it is already registered.
   await registerSelf();
@@ -61,6 +66,7 @@ async function prepareForPlain(entryPoints: readonly string[]): Promise<void> {
   await preload(entryPoints);
   // tsx does this too, and a stack trace must not depend on whether it is there.
   process.setSourceMapsEnabled(true);
+  await registerRealReads();
   await registerSelf();
 }
 
@@ -77,6 +83,10 @@ function entryUrls(): Record<string, string> {
   return Object.fromEntries(Object.entries(ENTRY_POINTS).map(([specifier, folder]) => [specifier, urlOf(folder)]));
 }
 
+async function registerRealReads(): Promise<void> {
+  if (IS_NOTING) await registerHooks(new URL("./loader/real-reads.mjs", import.meta.url), OWN_URL);
+}
+
 async function registerSelf(): Promise<void> {
   const faces = entryUrls();
   const given = { faces, bundle: bundleUrl, skipsTests: testFile() === undefined };
@@ -90,6 +100,8 @@ function redirectRequire(faces: Record<string, string>): void {
   const resolve = loader._resolveFilename.bind(loader);
   loader._resolveFilename = (request, ...rest) => {
     if (Object.hasOwn(faces, request)) return fileURLToPath(faces[request]!);
+    const importer = (rest[0] as NodeJS.Module | undefined)?.filename;
+    if (importer) noteLookup(request, importer, true);
     const file = resolve(request, ...rest);
     if (path.isAbsolute(file)) noteRead(file, isInPackages(file) ? "kept" : "commonjs");
     return file;

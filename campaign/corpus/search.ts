@@ -26,6 +26,7 @@ import { isOwnKind, KnownFailures } from "./known-failures.ts";
 import type { PoolResult } from "../workers/pool.ts";
 import type { EntryResult } from "../store/run-line.ts";
 import type { PlannedRun } from "../runs/run-plan.ts";
+import { isLastFailure } from "../runs/run-name.ts";
 import { namesOf } from "../failures/kinds.ts";
 import { describeKinds, formerKindsOf } from "../failures/signature.ts";
 
@@ -36,6 +37,7 @@ export type SearchOptions = {
   readonly taskOf: (index: number, run: PlannedRun) => Task;
   /** Gets the run that stands for an entry. */
   readonly onEntry: (task: Task, result: PoolResult) => void;
+  readonly onNotice?: (message: string) => void;
   readonly stopReason: () => StopReason | null;
 };
 
@@ -103,7 +105,17 @@ export class CorpusSearch {
     // An entry does not wait for the end of its round, which may be the whole corpus.
     const isDecided = this.#endOf(search) !== undefined || this.#isExhausted(search);
     if (isDecided && isWhole(search) && !isKnownEntry(search)) this.#finish(search);
+    else if (number < search.recorded.length && isLastFailure(search.run)) this.#noteFix(search);
     return true;
+  }
+
+  /** After an edit, the user should not have to wait for the neighbours to learn that a fix works. */
+  #noteFix({ recorded, attempts, run }: Search): void {
+    const results = recorded.map((_, number) => attempts.get(number)?.result);
+    if (!results.every((result) => result?.type === "done" && result.summary.verdict === "held")) return;
+    const { scenario, kinds, property } = run.kept;
+    const failure = `the last failure (${kinds?.join("; ") ?? property})`;
+    this.#options.onNotice?.(`${scenario}: ${failure} may be fixed: its own run holds. The runs near it follow.`);
   }
 
   progress(): Readonly<Record<"entriesToReplay" | "nearRuns" | "nearRunsMax" | "wallMs", number>> {

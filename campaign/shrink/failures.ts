@@ -6,9 +6,11 @@ import * as path from "node:path";
 import type { Cataloged } from "../catalog.ts";
 import type { FailureKind } from "../failures/kinds.ts";
 import type { FailureDetails } from "../workers/protocol.ts";
-import { failureRepro, Provenance, readRepro, type ShrinkRecord } from "../failures/repro.ts";
+import { failureRepro, Provenance, readRepro, type Repro, type ShrinkRecord } from "../failures/repro.ts";
 import { writeWhole } from "../store/store.ts";
 import { StoredFailure } from "../store/stored-failure.ts";
+import { describeSignature } from "../failures/signature.ts";
+import type { Failing } from "./failing.ts";
 import { keptFirst, reproduce, unshrunkText } from "./recorded.ts";
 import { firstFailing, smallInputs } from "./small-runs.ts";
 import { everyPass } from "./passes.ts";
@@ -41,6 +43,9 @@ export type FailureLimits = {
   readonly isProcessorTime?: boolean;
   /** For each failure. */
   readonly attemptsMax?: number;
+  /** The shrunk failures of an earlier round of `--watch`. One that still has its digest is not shrunk again. */
+  readonly earlier?: readonly { readonly kind: string; readonly shrunk?: Repro }[] | undefined;
+  readonly onNotice?: (message: string) => void;
   readonly onProgress?: ((kind: FailureKind, progress: ShrinkProgress) => void) | undefined;
   /** Called for each attempt. */
   readonly onRun?: LaboratoryOptions["onRun"];
@@ -58,18 +63,11 @@ export function isFailureOf({ first }: Pick<FailureKind, "first">, property: str
 export async function shrinkFailures(
   kinds: readonly FailureKind[],
   entries: readonly Cataloged[],
-  {
-    workers,
-    budgetMs,
-    firstStepsMs = budgetMs,
-    isProcessorTime,
-    attemptsMax,
-    executor,
-    onProgress,
-    onRun,
-  }: FailureLimits,
+  given: FailureLimits,
   results: Shrinking,
 ): Promise<void> {
+  const { workers, budgetMs, firstStepsMs = budgetMs, isProcessorTime, attemptsMax } = given;
+  const { executor, earlier = [], onProgress, onRun } = given;
   const timeout = AbortSignal.timeout(firstStepsMs);
   const provenance = new Provenance();
   const laboratory = executor.laboratory({ workers, use: "any", onRun, signals: [timeout] });
@@ -82,6 +80,19 @@ export async function shrinkFailures(
       if (entry === undefined || kind.first.repro === null) continue;
       const repro = readRepro(kind.first.repro);
       const as = { ...recordedAs(repro, entry), ...knownLoopOf(kind.first) };
+      const file = new StoredFailure(path.dirname(kind.first.repro)).path("shrunk");
+      const store = ({ details }: Failing, record: ShrinkRecord): void => {
+        const shrunk = { ...failureRepro(as, details, provenance), sources: repro.sources, shrunk: record };
+        writeWhole(file, `${JSON.stringify(shrunk, null, 1)}\n`);
+        results.shrunk.push({ ...kind, file, record, details });
+      };
+      const before = earlier.find((each) => each.kind === kind.kind && isShrunkFrom(each.shrunk, repro))?.shrunk;
+      const again = before && (await reproduce(laboratory, as, before, true));
+      if (again?.kind === "failing" && again.signatures.map(describeSignature).includes(kind.kind)) {
+        given.onNotice?.(`${repro.scenario}: the last failure (${kind.kind}) is unchanged, so it is not shrunk again`);
+        store(again.failing, before!.shrunk!);
+        continue;
+      }
       const startMs = nowMs();
       const found = await reproduce(laboratory, as, repro, true);
       if (found.kind !== "failing") {
@@ -106,18 +117,14 @@ export async function shrinkFailures(
       const searchUntilMs = nowMs() + (untilMs - nowMs()) * SEARCH_SHARE;
       const inputs = smallInputs(entry.scenario, found.failing);
       const small = await firstFailing(laboratory, as, inputs, { kept, hasTime: () => nowMs() < searchUntilMs });
-      const { smallest, record: own } = await shrink(laboratory, as, small ?? found.failing, kept, limits);
-      const record = small === null ? own : { ...own, originalSeed: repro.input.seed };
-      const file = new StoredFailure(path.dirname(kind.first.repro)).path("shrunk");
-      const shrunk = {
-        ...failureRepro(as, smallest.details, provenance),
-        sources: repro.sources,
-        shrunk: record,
-      };
-      writeWhole(file, `${JSON.stringify(shrunk, null, 1)}\n`);
-      results.shrunk.push({ ...kind, file, record, details: smallest.details });
+      const { smallest, record } = await shrink(laboratory, as, small ?? found.failing, kept, limits);
+      store(smallest, small === null ? record : { ...record, originalSeed: repro.input.seed });
     }
   } finally {
     laboratory.close();
   }
+}
+
+function isShrunkFrom(small: Repro | undefined, { scenario, input }: Repro): boolean {
+  return small?.scenario === scenario && (small.shrunk?.originalSeed ?? small.input.seed) === input.seed;
 }

@@ -13,6 +13,7 @@ import { shownRun } from "../store/run-line.ts";
 import type { Task } from "../workers/executor.ts";
 import type { Killed } from "../workers/pool.ts";
 import { type Share, withHigherShares } from "../corpus/known-shares.ts";
+import { withoutRepeatedFailures } from "./repeated-failures.ts";
 import type { CampaignReport, LeftOut, StopReason } from "./campaign-report.ts";
 
 export type Conclusion = {
@@ -117,7 +118,9 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   if (determinism.differed > 0) codes.push(EXIT.nondeterminism);
   if (scenarios.every(({ runs, corpusRuns }) => runs + corpusRuns === 0) && !isInterrupted)
     codes.push(EXIT.nothingMatched);
-  const marked = withHigherShares(report, "shareAtKeep", (kind) => shareAtKeep(conclusion, kind));
+  const marked = withHigherShares(withoutRepeatedFailures(report), "shareAtKeep", (kind) =>
+    shareAtKeep(conclusion, kind),
+  );
   const exitCode = worstExit(codes);
   const isPass = totals.failed + totals.unknown + determinism.differed === 0 && !isInterrupted;
   assertInvariant(exitCode !== EXIT.held || isPass, "a campaign passes only if no run failed, was unknown or differed");

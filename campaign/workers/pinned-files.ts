@@ -27,7 +27,7 @@ export async function withPinnedFiles<T>(scenarioFiles: readonly string[], work:
   const pins: Pins = { changedMs, texts: new Map(all.map((file) => [file, fs.readFileSync(file, "utf8")])) };
   for (const file of [...pins.texts].flatMap(filesNamedIn))
     if (!changedMs.has(file)) changedMs.set(file, changedMsOf(file));
-  for (const file of changedMs.keys()) if (fs.statSync(file, { throwIfNoEntry: false })?.isFile()) noteRead(file);
+  for (const file of all) noteRead(file);
   open.add(pins);
   try {
     return await work();

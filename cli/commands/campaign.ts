@@ -1,6 +1,6 @@
 /** `seedbed campaign`: maps flags and signals to `conductCampaign`, and prints its events. */
 import type { CampaignEvent, RunningOptions } from "../../campaign/campaign-options.ts";
-import { type CampaignResult, type CampaignStep, conductCampaign } from "../../campaign/conduct.ts";
+import { type CampaignResult, type CampaignStep, conductCampaign, type ShrinkBudget } from "../../campaign/conduct.ts";
 import type { RunChoice } from "../../campaign/runs/choose.ts";
 import type { RunLine } from "../../campaign/store/run-line.ts";
 import { campaignIn } from "../../campaign/store/store.ts";
@@ -39,6 +39,7 @@ export async function campaignCommand(args: CampaignArguments): Promise<number> 
 type Round = Pick<RunChoice, "lastFailures"> & {
   readonly terminal: Terminal;
   readonly signal: AbortSignal;
+  readonly earlier: ShrinkBudget["earlier"];
   readonly onLine: (line: RunLine) => void;
 };
 
@@ -111,7 +112,7 @@ export async function campaignWithShrinking(
       running,
       realTime: { isIsolated: args.isolation, prepared, onProgress: (text) => phases.show(done + text) },
       coverage: coverageOf(args),
-      shrinking,
+      shrinking: shrinking && { ...shrinking, earlier: round?.earlier },
       reportFiles: REPORT_FILES,
       signal: round?.signal ?? interrupt.signal,
       onNotice: (message) => {

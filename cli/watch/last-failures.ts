@@ -6,16 +6,22 @@ import * as path from "node:path";
 import { entryOf } from "../../campaign/corpus/edit.ts";
 import { corpusIdOf } from "../../campaign/corpus/file.ts";
 import { refusalOf } from "../../campaign/corpus/report.ts";
-import { hashJson, type Repro } from "../../campaign/failures/repro.ts";
+import { hashJson, readRepro, type Repro } from "../../campaign/failures/repro.ts";
 import { type RunChoice, select } from "../../campaign/runs/choose.ts";
 import { isLastFailure } from "../../campaign/runs/run-name.ts";
+import type { ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import type { RunLine } from "../../campaign/store/run-line.ts";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { counted } from "../../runtime/numbers.ts";
 
 /** `demands` is the hash of what the scenario had to survive. */
-export type LastFailure = { readonly kind: string; readonly repro: Repro; readonly demands: string };
+export type LastFailure = {
+  readonly kind: string;
+  readonly repro: Repro;
+  readonly demands: string;
+  readonly shrunk?: Repro;
+};
 
 type Say = (line: string) => void;
 
@@ -65,6 +71,13 @@ export class LastFailures {
       const others = this.open.filter((each) => !own.includes(each) || each.kind !== row.kind);
       this.open = [...others, { kind: row.kind, repro, demands: this.#demands.get(row.scenario)! }];
     }
+  }
+
+  addShrunk(shrunk: readonly ShrunkFailure[]): void {
+    this.open = this.open.map((failure) => {
+      const own = shrunk.find(({ kind, first }) => kind === failure.kind && first.scenario === failure.repro.scenario);
+      return own === undefined ? failure : { ...failure, shrunk: readRepro(own.file) };
+    });
   }
 
   #drop(failure: LastFailure, why: string, say: Say): void {

@@ -1,6 +1,7 @@
 /** The process that conducts the rounds of `campaign --watch`, each as a campaign of its own with the same runners. */
+import * as fs from "node:fs";
 import * as path from "node:path";
-import type { RunLine } from "../../campaign/store/run-line.ts";
+import { type RunLine, shownRun } from "../../campaign/store/run-line.ts";
 import { endRunners, renewRunners } from "../../campaign/workers/runner-process.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { noteRead } from "../../runtime/loader/read-files.mjs";
@@ -11,16 +12,26 @@ import type { Terminal } from "../report/reporters.ts";
 import { makeTerminal } from "../terminal.ts";
 import { type LastFailure, LastFailures } from "./last-failures.ts";
 
-type Round = { readonly type: "round"; readonly base: string | undefined; readonly failures: readonly LastFailure[] };
+export type Round = {
+  readonly type: "round";
+  readonly base: string | undefined;
+  readonly failures: readonly LastFailure[];
+  /** The round only checks an earlier one (fresh-check.ts), and stores its results here. */
+  readonly checkFolder?: string;
+};
 
 export type ToRounds = Round | { readonly type: "stop" };
 
-/** Without `isFit`, the next round needs a new process. */
-export type RoundEnd = {
+type RunResult = { readonly id: string; readonly label: string; readonly result: string };
+
+type Outcome = {
   readonly exitCode: number;
-  readonly failures: readonly LastFailure[];
-  readonly isFit: boolean;
+  readonly scenarios: readonly string[];
+  readonly results: readonly RunResult[];
 };
+
+/** Without `isFit`, the next round needs a new process. */
+export type RoundEnd = Outcome & { readonly failures: readonly LastFailure[]; readonly isFit: boolean };
 
 /** Returns when the watching process has disconnected. */
 export async function serveRounds(args: CampaignArguments): Promise<number> {
@@ -40,16 +51,27 @@ export async function serveRounds(args: CampaignArguments): Promise<number> {
     if (round === null) break;
     // The channel must not hide that a user's file waits for nothing (load-file.ts).
     process.channel?.unref();
+    // A check leaves the cores to the next round at once, even while it loads files. Its pools have closed by then.
+    if (round.checkFolder !== undefined) process.on("SIGTERM", () => void leave());
     const failures = new LastFailures(round.failures);
-    const exitCode = await conduct({ ...args, base: round.base }, failures, stop.signal);
-    process.send?.({ exitCode, failures: failures.open, isFit: !hasGrown() } satisfies RoundEnd, () => {});
+    const outcome = await conduct({ ...args, base: round.base }, failures, stop.signal, round.checkFolder);
+    process.send?.({ ...outcome, failures: failures.open, isFit: !hasGrown() } satisfies RoundEnd, () => {});
   }
+  return leave();
+}
+
+async function leave(): Promise<never> {
   await endRunners();
   // The top level of a user's file may have left a timer behind.
   return process.exit(EXIT.interrupted);
 }
 
-async function conduct(args: CampaignArguments, failures: LastFailures, stop: AbortSignal): Promise<number> {
+async function conduct(
+  args: CampaignArguments,
+  failures: LastFailures,
+  stop: AbortSignal,
+  checkFolder?: string,
+): Promise<Outcome> {
   const misfit = new AbortController();
   const signal = AbortSignal.any([stop, misfit.signal]);
   const terminal = silentAfter(signal, makeTerminal(args));
@@ -58,21 +80,35 @@ async function conduct(args: CampaignArguments, failures: LastFailures, stop: Ab
     terminal.err(`${line}\n`);
   };
   forgetUserFiles();
-  await renewRunners();
+  if (checkFolder === undefined) await renewRunners();
   if (args.plan !== undefined) noteRead(path.resolve(args.plan));
   try {
     const lastFailures = await failures.repros(choiceOf(args), say);
-    const onLine = (line: RunLine): void => void (failures.take(line, say) || misfit.abort());
-    const round = { terminal, signal, lastFailures, onLine };
-    const { exitCode, stored } = await campaignWithShrinking(args, undefined, { round });
+    const results: RunResult[] = [];
+    const onLine = (line: RunLine): void => {
+      // A run without a digest was killed, which depends on the machine's load.
+      if (line.digest !== null) results.push(resultOf(line));
+      if (!failures.take(line, say)) misfit.abort();
+    };
+    const round = { terminal, signal, lastFailures, earlier: failures.open, onLine };
+    const asCheck = checkFolder && { watch: false, shrink: false, out: fs.mkdtempSync(checkFolder + path.sep) };
+    const { exitCode, stored, shrunk } = await campaignWithShrinking({ ...args, ...asCheck }, undefined, { round });
     if (stored !== undefined) failures.addKindsOf(stored.report);
+    // An edit may have cut the shrinking short.
+    if (!signal.aborted) failures.addShrunk(shrunk);
     // A failure that no longer fits the scenario would leave this round without a verdict.
-    return misfit.signal.aborted && !stop.aborted ? conduct(args, failures, stop) : exitCode;
+    if (misfit.signal.aborted && !stop.aborted) return conduct(args, failures, stop, checkFolder);
+    return { exitCode, scenarios: stored?.scenarios.map(({ name }) => name) ?? [], results };
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     say(`seedbed: ${error.message}`);
-    return EXIT.usage;
+    return { exitCode: EXIT.usage, scenarios: [], results: [] };
   }
+}
+
+function resultOf(line: RunLine): RunResult {
+  const label = shownRun(line);
+  return { id: `${label} ${line.corpusId}`, label, result: `${line.verdict} ${line.digest}` };
 }
 
 /** What an interrupted round would still print is about files that are gone. */

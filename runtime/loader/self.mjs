@@ -30,8 +30,6 @@ export function resolve(specifier, context, nextResolve) {
   if (skipsTests && specifier === "seedbed/vitest") return inertModule("simulate");
   if (Object.hasOwn(faces, specifier)) return { url: faces[specifier], format: "module", shortCircuit: true };
   const [query = ""] = LOAD_QUERY.exec(specifier) ?? LOAD_QUERY.exec(context.parentURL ?? "") ?? [];
-  // The file may be missing, or a link.
-  if (query !== "" && /^\.\.?\//.test(specifier)) noteRead(fileURLToPath(new URL(specifier, context.parentURL)));
   const found = nextResolve(specifier.replace(LOAD_QUERY, ""), context);
   const ofUser = (it) => inLoad(asModule(it), query, context.parentURL);
   const adapt = skipsTests && specifier === "vitest" ? ({ url }) => inertModule(REGISTERING, url) : ofUser;

@@ -1,13 +1,12 @@
 /** `campaign --watch`, with a program that is edited between and during its rounds. */
-import { spawn } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { inProcess } from "./in-process.ts";
-import { main, seedbed, temporaryFolder } from "./seedbed.ts";
+import { seedbed } from "./seedbed.ts";
+import { CHECKING, descendantsOf, watching } from "./watching.ts";
 
-const WAITING = "Waiting for an edit.";
 const scenarioWith = (more = "") => `import { rpc } from "seedbed";
 import { workload } from "seedbed/workloads";
 import { counter } from "./counter.js";
@@ -23,48 +22,7 @@ const counterWith = (body) =>
   `export function counter() { let sum: number = 0; return { add(n: number) { ${body}; } }; }`;
 const [CORRECT, FAULTY] = ["return (sum += n)", "return (sum += sum === 3 ? 0 : n)"].map(counterWith);
 
-function watching(files, words) {
-  const cwd = temporaryFolder();
-  const write = (name, text) =>
-    text === null ? fs.rmSync(path.join(cwd, name)) : fs.writeFileSync(path.join(cwd, name), text);
-  for (const [name, text] of Object.entries(files)) write(name, text);
-  const env = { ...process.env, NO_COLOR: "1", GITHUB_ACTIONS: "" };
-  const child = spawn(process.execPath, [...main(), "campaign", ...words, "--watch"], { cwd, env });
-  onTestFinished(() => void child.kill("SIGTERM"));
-  let output = "";
-  for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (output += text));
-  /** Returns what was printed since the last call, once it has these words. */
-  const until = async (words = WAITING) => {
-    await vi.waitFor(() => expect(output).toContain(words), { timeout: 200_000, interval: 20 });
-    const end = output.indexOf(words) + words.length;
-    const printed = output.slice(0, end);
-    output = output.slice(end);
-    return printed;
-  };
-  const edit = (name, text, words) => {
-    write(name, text);
-    return until(words);
-  };
-  const freshDigests = async () => {
-    await seedbed(["campaign", ...words, "--out", "../" + path.basename(cwd) + "-fresh"], { cwd });
-    onTestFinished(() => fs.rmSync(`${cwd}-fresh`, { recursive: true }));
-    return digestsIn(`${cwd}-fresh`);
-  };
-  return { cwd, child, until, edit, freshDigests, digests: () => digestsIn(path.join(cwd, ".seedbed/runs/latest")) };
-}
-
-function digestsIn(folder) {
-  const lines = fs.readFileSync(path.join(folder, "results.jsonl"), "utf8").trim().split("\n");
-  const runs = lines.map((line) => JSON.parse(line.slice(line.indexOf("{"))));
-  return runs.flatMap(({ isCorpus, seed, digest }) => (isCorpus ? [] : `${seed} ${digest}`)).sort();
-}
-
-/** On Linux. */
-function descendantsOf(pid) {
-  const children = fs.readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").split(" ").filter(Boolean);
-  return children.flatMap((each) => [each, ...descendantsOf(each)]);
-}
-
+const SAME_SHRUNK = "is unchanged, so it is not shrunk again";
 const FLAGS = "--seeds 3 --base watch --workers 1 --corpus-runs 4 --no-shrink".split(" ");
 
 test("each round tests the present files, and a failure stays until the runs near it hold", async () => {
@@ -75,13 +33,15 @@ test("each round tests the present files, and a failure stays until the runs nea
 
   expect(await edit("counter.ts", FAULTY)).toMatch(/Changed: counter\.ts\n.*failed: 3 runs, 3 failed/s);
   expect(digests()).toEqual(await freshDigests());
-  expect(await edit("counter.ts", "const = ;")).toContain("counter.ts:1:6");
-  expect(await edit("counter.ts", `${FAULTY}\n`)).toContain("failed: 4 runs, 4 failed");
-  expect(await edit("counter.ts", CORRECT)).toMatch(/is gone: its run and 4 runs near it hold.*held: 4 runs/s);
+  expect(await edit("counter.ts", "const = ;", CHECKING)).toContain("counter.ts:1:6");
+  expect(await edit("counter.ts", `${FAULTY}\n`, CHECKING)).toMatch(/in 3 of 3 runs.*failed: 3 runs, 3 failed/s);
+  expect(await edit("counter.ts", CORRECT)).toMatch(
+    /its own run holds.*is gone: its run and 4 runs near it hold.*held: 4 runs.*New processes gave the same result\./s,
+  );
   expect(descendantsOf(child.pid)[0]).toBe(conductor);
 
-  await edit("counter.ts", FAULTY);
-  expect(await edit("test.ts", scenarioWith('faults: { servers: ["pause"] }'))).toMatch(
+  await edit("counter.ts", FAULTY, CHECKING);
+  expect(await edit("test.ts", scenarioWith('faults: { servers: ["pause"] }'), CHECKING)).toMatch(
     /is not run again, because the scenario's faults or settings have changed.*failed: 3 runs/s,
   );
   expect(await edit("counter.ts", null)).toContain("Cannot find module");
@@ -97,6 +57,23 @@ test("each round tests the present files, and a failure stays until the runs nea
   await vi.waitFor(() => expect(all.filter((pid) => fs.existsSync(`/proc/${pid}/cwd`))).toEqual([]), 60_000);
 });
 
+test("a failure is shrunk again only if an edit has changed its smallest run", async () => {
+  const files = { "test.ts": scenarioWith(), "counter.ts": FAULTY };
+  const { cwd, until, edit } = watching(files, ["test.ts", ...FLAGS.slice(0, -1), "--shrink-attempts", "8"]);
+  const folderOf = () => {
+    const { failureKinds } = JSON.parse(fs.readFileSync(path.join(cwd, ".seedbed/runs/latest/report.json"), "utf8"));
+    return path.resolve(cwd, path.dirname(failureKinds[0].repro));
+  };
+  const shrunk = () => JSON.parse(fs.readFileSync(path.join(folderOf(), "shrunk.json"), "utf8"));
+  await until();
+  const first = shrunk();
+  expect(await edit("counter.ts", `${FAULTY} // A comment.`, CHECKING)).toContain(SAME_SHRUNK);
+  expect(shrunk()).toMatchObject({ digest: first.digest, input: first.input });
+  expect(shrunk().sources).not.toEqual(first.sources);
+  expect(await edit("counter.ts", FAULTY.replace("=== 3", "=== 1"), CHECKING)).not.toContain(SAME_SHRUNK);
+  expect(shrunk().digest).not.toBe(first.digest);
+});
+
 test("the files of a guest are watched, also its data and those that it requires later", async () => {
   const files = {
     "test.mjs": `import { keyValue } from "seedbed/workloads";
@@ -109,9 +86,9 @@ test("the files of a guest are watched, also its data and those that it requires
   };
   const { until, edit, digests, freshDigests } = watching(files, ["test.mjs", ...FLAGS]);
   expect(await until()).not.toContain("FAIL");
-  expect(await edit("suffix", "!")).toContain("FAIL");
-  expect(await edit("suffix", "")).toContain("is gone");
-  expect(await edit("read.cjs", "module.exports = () => null;")).toContain("FAIL");
+  expect(await edit("suffix", "!", CHECKING)).toContain("FAIL");
+  expect(await edit("suffix", "", CHECKING)).toContain("is gone");
+  expect(await edit("read.cjs", "module.exports = () => null;", CHECKING)).toContain("FAIL");
   expect(digests()).toEqual(await freshDigests());
 });
 

@@ -17,6 +17,7 @@ import { isWithin, type Project, realOrNull } from "../project/project.ts";
 import { isInPackages } from "../../paths.ts";
 import { touch } from "../project/touched.ts";
 import { parentOf } from "./paths.ts";
+import { noteRead } from "../../loader/read-files.mjs";
 import { forgettable } from "../../reload.ts";
 
 type Entry = { readonly real: string; readonly size: number; readonly isDirectory: boolean };
@@ -148,6 +149,7 @@ export class Assets {
       runAs(null, () => {
         const entry = entryAt(this.#project.realPath(file));
         const missed = entry === null ? this.#project.locate(file) : null;
+        if (entry !== null) noteRead(this.#project.locate(file) ?? entry.real, "probed");
         if (missed !== null && !fs.existsSync(missed)) touch(missed);
         known.set(file, entry);
       });

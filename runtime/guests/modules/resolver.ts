@@ -7,6 +7,7 @@ import Module from "node:module";
 import * as path from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { runAs } from "../../guards.ts";
+import { noteLookup, noteRead } from "../../loader/read-files.mjs";
 import { isOptionalPackage } from "../../package-table.ts";
 import { type InstalledPackage, requirePackages } from "../../packages.ts";
 import { type Internal, internals } from "../internals.ts";
@@ -46,6 +47,7 @@ export class Resolver {
   }
 
   #search(specifier: string, importer: string, kind: ImportKind): Resolution {
+    noteLookup(specifier, importer, true);
     if (isPath(specifier)) return byPath(specifier, importer, kind);
     const name = specifier.split("/", specifier.startsWith("@") ? 2 : 1).join("/");
     if (isOwnProgram(importer) && isOptionalPackage(name)) {
@@ -128,6 +130,7 @@ function imported(specifier: string, importer: string): string | false {
 }
 
 function isFile(file: string): boolean {
+  noteRead(file, "probed");
   try {
     return fs.statSync(file, { throwIfNoEntry: false })?.isFile() === true;
   } catch {

@@ -2,6 +2,7 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
+import { noteRead } from "../../loader/read-files.mjs";
 import { ancestorsOf } from "../../paths.ts";
 
 const known = new Map<string, string>();
@@ -29,5 +30,7 @@ export function writableCacheOf(directory: string): string {
 }
 
 function sharedFolder(): string {
-  return path.join(os.tmpdir(), `seedbed-${os.userInfo().uid}`);
+  const folder = path.join(os.tmpdir(), `seedbed-${os.userInfo().uid}`);
+  noteRead(folder, "temporary");
+  return folder;
 }

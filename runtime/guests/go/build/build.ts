@@ -10,7 +10,7 @@ import { type Context, explain, LINES_SHOWN_MAX, requireBodies } from "./failure
 import { type Overlay, overlayFor } from "./overlay.ts";
 import { type GoPackage, inputsOf, JS, LINUX, listPackages } from "./packages.ts";
 import { stage } from "./stage.ts";
-import { noteRead } from "../../../loader/read-files.mjs";
+import { noteNearest, noteRead } from "../../../loader/read-files.mjs";
 
 export type BuildOptions = {
   readonly tags?: readonly string[];
@@ -41,6 +41,7 @@ export function build(toolchain: Toolchain, source: string, options: BuildOption
   const cwd = isFile ? path.dirname(source) : source;
   // With -mod=mod, Go would update go.mod.
   const env = { ...JS, CGO_ENABLED: "0", GOFLAGS: toolchain.flags.replace("-mod=mod", "-mod=readonly") };
+  for (const name of ["go.mod", "go.sum", "go.work"]) noteNearest(cwd, name);
   let plan: Plan | undefined;
   try {
     plan = planFor(toolchain, { command: toolchain.command, cwd, env }, isFile ? source : ".", options);
@@ -105,6 +106,11 @@ function notMain(go: GoCommand, target: string): UsageError {
 function keyOf({ toolchain, flags, packages, forJs, overlay }: Plan): string {
   const hash = createHash("sha256").update(JSON.stringify([toolchain, flags, packages, forJs, [...overlay]]));
   const own = [...packages, ...forJs].filter(({ Standard }) => !Standard);
+  for (const { Dir } of own) {
+    if (Dir === undefined) continue;
+    noteRead(Dir, "data");
+    noteNearest(Dir, "go.mod");
+  }
   for (const file of new Set(own.flatMap((each) => inputsOf(each).map((name) => path.join(each.Dir!, name))))) {
     noteRead(file);
     const content = fs.readFileSync(file);

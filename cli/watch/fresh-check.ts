@@ -1,0 +1,41 @@
+/**
+ * Checks a round against new processes. Those that have run earlier rounds may have kept a value in a package, in
+ * `process.env` or on `globalThis`. It may matter in one seed only, so the check repeats all runs.
+ */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { EXIT } from "../../runtime/errors.ts";
+import { counted } from "../../runtime/numbers.ts";
+import type { Round, RoundEnd } from "./rounds.ts";
+import { RoundsProcess } from "./rounds-process.ts";
+
+export type Finding = { readonly isStale: boolean; readonly text: string };
+
+/** `list` is that of `WatchedFiles`. Resolves to null if the check was interrupted. */
+export async function checkInNewProcesses(
+  round: Round,
+  warm: RoundEnd,
+  list: string,
+  signal: AbortSignal,
+): Promise<Finding | null> {
+  const checkFolder = fs.mkdtempSync(path.join(path.dirname(list), "check-"));
+  const fresh = new RoundsProcess(list, "ignore");
+  signal.addEventListener("abort", () => fresh.terminate());
+  const end = await fresh.run({ ...round, checkFolder });
+  await fresh.close();
+  fs.rmSync(checkFolder, { recursive: true, force: true });
+  return signal.aborted || end.exitCode === EXIT.interrupted ? null : compareRounds(warm, end);
+}
+
+/** A time limit or `--bail` may end two rounds at different runs, so only the runs of both count. */
+function compareRounds(warm: RoundEnd, fresh: RoundEnd): Finding {
+  const stale = (what: string): Finding => ({ isStale: true, text: `new processes give ${what}` });
+  const results = new Map(fresh.results.map(({ id, result }) => [id, result]));
+  const common = warm.results.filter(({ id }) => results.has(id));
+  const different = common.find(({ id, result }) => results.get(id) !== result);
+  if (different !== undefined) return stale(`another result for ${different.label}`);
+  if (warm.exitCode !== fresh.exitCode) return stale(`the exit code ${fresh.exitCode} instead of ${warm.exitCode}`);
+  if (warm.scenarios.join() !== fresh.scenarios.join()) return stale("other scenarios");
+  const runs = common.length < warm.results.length ? ` in the ${counted(common.length, "run")} that they reached` : "";
+  return { isStale: false, text: `New processes gave the same result${runs}.` };
+}

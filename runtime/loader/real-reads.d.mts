@@ -1,0 +1,1 @@
+export function noteRealReads(ownUrl: string): void;
