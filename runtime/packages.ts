@@ -6,6 +6,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { pathToFileURL } from "node:url";
 import { UsageError } from "./errors.ts";
+import { noteRead } from "./loader/read-files.mjs";
 import { optionalPackage } from "./package-table.ts";
 import { toolRoot } from "./version.ts";
 import { refusePlugAndPlay } from "./plug-and-play.ts";
@@ -48,6 +49,7 @@ export function aliasOf(name: string): string {
 export function packageFolder(name: string, base: string): string | null {
   for (let folder = base; ; folder = path.dirname(folder)) {
     const candidate = path.join(folder, "node_modules", name);
+    noteRead(candidate, "probed");
     if (fs.existsSync(candidate)) return fs.realpathSync(candidate);
     if (path.dirname(folder) === folder) return null;
   }
