@@ -30,11 +30,16 @@ export async function drawer(ref: ScenarioRef, saved: SavedScenario, choice: Run
   const [entry = { ref, scenario }] = narrowed([{ ref, scenario }], choice.kinds, () => {});
   const later = correctionsAfter(saved.behaviours);
   const settings = { ...choice.settings, ...Object.fromEntries(later.map((name) => [name, "false"])) };
+  // That release had neither these corrections, nor the features that require one.
+  const features = Object.entries(scenario.settings ?? {}).filter(
+    ([, setting]) => setting.kind === "boolean" && later.some((name) => setting.requires?.[name] !== undefined),
+  );
+  const unknown = [...later, ...features.map(([name]) => name)];
   const openInput = inputOf({ ...choice, settings });
   return ({ seed, inputHash }) => {
     try {
       const input = resolveInput(entry.scenario, openInput(entry, seed));
-      const earlier = Object.entries(input.settings).filter(([name]) => !later.includes(name));
+      const earlier = Object.entries(input.settings).filter(([name]) => !unknown.includes(name));
       if (inputHashOf({ ...input, settings: Object.fromEntries(earlier) }) !== inputHash) return null;
       return { entry, input, name: seed, origin: "baseline", isCorpus: false };
     } catch {
