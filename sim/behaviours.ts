@@ -136,6 +136,7 @@ const CORRECTIONS = {
       // Built-in scenarios.
       warnsOfDesign: "A departure from a design rule is a warning, unless the input asks for the rules.",
       outlastsBounds: "The core's plans abandon transfers for good, and have partial cuts that outlast every bound.",
+      hasSimilarNames: "The balancer's odd entries include agents whose names resemble that of a node.",
       checksExchanges: "Both streams of an exchange that no fault or limit has touched must pass the proxy whole.",
       // Workloads.
     },

@@ -40,3 +40,9 @@ test("the status of a backend must follow from its connections", () => {
   expect(violationsOf([{}], "a!", true)).toEqual(["proxy.breaker"]);
   expect(violationsOf([{}], "a", true)).toEqual([]);
 });
+
+test("a backend whose breaker never allows a probe is starved", () => {
+  const backends = [{}, { isReachable: false }];
+  expect(violationsOf(backends, `a! ${"b~ ".repeat(15)}`)).toEqual(["proxy.choice-pool"]);
+  expect(violationsOf(backends, `a! ${"b~ ".repeat(25)}`)).toContain("proxy.starvation");
+});

@@ -108,13 +108,29 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
     const isWeighted = all.some(({ weight }) => weight !== chosen.weight);
     for (const each of isWeighted ? all : [chosen]) boot.stats.set(each.backend, each.stats);
     // Of a large set with equal weights, the proxy sees only a random sample.
-    const broken = isWeighted || all.length <= this.#limits.wholeScanMax ? this.#check(chosen, all, isWeighted) : null;
+    const broken =
+      isWeighted || all.length <= this.#limits.wholeScanMax
+        ? (this.#starved(chosen, all, atUs) ?? this.#check(chosen, all, isWeighted))
+        : null;
     client.tried.push(backend);
     client.stats = chosen.stats;
     client.sinceUs = atUs;
     chosen.stats.open += 1;
     if (chosen.stats.failures >= this.#limits.failuresMax) chosen.stats.lastUs = atUs;
     return broken;
+  }
+
+  /** An idle backend must get its probe before a worse one is used. The bound allows a backoff that doubles. */
+  #starved(chosen: Candidate, all: readonly Candidate[], atUs: number): Broken | null {
+    const { failuresMax, backoffUs } = this.#limits;
+    for (const { backend, rank, stats } of all) {
+      if (rank >= chosen.rank || stats.open > 0 || stats.failures < failuresMax) continue;
+      const restedUs = atUs - stats.lastUs;
+      if (restedUs <= backoffUs * (2 << Math.min(stats.failures - failuresMax, 20))) continue;
+      const instead = `${chosen.backend}, which is ${CLASS_NAMES[chosen.rank]}`;
+      return ["proxy.starvation", `has not probed ${backend} for ${restedUs} us, and prefers ${instead}`];
+    }
+    return null;
   }
 
   #check(chosen: Candidate, all: readonly Candidate[], isWeighted: boolean): Broken | null {

@@ -1,4 +1,5 @@
 /** Labels and map entries that are malformed, or just within the limits. No client asks for their VIPs. */
+import { behavioursOn } from "../../sim/behaviours.ts";
 import type { Host } from "../../sim/host.ts";
 import type { AddressBlock } from "../../systems/balancer/names.ts";
 import type { MembershipKv } from "../../systems/membership/membership.ts";
@@ -38,6 +39,9 @@ const ENTRIES: { readonly [vip: string]: readonly string[] } = {
   "sctp/10.9.9.9:9": [SOUND],
 };
 
+/** No node owns these, although a careless comparison of names would say so. */
+const LOOK_ALIKES = ["n10/x:1*1", "xn1/x:2*1", "n/x:3*1", "x/n1:4*1"];
+
 /** Writes what another program, or another version of the balancer, might leave in the map. */
 export async function writeOddEntries(host: Host, kv: MembershipKv): Promise<void> {
   if (!host.boot.isClusterFirst) return;
@@ -48,5 +52,6 @@ export async function writeOddEntries(host: Host, kv: MembershipKv): Promise<voi
   };
   for (const [vip, members] of Object.entries(ENTRIES)) await write(KEY_PREFIX + vip, FIELD, members);
   await write(`${KEY_PREFIX}tcp/10.9.9.9:2`, "other", [SOUND]);
+  if (behavioursOn(host).hasSimilarNames) await write(`${KEY_PREFIX}tcp/10.9.9.9:4`, FIELD, LOOK_ALIKES);
   await write("not/tcp/10.9.9.9:3", FIELD, [SOUND]);
 }

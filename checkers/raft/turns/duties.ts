@@ -12,6 +12,7 @@ export class Duties {
   /** The latest reason not to campaign, and the start of a transfer after which it has accepted no command. */
   #deferredUs: number;
   #transferUs = Number.POSITIVE_INFINITY;
+  #handedOverInTerm = -1;
 
   constructor(boot: Turn) {
     this.#deferredUs = boot.nowUs;
@@ -56,6 +57,10 @@ export class Duties {
           "raft.reads",
           `allowed a read at ${args[2]}, though earlier leaders may have committed ${firstIndex - 1}`,
         );
+    // The request may arrive at any later time, and its election overrides the promises of the voters.
+    if (this.#handedOverInTerm === before.term && steps.some(({ name }) => name === "lease-read"))
+      breach("raft.reads", "read under its lease, though the node that it asked to take over may lead by now");
+    if (sent.some(({ kind }) => kind === "timeout-now")) this.#handedOverInTerm = before.term;
     for (const { kind, to } of sent)
       if (kind === "timeout-now" && (followers.get(to)?.replication.match ?? 0) < before.lastIndex)
         breach("raft.requests", `handed over to node ${to}, which may lack entries and then cannot be elected`);

@@ -201,6 +201,7 @@ test.each([
       respond: { input: asked("vote"), after: { term: 3, vote: 2 } },
     },
   ],
+  ["may lead by now", { follow: { input: { kind: "read", context: 8 }, steps: [["lease-read", 1, 8, 2]], after: {} } }],
   ["earlier leaders may have committed", { ask: { after: { lastIndex: 2 } } }],
   ["before a quorum had answered", { confirm: { input: heard("heartbeat-reply", { round: 0 }) } }],
   [
