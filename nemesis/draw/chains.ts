@@ -34,9 +34,13 @@ export type FaultChains = {
   readonly lateCopiesUs?: number;
   /**
    * Like `transfers`, but one end crashes until healing, and with `healing: core` stays down. This chain has its own
-   * share of the plans without a storm.
+   * share of the plans without a storm. With `hasLateJoiners`, the receiver has lost its disk in half of them.
    */
-  readonly abandoned?: { readonly transfers: readonly string[]; readonly perMillion: number };
+  readonly abandoned?: {
+    readonly transfers: readonly string[];
+    readonly perMillion: number;
+    readonly hasLateJoiners?: boolean;
+  };
   /**
    * A partial or one-way partition outlasts `boundUs`, in this share of the plans without a storm. It may begin at one
    * of the `states`. `side` is a target for the hosts on one side of it, at which no other fault aims.

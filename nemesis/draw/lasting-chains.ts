@@ -31,7 +31,9 @@ export function drawAbandoned(random: Random, { abandoned }: FaultChains, stage:
   };
   const hosts = [random.chance(800_000) ? "sender" : "trigger"];
   const crash: Fault = { kind: "kill", hosts, when, forUs: endUs, layer: ABANDONED_LAYER };
-  return { faults: [outage, crash], calmFromUs: afterUs };
+  const isLate = abandoned.hasLateJoiners === true && kinds.includes("wipe") && random.chance(500_000);
+  const absence: Fault = isLate ? { kind: "wipe", hosts: [target], atUs: outage.atUs!, forUs: outage.forUs } : outage;
+  return { faults: [absence, crash], calmFromUs: afterUs };
 }
 
 export function drawOutlastingCut(random: Random, { longCuts }: FaultChains, stage: Stage): Chain | null {

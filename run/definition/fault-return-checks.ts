@@ -19,7 +19,7 @@ const episodesSchema = z.strictObject({
   failoverUs: durationUs.optional(),
   lateCopiesUs: durationUs.optional(),
   damage: z.array(z.enum(["disk-rot", "wipe"])).optional(),
-  abandoned: z.strictObject({ transfers: names.min(1), perMillion }).optional(),
+  abandoned: z.strictObject({ transfers: names.min(1), perMillion, hasLateJoiners: z.boolean().optional() }).optional(),
   longCuts: z
     .strictObject({ boundUs: durationUs, perMillion, states: names.optional(), side: names.element.optional() })
     .optional(),

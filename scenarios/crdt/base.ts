@@ -191,7 +191,11 @@ function episodesOf({ isKeyed }: StoreKind, { mode, healing }: CrdtContext["sett
   const transfers = isKeyed ? ["nodes", "bucket", "want", "objects"] : ["part", "want"];
   const updates = isKeyed ? "objects" : mode === "deltas" ? "delta" : "operations";
   const recovery = { disk: ["write", "sync", "rename"], message: [...transfers, updates] };
-  const abandoned = { transfers: isKeyed ? transfers : ["part", "part", updates], perMillion: 700_000 };
+  const abandoned = {
+    transfers: isKeyed ? transfers : ["part", "part", updates],
+    perMillion: 700_000,
+    hasLateJoiners: true,
+  };
   return { recovery, transfers, ...(healing !== "all" && { abandoned }) };
 }
 
