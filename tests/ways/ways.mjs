@@ -103,7 +103,7 @@ async function viaLibrary(project, row) {
 }
 
 async function viaVitest(project, row) {
-  const words = ["node_modules/vitest/vitest.mjs", "run", "echo.spec.mjs"];
+  const words = ["../node_modules/vitest/vitest.mjs", "run", "echo.spec.mjs"];
   const { code, output } = await project.start(process.execPath, words, { WAYS_ROW: JSON.stringify(row) }).ended;
   const tests = project.at(".seedbed/tests");
   return { code, output, folder: fs.existsSync(tests) && project.at(tests, fs.readdirSync(tests)[0]) };
