@@ -25,6 +25,11 @@ async function projectWith(manager: string, node: number): Promise<Project> {
   return project;
 }
 
+/** The cache makes npm several times faster. */
+function cached(command: string): string {
+  return command.replace(/\bnpm (?:ci|install|pack)/g, "$& --prefer-offline --no-audit");
+}
+
 function commandIn(section: string, row: string): string {
   return new RegExp(`^\\| ${row}.*\\| \`(.*)\` \\|$`, "m").exec(section)[1];
 }
@@ -34,7 +39,7 @@ async function runWorkflow(project: Project): Promise<void> {
   await project.expect("git add -A && git checkout-index -a --prefix=../checkout/");
   const { steps } = parse(project.read(".github/workflows/seedbed.yml")).jobs.campaign;
   const script = steps.flatMap(({ run }) => run?.replace("--seeds 200", "--seeds 12 --workers 1") ?? []).join(" && ");
-  expect(await project.at("../checkout").expect(`export CI=true GITHUB_SHA=6f2c19a0; ${script}`)).toContain(
+  expect(await project.at("../checkout").expect(`export CI=true GITHUB_SHA=6f2c19a0; ${cached(script)}`)).toContain(
     "held: 12 runs",
   );
 }
@@ -63,10 +68,13 @@ test.each([
   async (manager, node, row) => {
     const project = await projectWith(manager, node);
     expect(GUIDE[0].text).toContain(commandIn(TARBALLS, "npm"));
-    await project.expect(`cp ${tarball()} seedbed-1.tgz && ${commandIn(TARBALLS, row)}`);
+    await project.expect(`cp ${tarball()} seedbed-1.tgz && ${cached(commandIn(TARBALLS, row))}`);
     for (const { text } of GUIDE.filter(({ info }) => info === "sh guide"))
       expect(
-        await project.expect(text.replace("--base", "--workers 1 --base"), text.includes("# exit 1") ? 1 : 0),
+        await project.expect(
+          text.replace("--base", "--workers 1 --no-shrink --base"),
+          text.includes("# exit 1") ? 1 : 0,
+        ),
       ).toMatch(/^(?:held|failed): \d+ runs/m);
     expect(await project.expect("npx seedbed init")).toContain("installs Seedbed from seedbed-1.tgz");
     await runWorkflow(project);
@@ -83,7 +91,7 @@ test.each([
     const project = await projectWith(manager, 24);
     const clone = project.at("../clone");
     await commitWorkingTree(clone);
-    await project.expect(commandIn(GIT_URLS, row).replace("URL", `git+file://${clone.folder}`));
+    await project.expect(cached(commandIn(GIT_URLS, row)).replace("URL", `git+file://${clone.folder}`));
     if (manager === "npm@12") {
       await project.expect("npx seedbed init");
       await runWorkflow(project);
@@ -106,7 +114,7 @@ test(
     await project.expect(`${NPM_INSTALL} git+file://${clone.folder}`);
     const message = await project.expect("npx --no-install seedbed --version", 64);
     expect(message).toContain("installed without its build");
-    await project.expect(/Run: (.*)/.exec(message)[1]);
+    await project.expect(cached(/Run: (.*)/.exec(message)[1]));
     expect(await project.expect("npx --no-install seedbed --version")).toMatch(/^\d+\.\d+\.\d+$/m);
   },
   TIMEOUT_MS,
