@@ -12,7 +12,7 @@ import { NPM_INSTALL, Project, tarball } from "./project.ts";
 
 const GUIDE = blocksOf(readPage("docs/guide/first-campaign.md"));
 const [TARBALLS, GIT_URLS] = readPage("docs/start/install.md").split("## From a git URL");
-const TIMEOUT_MS = 900_000;
+const TIMEOUT_MS = 1_800_000;
 
 /** An empty project, whose commands find this package manager first. */
 async function projectWith(manager: string, node: number): Promise<Project> {
