@@ -62,6 +62,7 @@ export function memberRules(node: NodeModel, limits: MemberLimits, summaries: Su
 
 function ownRecordRules(node: NodeModel, limits: MemberLimits): void {
   const rules = node.rules("membership-gossip");
+  const obligations = node.obligations("membership-gossip");
   const update = rules.duties(() => "announce its changed view");
   const refresh = rules.duties(() => "refresh its record");
   const exceed = rules.duties(() => "move above an epoch that it had lost");
@@ -95,7 +96,9 @@ function ownRecordRules(node: NodeModel, limits: MemberLimits): void {
     const version = isNewEpoch ? { clock: 1 } : { epoch: before.epoch, clock: before.clock + 1 };
     rules.equal(after, { ...version, activeView: node.active }, "made a wrong record of itself");
     if (lostTo !== null && after.epoch <= lostTo)
-      rules.fail(`made a record in epoch ${after.epoch}, though epoch ${lostTo} is taken`);
+      (after.epoch < lostTo ? obligations : rules).fail(
+        `made a record in epoch ${after.epoch}, which peers with its lost epoch ${lostTo} refuse`,
+      );
     if (before === undefined) refreshedUs = node.nowUs;
     else if (!isNewEpoch && matches(before.activeView, after.activeView)) {
       rules.pace(refreshedUs, Math.floor((limits.refreshUs * 9) / 10), "repeated its record");
