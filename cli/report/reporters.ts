@@ -23,6 +23,8 @@ export type Terminal = {
   readonly isVerbose: boolean;
   /** How the reader calls a command of the tool: "list" as "npx seedbed list". */
   readonly command: (words: string) => string;
+  /** It prints a round of `--watch` that new processes have yet to confirm. */
+  readonly isUnconfirmed?: boolean;
   /** The command that replays a repro file. */
   readonly replayCommand: (repro: string | null, scenario: string, seed: string, origin?: Origin) => string;
 };
@@ -49,7 +51,9 @@ const ANNOUNCED_MAX = 20;
 export function makeReporters(names: readonly ReporterName[], terminal: Terminal, timeLimitMs?: number): Reporter[] {
   const beside = names.includes("json") ? { ...terminal, out: terminal.err } : terminal;
   const onSummary: Reporter["onSummary"] = (report, wish) =>
-    beside.out(`${formatSummary(report, terminal.style, wish).join("\n")}\n`);
+    beside.out(
+      `${formatSummary(report, terminal.style, { ...wish, isUnconfirmed: terminal.isUnconfirmed }).join("\n")}\n`,
+    );
   const silent: Reporter = { onEvent: () => {}, onEnd: () => {} };
   const make: { readonly [name in ReporterName]: () => Reporter } = {
     progress: () => ({ ...progressReporter(terminal, timeLimitMs), onSummary }),

@@ -31,6 +31,7 @@ export type SummaryWish = {
   /** How the reader calls a command of the tool: "list" as "npx seedbed list". */
   readonly command: (words: string) => string;
   readonly replayCommand: (repro: string | null, scenario: string, seed: string) => string;
+  readonly isUnconfirmed?: boolean | undefined;
   /** The blocks of the failures (failure-blocks.ts). */
   readonly blocks?: readonly string[];
   /** The properties that held in at least one run. */
@@ -75,7 +76,7 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, wish
     ...gapLines(report, wish).map((line) => style.yellow(line)),
     ...report.scenarios.flatMap((scenario) => unknownLines(scenario, style, replayCommand)),
     ...places,
-    ...verdictLines(report, style),
+    ...verdictLines(report, style, wish.isUnconfirmed),
   ];
 }
 

@@ -37,11 +37,11 @@ export function countsLine(report: CampaignReport): string {
 }
 
 /** Why the runs together tested too little, and then the verdict. */
-export function verdictLines(report: CampaignReport, style: ChalkInstance): string[] {
+export function verdictLines(report: CampaignReport, style: ChalkInstance, isUnconfirmed: boolean = false): string[] {
   const { verdict, determinism, interrupted } = report;
   const vacuous = (report.vacuous ?? []).map(withoutCodes);
   const reasons = vacuous.map((reason) => style.yellow(`unknown: ${reason}`));
-  const head = interrupted === true ? "interrupted: " : "";
+  const head = interrupted === true ? "interrupted: " : isUnconfirmed && verdict === "held" ? "unconfirmed: " : "";
   const counts = [limitText(report) ?? [], countsLine(report)].flat().join("; ");
   if (verdict !== "unknown")
     return [...reasons, `${head}${(verdict === "held" ? style.green : style.red).bold(verdict)}: ${counts}`];

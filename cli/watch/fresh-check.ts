@@ -36,6 +36,9 @@ function compareRounds(warm: RoundEnd, fresh: RoundEnd): Finding {
   if (different !== undefined) return stale(`another result for ${different.label}`);
   if (warm.exitCode !== fresh.exitCode) return stale(`the exit code ${fresh.exitCode} instead of ${warm.exitCode}`);
   if (warm.scenarios.join() !== fresh.scenarios.join()) return stale("other scenarios");
-  const runs = common.length < warm.results.length ? ` in the ${counted(common.length, "run")} that they reached` : "";
-  return { isStale: false, text: `New processes gave the same result${runs}.` };
+  const isSome = common.length > 0;
+  return {
+    isStale: false,
+    text: `${isSome ? counted(common.length, "run") : "The round"} gave the same result in new processes.`,
+  };
 }

@@ -16,6 +16,8 @@ export type Round = {
   readonly type: "round";
   readonly base: string | undefined;
   readonly failures: readonly LastFailure[];
+  /** Its processes have run an earlier round. */
+  readonly isWarm: boolean;
   /** The round only checks an earlier one (fresh-check.ts), and stores its results here. */
   readonly checkFolder?: string;
 };
@@ -54,7 +56,7 @@ export async function serveRounds(args: CampaignArguments): Promise<number> {
     // A check leaves the cores to the next round at once, even while it loads files. Its pools have closed by then.
     if (round.checkFolder !== undefined) process.on("SIGTERM", () => void leave());
     const failures = new LastFailures(round.failures);
-    const outcome = await conduct({ ...args, base: round.base }, failures, stop.signal, round.checkFolder);
+    const outcome = await conduct({ ...args, base: round.base }, failures, stop.signal, round);
     process.send?.({ ...outcome, failures: failures.open, isFit: !hasGrown() } satisfies RoundEnd, () => {});
   }
   return leave();
@@ -70,11 +72,12 @@ async function conduct(
   args: CampaignArguments,
   failures: LastFailures,
   stop: AbortSignal,
-  checkFolder?: string,
+  request: Round,
 ): Promise<Outcome> {
+  const { checkFolder, isWarm } = request;
   const misfit = new AbortController();
   const signal = AbortSignal.any([stop, misfit.signal]);
-  const terminal = silentAfter(signal, makeTerminal(args));
+  const terminal = silentAfter(signal, { ...makeTerminal(args), isUnconfirmed: isWarm });
   const say = (line: string): void => {
     if (terminal.isLive) terminal.status("");
     terminal.err(`${line}\n`);
@@ -97,7 +100,7 @@ async function conduct(
     // An edit may have cut the shrinking short.
     if (!signal.aborted) failures.addShrunk(shrunk);
     // A failure that no longer fits the scenario would leave this round without a verdict.
-    if (misfit.signal.aborted && !stop.aborted) return conduct(args, failures, stop, checkFolder);
+    if (misfit.signal.aborted && !stop.aborted) return conduct(args, failures, stop, request);
     return { exitCode, scenarios: stored?.scenarios.map(({ name }) => name) ?? [], results };
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;

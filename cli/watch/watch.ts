@@ -61,9 +61,9 @@ class Watch {
 
   /** Runs a round, and returns when the next one is due. */
   async round(base: string | undefined): Promise<void> {
-    const { err, status, style, isLive } = this.#terminal;
-    const round: Round = { type: "round", base, failures: this.#failures };
+    const { out, err, status, style, isLive } = this.#terminal;
     const { isWarm } = this.#process;
+    const round: Round = { type: "round", base, failures: this.#failures, isWarm };
     const over = new AbortController();
     const stale = new AbortController();
     let exitCode: number | undefined;
@@ -78,7 +78,8 @@ class Watch {
         const finding = await checkInNewProcesses(round, end, this.#files.list, over.signal);
         if (finding === null) return;
         if (finding.isStale) return stale.abort(finding.text);
-        err(style.dim(`${finding.text}\n`));
+        if (exitCode === EXIT.held) out(`${style.green.bold("held")}: ${finding.text}\n`);
+        else err(style.dim(`${finding.text}\n`));
       }
       err(style.dim("Waiting for an edit. Ctrl-C ends the watch.\n"));
     });

@@ -149,7 +149,7 @@ test.each([
   for (const [i, each] of cases.entries()) {
     const printed = await edit(...each.edit, "\nfailed: ");
     expect(printed, each.about).toContain(`after ${i + 1} edits`);
-    expect(printed.match(/^(?:held|Changed|The result above)/gm), each.about).toEqual(["Changed"]);
+    expect(printed.match(/^(?:unconfirmed|held|Changed|The result above)/gm), each.about).toEqual(["Changed"]);
   }
   await until();
   expect(digests()).toEqual(await freshDigests());
@@ -160,7 +160,7 @@ const REGISTRY = {
     exports.define = (name, value) => (all[name] ??= value);
     exports.defineOnce = (name, value) => { if (name in all) throw new Error("defined twice"); return (all[name] = value); };`,
 };
-const verdictsIn = (printed) => printed.match(/^(?:held|failed|seedbed|The result above is stale)(?=:)/gm);
+const verdictsIn = (printed) => printed.match(/^(?:unconfirmed|held|failed|seedbed|The result above is stale)(?=:)/gm);
 const STALE = "The result above is stale";
 
 test.each([
@@ -174,7 +174,7 @@ test.each([
 ])("a round is repeated if a value survives in %s", async (_, text) => {
   const { until, edit } = watching({ ...REGISTRY, "test.mjs": text(1) }, ["test.mjs", ...FLAGS.with(1, "3")]);
   expect(verdictsIn(await until())).toEqual(["held"]);
-  expect(verdictsIn(await edit("test.mjs", text(0)))).toEqual(["held", STALE, "failed"]);
+  expect(verdictsIn(await edit("test.mjs", text(0)))).toEqual(["unconfirmed", STALE, "failed"]);
   const fixed = await edit("test.mjs", text(1));
   expect(verdictsIn(fixed)).toEqual(["held"]);
   expect(fixed).not.toContain(CHECKING);

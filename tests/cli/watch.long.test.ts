@@ -36,7 +36,7 @@ test("each round tests the present files, and a failure stays until the runs nea
   expect(await edit("counter.ts", "const = ;", CHECKING)).toContain("counter.ts:1:6");
   expect(await edit("counter.ts", `${FAULTY}\n`, CHECKING)).toMatch(/in 3 of 3 runs.*failed: 3 runs, 3 failed/s);
   expect(await edit("counter.ts", CORRECT)).toMatch(
-    /its own run holds.*is gone: its run and 4 runs near it hold.*held: 4 runs.*New processes gave the same result\./s,
+    /its own run holds.*is gone: its run and 4 runs near it hold.*unconfirmed: held: 4 runs.*\nheld: 4 runs gave the same result in new processes\./s,
   );
   expect(descendantsOf(child.pid)[0]).toBe(conductor);
 
