@@ -10,6 +10,7 @@ import { SEEDS_MIN } from "./compare.ts";
 import type { Comparison } from "./comparison.ts";
 import { type CostReport, rowsOverLimit } from "./cost-report.ts";
 import type { Samples } from "./samples.ts";
+import { isGuided } from "../search/strategy.ts";
 
 export type CostRequest = Pick<Comparison, "baseline" | "limit"> & {
   /** A file that gets the scenarios of the campaign's own baseline. */
@@ -39,6 +40,8 @@ export function concludeCosts(ended: Ended, costs: CostReport | undefined, conte
         "--save-baseline wrote nothing, because a cost is above the limit. To accept that, remove --cost-limit.",
       );
     else if (own.scenarios.some(({ seeds }) => seeds.length >= SEEDS_MIN)) save(own, saveTo, onNotice);
+    else if (isGuided(context.flags.strategy))
+      undone.push("--save-baseline wrote nothing, because guided runs are not seeds. Remove --strategy.");
     else undone.push(`--save-baseline wrote nothing, because it needs ${SEEDS_MIN} seeds that pass`);
   }
   const uncompared = costs?.limit === undefined ? [] : costs.scenarios.filter(({ seeds }) => seeds === 0);

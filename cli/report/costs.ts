@@ -76,7 +76,7 @@ function changesText(rows: readonly CostRow[], limit: number | undefined): strin
   const texts = shown.map((row, i) => {
     const subject = row.scenario === shown[i - 1]?.scenario ? "" : `${row.scenario} has `;
     const amount = row.change === "new" ? "new" : `${ratioText(row.ratio)} times the`;
-    return `${subject}${amount} ${costText(row.cost)} (seed ${row.seed})`;
+    return `${subject}${amount} ${costText(row.cost)} (${row.isExempt ? "exempt, " : ""}seed ${row.seed})`;
   });
   return listed(texts, rows);
 }

@@ -28,7 +28,7 @@ export async function runRow(project, row, decide) {
   const plant = (bug) => project.plant(row, { bug, knownBug: row.known ? [...places.known, places.baseline[0]] : [] });
 
   plant([]);
-  await decide(cellsOf(row)[0], async () => expectHeld(project, await first(false)));
+  await decide(cellsOf(row)[0], async () => expectHeld(project, row, await first(false)));
   const own = project.tags("ran").filter((tag) => !Object.values(places).flat().includes(tag));
   const planted = (places[row.bug] ?? own).filter((tag) => !project.tags("known").includes(tag)).slice(-FAILING_RUNS);
 
@@ -49,8 +49,12 @@ export async function runRow(project, row, decide) {
   await decide(row.command, () => COMMANDS[row.command](project, failure, row));
 }
 
-function expectHeld(project, result) {
-  for (const each of [...(result.shards ?? []), result]) expectCode(each, 0);
+function expectHeld(project, row, result) {
+  for (const each of result.shards ?? []) expectCode(each, 0);
+  // A guided search has no seeds for a baseline, and must say so instead of passing.
+  const lacksSeeds = row.strategy === "coverage" && Boolean(row["save-baseline"]);
+  expectCode(result, lacksSeeds ? 2 : 0);
+  if (lacksSeeds) assert.match(result.output, /guided runs are not seeds/);
   const lines = project.linesIn(result.folder);
   assert(lines.length > 0 && project.tags("ran").length > 0, "Nothing ran.");
   for (const { seed, verdict, known } of lines) assert(verdict === "held" || known, `The seed ${seed} is ${verdict}.`);
@@ -63,7 +67,7 @@ function expectHeld(project, result) {
 function expectFixed(project, row, planted, result) {
   // The last failures alone are too few for a baseline, and the campaign says so.
   if (row["last-failed"] && /--save-baseline wrote nothing/.test(result.output)) expectCode(result, 2);
-  else expectHeld(project, result);
+  else expectHeld(project, row, result);
   const repeated = project.tags("ran").filter((tag) => planted.includes(tag));
   assert(repeated.length > 0, "No run that had failed was repeated.");
 }

@@ -80,7 +80,7 @@ export const definition = () => ({
   },
   operations: () => Array(4).fill(write),
   livenessOperations: () => [write],
-  faults: { kinds: ["kill", "pause"] },
+  faults: { kinds: ["kill", "pause"], points: { message: ["write", "write-reply"] } },
   aimsFaults: true,
   acceptedGaps: ["overlap", "reads", "clients"],
   watch,
