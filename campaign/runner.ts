@@ -7,6 +7,7 @@ import { longEvents, onSettings, onSign, progress, type Sign } from "../runtime/
 import { startWatchdog } from "../runtime/long-events.ts";
 import { formatTraceRecord } from "../sim/trace.ts";
 import { followUp } from "./undecided.ts";
+import { followErrors } from "./without-faults.ts";
 import { loadScenario } from "./catalog.ts";
 import { failedOperations } from "./corpus/operations.ts";
 import type { Collector } from "./coverage/collector.ts";
@@ -93,7 +94,9 @@ async function runJob(job: Job): Promise<void> {
       send({ type: "start", id: job.id, runMsMax: scenario.limits?.runMsMax });
       return execute(scenario, near, { ...options, ...own });
     };
-    const outcome = input.workload === undefined || job.isDrawn ? await followUp(scenario, first, executeNear) : first;
+    let outcome = first;
+    if (input.workload === undefined || job.isDrawn)
+      for (const follow of [followErrors, followUp]) outcome = await follow(scenario, outcome, executeNear);
     isSpoiled ||= hasHung(outcome.result);
     const wallMs = Number((process.hrtime.bigint() - start) / 1000n) / 1000;
     const { user, system } = process.cpuUsage(cpu);

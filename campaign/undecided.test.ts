@@ -1,6 +1,6 @@
 /** What a campaign does about a run that its checker cannot decide. */
 import { expect, test } from "vitest";
-import { unknownVerdict, validVerdict } from "../run/checks.ts";
+import { invalidVerdict, unknownVerdict, validVerdict } from "../run/checks.ts";
 import { execute } from "../run/execute.ts";
 import { CALM, totals } from "./hard-histories.fixture.ts";
 import { Aggregate } from "./summary/aggregate.ts";
@@ -20,12 +20,14 @@ test("a violation that a long history hides is proved with fewer calls, and repl
   expect((await execute(scenario, last.result.input)).result.digest).toBe(last.result.digest);
 });
 
-/** Its search gives up on histories of more than this many entries. */
-const givingUp = (entriesMax) => ({
+const hasUnanswered = (history) => history.filter(({ type }) => type === "info").length > 5;
+
+/** Its search gives up on histories of more than this many entries, if it finds them hard. */
+const givingUp = (entriesMax, isHard = hasUnanswered) => ({
   name: "hard",
   check: ({ history }) => {
     const unknown = unknownVerdict("hard", 1, "out of steps\nget() is unexplained\nadvice");
-    return history.length > entriesMax
+    return history.length > entriesMax && isHard(history)
       ? { ...unknown, progress: { ...unknown.progress, steps: 1 } }
       : validVerdict("hard", 1);
   },
@@ -39,15 +41,30 @@ function reportOf(undecided, held, heldRuns) {
   return aggregate.scenarios()[0];
 }
 
-test("with the edition, one undecided run in 50 is a remark once 20 runs near it have held", async () => {
+test("with the edition, one undecided run in ten is a remark once small and large runs near it have held", async () => {
   const hard = (entriesMax, fields) => totals({ model: undefined, checks: [givingUp(entriesMax)], ...fields });
   const { last: held } = await followed(hard(Infinity), { runSize: 7 });
   const { last: searched } = await followed(hard(200), { runSize: 40 });
   expect(searched.result.verdict).toBe("unknown");
-  const { unknown, untested } = reportOf(searched, held, 49);
+  const { unknown, untested } = reportOf(searched, held, 9);
   expect(unknown).toBe(0);
   expect(Object.keys(untested.reasons)).toEqual(['hard: out of steps get() is unexplained (seed "undecided")']);
-  expect(reportOf(searched, held, 48).unknown).toBe(1);
-  for (const scenario of [hard(0), hard(200, { edition: undefined })])
+  expect(reportOf(searched, held, 8).unknown).toBe(1);
+  for (const scenario of [
+    hard(0, { checks: [givingUp(0, () => true)] }),
+    hard(0, { checks: [givingUp(200, () => true)] }),
+    hard(200, { edition: undefined }),
+  ])
     expect(reportOf((await followed(scenario, { runSize: 40 })).last, held, 49).unknown).toBe(1);
+});
+
+test("a violation that needs many calls is proved without the unanswered ones", async () => {
+  const check = (given) =>
+    given.history.length > 250 && !hasUnanswered(given.history)
+      ? invalidVerdict("hard", 1, ["wrong"])
+      : givingUp(200).check(given);
+  const { first, last } = await followed(totals({ model: undefined, checks: [{ name: "hard", check }] }), {
+    runSize: 60,
+  });
+  expect([first.result.verdict, last.result.verdict]).toEqual(["unknown", "failed"]);
 });

@@ -1,11 +1,12 @@
 /**
  * Follows up a run whose history the checker could not decide. The search for an order is exponential in the calls, so
- * runs with the same faults and few of the calls are decided at once. One that fails takes the place of the seed.
+ * runs with the same faults and few of the calls are decided at once. So are those that keep all answered calls and drop
+ * the others, which can show a bug that needs many calls. One that fails takes the place of the seed.
  *
  * It happens in the runner, as part of the seed's job. So a seed still has one result, which depends on nothing else.
  */
 import type { Unknown } from "../checkers/verdict.ts";
-import type { RunInput, RunOutcome } from "../run/result.ts";
+import type { RunInput, RunOutcome, RunResult } from "../run/result.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { Random } from "../sim/random.ts";
@@ -17,10 +18,12 @@ const NEAR_RUNS = { decided: 20, max: 30 };
 const CALLS_KEPT = [40, 20, 80, 10];
 /** These first ones keep the schedule too, as far as the missing calls allow. */
 const SAME_SCHEDULE = CALLS_KEPT.length;
+/** Without some calls, others may go unanswered, so those are dropped in turn. */
+const DROPS_MAX = 3;
 /** A run that is as hard as the original must not cost as much. */
 const STEPS_SHARE = 0.1;
 
-type Execute = (input: RunInput, options: RunOptions) => Promise<RunOutcome>;
+export type Execute = (input: RunInput, options: RunOptions) => Promise<RunOutcome>;
 
 /** Returns the outcome to record for the seed. */
 export async function followUp({ floors }: Scenario, outcome: RunOutcome, execute: Execute): Promise<RunOutcome> {
@@ -38,11 +41,42 @@ export async function followUp({ floors }: Scenario, outcome: RunOutcome, execut
     // A replay has the whole budget, and must show the same evidence.
     if (near.result.verdict === "failed") return execute(near.result.input, {});
   }
-  const searched = `\n${decided} runs near it, with fewer calls, were decided and held.`;
+  const large = await withAnsweredCalls(undecided, (input) => execute(input, { soleProperty: name! }));
+  if (large?.verdict === "failed") return execute(large.input, {});
+  const searched = `\n${decided} runs near it, with fewer calls, were decided and held${large ? ", as did one with all answered calls" : ""}.`;
   const properties = result.properties.map((it) => (it.name === name ? { ...it, reason: it.reason + searched } : it));
-  const isAllowed = floors?.allowsUndecided === true && decided >= NEAR_RUNS.decided;
+  const isAllowed = floors?.allowsUndecided === true && decided >= NEAR_RUNS.decided && large !== null;
   const tested = isAllowed && result.tested && { tested: { ...result.tested, searchedRuns: 1 } };
   return { ...outcome, result: { ...result, properties, ...tested } };
+}
+
+/** The result of the run without its unanswered calls, or null if that is undecided too. */
+async function withAnsweredCalls(
+  undecided: Failing,
+  execute: (input: RunInput) => Promise<RunOutcome>,
+): Promise<RunResult | null> {
+  let last: Failing | null = undecided;
+  for (let i = 0; i < DROPS_MAX && last !== null; i++) {
+    const called = calledIn(last);
+    const answered = answeredInvocations(last.details.history);
+    const kept = called.filter(({ entry }) => answered.has(entry));
+    if (kept.length === called.length) return null;
+    const outcome = await execute({ ...last.input, workload: workloadOf(called, kept) });
+    if (outcome.result.verdict !== "unknown") return outcome.result;
+    last = failingOf({ ...outcome, trace: [] });
+  }
+  return null;
+}
+
+/** The positions in the history of the invocations that have succeeded or certainly failed. */
+function answeredInvocations(history: RunOutcome["history"]): Set<number | undefined> {
+  const open = new Map<number, number>();
+  const answered = new Set<number | undefined>();
+  for (const [entry, { type, process }] of history.entries()) {
+    if (type === "invoke") open.set(process, entry);
+    else if (type !== "info") answered.add(open.get(process));
+  }
+  return answered;
 }
 
 /** The calls just before the unexplained one has returned, or without one, before any call. */

@@ -22,6 +22,7 @@ import { Run } from "./run.ts";
 import type { Scenario } from "./scenario.ts";
 import { batchedThenExact } from "./specification/batching.ts";
 import { demandSpecification, hasOwnSpecification } from "./specification/specification-files.ts";
+import { confirmingAtEvenPace } from "./stuck/even-pace.ts";
 import { watchForHangs } from "./stuck/hangs.ts";
 import { ignoreLoopsSeenWithoutFaults, type Simulated } from "./stuck/usual-loops.ts";
 import { outcomeWithout, takeOutcome } from "./verdict/outcome.ts";
@@ -50,7 +51,10 @@ export async function execute(scenario: Scenario, input: RunInput, options: RunO
   try {
     // This is one call of `simulate`, unless a violation of the specification, a loop or a hang has to be confirmed.
     return await batchedThenExact(scenario, options, (mayBatch) =>
-      ignoreLoopsSeenWithoutFaults(ignoringUsualWaits(simulate), scenario, input, { ...options, mayBatch }),
+      ignoreLoopsSeenWithoutFaults(confirmingAtEvenPace(ignoringUsualWaits(simulate)), scenario, input, {
+        ...options,
+        mayBatch,
+      }),
     );
   } finally {
     removeGuards();

@@ -5,6 +5,7 @@ import { behavioursOf } from "../sim/behaviours.ts";
 import { assertInvariant } from "../sim/invariant.ts";
 import { callsReturn } from "./calls/accounting.ts";
 import { writesAnswer } from "./calls/last-writes.ts";
+import { mayBeLost } from "./calls/lost-calls.ts";
 import { validVerdict, violatedVerdict } from "./checks.ts";
 import { remainingOperations, shortfallsOf } from "./clients/catch-up.ts";
 import { type Bound, completeAll, FINAL_US_MAX } from "./clients/completion.ts";
@@ -14,6 +15,7 @@ import { chooseOutsiders, runReplacingRefusers, withoutOutsiders } from "./outsi
 import { chaosEndUs, scriptUs, WORKLOAD_START_US } from "./timeline.ts";
 import type { Run } from "./run.ts";
 import type { Eventually, PlannedOperation } from "./scenario.ts";
+import { checkHistoryNow } from "./verdict/outcome.ts";
 
 /** How often conditions are polled after healing. */
 const POLL_US = 50_000;
@@ -21,6 +23,8 @@ const POLL_US = 50_000;
 const CATCH_UP_STEP_US = 20_000;
 /** How long a scenario without liveness operations goes on after healing. */
 const SETTLE_US = 1_000_000;
+/** TCP waits at most 120 s between two retransmissions. */
+const RETRANSMISSION_US_MAX = 130_000_000;
 
 export async function goThroughPhases(run: Run): Promise<void> {
   // The hosts boot.
@@ -30,16 +34,24 @@ export async function goThroughPhases(run: Run): Promise<void> {
   const scripted = run.workload.fates.map(({ operation }) => operation);
   const remaining = await chaos(run);
   if (run.goesOn) await heal(run);
+  if (run.goesOn) await openCalls(run);
+  const silenceStartUs = run.control.nowUs;
   if (run.goesOn) await silence(run);
+  const silentUs = run.control.nowUs - silenceStartUs;
+  if (run.goesOn) await rest(run);
   const silenceEndUs = run.control.nowUs;
-  if (run.goesOn) await liveness(run);
+  if (run.goesOn) await liveness(run, silentUs);
   if (run.goesOn) await awaitConditions(run, run.watch.eventually ?? [], silenceEndUs);
   if (!run.goesOn) return;
   const reads = withKeysOf(scripted, run.scenario.finalOperations?.(run.context) ?? []);
-  await catchUp(run, remaining, reads);
+  await catchUp(
+    run,
+    remaining,
+    reads.filter(({ f }) => !mayWait(run, f)),
+  );
   await finalReads(run, reads);
-  for (const conditionOf of [callsReturn, writesAnswer])
-    if (run.goesOn) await awaitConditions(run, [conditionOf(run)], run.control.nowUs);
+  if (run.goesOn) await awaitConditions(run, [callsReturn(run, "last")], run.control.nowUs);
+  if (run.goesOn) await awaitConditions(run, [writesAnswer(run, () => checkHistoryNow(run))], run.control.nowUs);
   if (run.goesOn) await run.stuck.wait();
   if (!run.goesOn || !run.scenario.checksLeaks) return;
   const bounds = resourceBounds(run.scenario, run.context);
@@ -77,6 +89,12 @@ function withKeysOf(scripted: readonly PlannedOperation[], reads: readonly Plann
   return [...reads, ...[...keys].flatMap((key) => ofOneKey.map((read) => ({ ...read, key })))];
 }
 
+/** Whether a final read need not complete. A composition puts the name of a part before that of its function. */
+function mayWait({ calls, context }: Run, f: string): boolean {
+  const name = f.split("/").at(-1)!;
+  return behavioursOf(context.settings).excusesByFacts && calls.boots.some(({ rules }) => rules.mayWait.includes(name));
+}
+
 /** All faults end, and hosts that are down boot again. */
 async function heal(run: Run): Promise<void> {
   const endFaults = async (): Promise<void> => {
@@ -92,19 +110,49 @@ async function heal(run: Run): Promise<void> {
   run.faultsEndUs = run.control.nowUs;
 }
 
-/** Outstanding operations end, no new ones begin, and the `silently` conditions must come true. */
+/** From edition "0.9" on, the open calls must end by themselves. A new call could repair what has stranded them. */
+async function openCalls(run: Run): Promise<void> {
+  const { calls, control } = run;
+  if (!calls.needsFacts) return;
+  await endOperations(run);
+  // The back-off of TCP is not the system's, so the deadline begins after it.
+  const endUs = control.nowUs + RETRANSMISSION_US_MAX;
+  const condition = callsReturn(run, "healed");
+  while (run.goesOn && condition.pending() !== null && control.network.isRetransmitting && control.nowUs < endUs)
+    await run.runUntil(control.nowUs + POLL_US);
+  await awaitConditions(run, [condition], control.nowUs, "faults or new operations");
+}
+
+/** Without new operations, the `silently` conditions must come true. */
 async function silence(run: Run): Promise<void> {
-  const { control, workload, watch, limits } = run;
-  const conditions = watch.silently ?? [];
+  const conditions = run.watch.silently ?? [];
   if (conditions.length === 0) return;
+  await endOperations(run);
+  await awaitConditions(run, conditions, run.control.nowUs, "faults or new operations");
+}
+
+/** Outstanding operations end, and no new ones begin. */
+async function endOperations(run: Run): Promise<void> {
+  const { control, workload, limits } = run;
   const endUs = control.nowUs + limits.livenessUsMax;
   workload.assign([], { mustSucceed: false });
   while (run.goesOn && !workload.isIdle && control.nowUs < endUs) await run.runUntil(control.nowUs + POLL_US);
+}
+
+/** If nothing is left to wait for, the participants must be at rest before the next operation too. */
+async function rest(run: Run): Promise<void> {
+  const { calls, control } = run;
+  if (calls.atRest.length === 0 || calls.open().length > 0) return;
+  // Only new traffic may reveal a dead connection.
+  const conditions = calls.atRest.map((each) => ({
+    ...each,
+    pending: () => (mayBeLost(control, Infinity) ? null : each.pending()),
+  }));
   await awaitConditions(run, conditions, control.nowUs, "faults or new operations");
 }
 
 /** Every client must complete its liveness operations before a deadline. */
-async function liveness(run: Run): Promise<void> {
+async function liveness(run: Run, silentUs: number): Promise<void> {
   const { scenario, context, control, workload, limits } = run;
   const operations = context.clients.flatMap((_, process) => scenario.livenessOperations?.(process, context) ?? []);
   if (operations.length === 0) {
@@ -113,10 +161,10 @@ async function liveness(run: Run): Promise<void> {
     return;
   }
   // The silence shortens the deadline, by at most two thirds.
-  const silentUs = control.nowUs - run.faultsEndUs!; // healing has set it
   const withinUs = Math.max(limits.livenessUsMax - silentUs, Math.ceil(limits.livenessUsMax / 3));
+  const startUs = control.nowUs;
   await complete(run, operations, { name: "liveness", withinUs, silentUs });
-  if (run.liveness?.kind !== "invalid") run.recoveryUs.set("liveness", control.nowUs - run.faultsEndUs! - silentUs);
+  if (run.liveness?.kind !== "invalid") run.recoveryUs.set("liveness", control.nowUs - startUs);
 }
 
 /** The conditions must all be true at one time. Their deadlines count from `startUs`. */

@@ -232,6 +232,8 @@ export type RunOutcome = {
   readonly nodes?: readonly NodeState[];
   /** Of the input before the run added to it, as a script does. The costs of runs with the same one are comparable. */
   readonly inputHash?: number;
+  /** A call threw an error that may not need the faults before it. A campaign then repeats the run without them. */
+  readonly hasDoubtfulErrors?: true;
 };
 
 /** Exported as `RunResult`: the result of a run, or one that a program builds. */

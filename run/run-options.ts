@@ -41,6 +41,8 @@ export type RunOptions = {
   readonly untilUs?: number;
   /** Overrides options of the scenario's disks, to see whether a failure depends on them. */
   readonly disk?: HostDiskOptions;
+  /** Begins an operation only when no client has one open, unless it has `isConcurrent`. For control runs. */
+  readonly isSerial?: boolean;
   /** The function of an endless loop that another run has shown. An event in it is stopped early. For shrinking. */
   readonly knownLoop?: string;
   readonly yieldPolicy?: YieldPolicy;
@@ -52,6 +54,8 @@ export type SimulationOptions = RunOptions & {
   readonly mayBatch?: boolean;
   /** See stuck/usual-loops.ts. */
   readonly usualLoops?: readonly string[];
+  /** See stuck/even-pace.ts. */
+  readonly hasEvenPace?: boolean;
   /** See calls/usual-waits.ts. */
   readonly usualWaits?: readonly string[];
 };

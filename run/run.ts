@@ -15,6 +15,7 @@ import { CallLog } from "./calls/call-log.ts";
 import { CallOrder } from "./clients/call-order.ts";
 import { simulatedClients } from "./clients/client-stage.ts";
 import { FINAL_US_MAX } from "./clients/completion.ts";
+import { oneAtATime } from "./clients/one-at-a-time.ts";
 import { Workload } from "./clients/workload.ts";
 import { checkCodecs } from "./codecs.ts";
 import type { Traffic } from "./costs/traffic.ts";
@@ -36,6 +37,7 @@ import type { RunError } from "./verdict/run-error.ts";
 import { watchUndecided } from "./verdict/undecided.ts";
 import type { FaultWindow } from "./result.ts";
 import { followUnplanned } from "./unplanned-faults.ts";
+import type { Checked } from "./verdict/check-history.ts";
 
 export const LIMITS: Limits = {
   eventsMax: 4_000_000,
@@ -102,6 +104,8 @@ export class Run {
   /** The nodes that healing has left down. */
   keptDown: Omit<FaultWindow, "endUs"> | null = null;
   hasReadFinally = false;
+  /** Only if the history was checked before the end of the run. */
+  checked: Checked | undefined;
 
   // Why the run ends before its last phase.
   error: RunError | null = null;
@@ -146,7 +150,7 @@ export class Run {
     world.hasCommandPoints = input.plan.faults.some(({ when }) => when?.on === "command");
     world.hasCodePoints = input.plan.faults.some(({ when }) => when?.on === "code");
     const behaviours = behavioursOf(context.settings);
-    Object.assign(world, carrying(behaviours));
+    Object.assign(world, carrying(options.hasEvenPace ? { ...behaviours, hastensImmediates: false } : behaviours));
     world.followsLinux = behaviours.followsLinux;
     if (!behaviours.followsRedis) world.redisSeed = null;
     world.spreadsStalls = behaviours.spreadsStalls;
@@ -161,7 +165,8 @@ export class Run {
     world.follower = this.order;
     world.properties.agreement.onFirst = this.order?.agreed ?? null;
     const stage = { ...simulatedClients(control, this.order), retryUsMin: () => this.stuck.retryUsMin() };
-    this.workload = new Workload(stage, context.clients);
+    const isBusy = (): boolean => this.workload.waiting(true).length > 0;
+    this.workload = new Workload(options.isSerial ? oneAtATime(stage, isBusy) : stage, context.clients);
     this.calls = new CallLog(this);
     this.#addHosts();
 

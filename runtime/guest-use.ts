@@ -4,4 +4,6 @@ export const guestUse = {
   isLoaded: false,
   /** In all runs of this process. */
   boots: 0,
+  /** The turns of event loops that were hastened (guards/immediate-chain.ts), in all runs of this process. */
+  hastenedTurns: 0,
 };

@@ -139,6 +139,14 @@ const CORRECTIONS = {
       hasSimilarNames: "The balancer's odd entries include agents whose names resemble that of a node.",
       checksExchanges: "Both streams of an exchange that no fault or limit has touched must pass the proxy whole.",
       // Workloads.
+      checksBeforeLastWrites: "The checks of a history do not see the effects of the writes after the final reads.",
+      confirmsHastenedRuns: "A run that hastened a chain of immediates and did not hold is repeated at an even pace.",
+      ignoresForwardedState: "Without an edition, a `state(...args)` that yields nothing on any host is not compared.",
+      excusesByFacts: "A prompt error is a response, each function has its own start, and `mayWait` covers all phases.",
+      countsEarlyErrors: "With an edition, an error before the first fault fails a run.",
+      killsDuringJobs: "Some runs of `queue` kill workers in the middle of a job.",
+      shortensOvertime: "The overtime ends early if a participant's start keeps throwing.",
+      hasEdition09: 'The edition "0.9" has its own checks and draws. Otherwise it runs as "0.8" does.',
     },
   },
 } as const;
@@ -149,6 +157,7 @@ const CORRECTIONS = {
  */
 export const EDITIONS = {
   "0.8": { stress: true, hasProductionLimits: true },
+  "0.9": { stress: true, hasProductionLimits: true },
 } as const;
 
 type Corrections = typeof CORRECTIONS;

@@ -27,6 +27,8 @@ export type Offer = {
   readonly actionsAre?: "presumed" | "foreign";
   /** The test has not declared that `state` is meant for Seedbed. */
   readonly isStatePresumed?: true;
+  /** Its `state` passes on any arguments, as the client of an API does, so it may need some. */
+  readonly isStateForwarded?: true;
   /** In a composition, the prefix of the program's part, such as "store/". */
   readonly [PART_PREFIX]?: string;
 };

@@ -171,7 +171,8 @@ export class SimulatedHost {
     const fault = clock.driftFaultOf(nowUs, delayUs, trueDelayUs);
     if (fault !== null) world.effect(fault);
     const timeUs = nowUs + trueDelayUs;
-    const pending = this.#timers.add(timeUs, clock.monotonicUs(nowUs) + delayUs, delayUs, world.bindContext(callback));
+    const bound = world.bindContext(world.watchTimer?.(delayUs, callback) ?? callback);
+    const pending = this.#timers.add(timeUs, clock.monotonicUs(nowUs) + delayUs, delayUs, bound);
     const owner = this.incarnation;
     const isSync = options?.sync === true;
     pending.eventId = world.at(timeUs, { owner, kind: TIMER, a: pending, b: this.#timers, isSync, tieKey: 0 });

@@ -146,6 +146,8 @@ export class World implements Kernel {
   onPoint: PointListener | null = null;
   /** Set by the owner of the run: called when a program sets a timer. A guest's timers share one timer of its host. */
   onTimer: ((host: string, delayUs: number, isGuest: boolean) => void) | null = null;
+  /** May wrap the callback of each new timer, to see when it fires. It must not change the simulation. */
+  watchTimer: (<T>(delayUs: number, callback: () => T) => () => T) | null = null;
   /** Set by the owner of the run: learns which event schedules which. It must not touch the simulation. */
   follower: {
     journaled(step: unknown): void;

@@ -22,7 +22,7 @@ import {
   TIMEOUT_US,
   WITHIN_US,
 } from "./definition.ts";
-import { unselected, withEdition, withFirstRuns } from "./edition.ts";
+import { hasEdition09, unselected, withEdition, withFirstRuns } from "./edition.ts";
 import { faultsOf, isRedis, type Kills, providedHosts, testsOnlyClients } from "./faults.ts";
 import { allowingBacklog, type Loaded, loadSettings, runSizes, sizeSetting } from "./load.ts";
 import { type Logged, loggerOf } from "./logged-calls.ts";
@@ -32,6 +32,10 @@ import { register } from "./polling.ts";
 import { loaderOf, serverOf } from "./programs.ts";
 import { statesConverge, unreplicated } from "./replication.ts";
 import { callsMaxOf, type Step, type Stressed, stressed, stressParts, stressSettings } from "./stress.ts";
+import { withVariedLengths } from "./lengths.ts";
+import { callLogOf } from "../run/calls/call-log.ts";
+import { workloadTopics } from "../run/verdict/tested.ts";
+import { reordersByDefault } from "../runtime/file-order.ts";
 
 /** As on Linux. With a shorter limit, a partition would leave connections half open that are not so in production. */
 const USER_TIMEOUT_US = 924_600_000;
@@ -70,6 +74,8 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
   const usesState = "state?" in parts.signatures || ("state" in parts.signatures && definition.hasState !== true);
   const viewed = (host: Host, isParticipant: boolean): Host => {
     const { ignoresForeignState } = behavioursOn(host);
+    if (!providedHosts(definition).includes(host.name))
+      reordersByDefault.set(host.boot, hasEdition09(definition, behavioursOn(host)));
     return withView(host, viewOf(definition, parts, { isParticipant, ignoresForeignState }));
   };
   const isCluster = !hasServers(definition);
@@ -104,6 +110,11 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
     const load = { peers, renew: parts.renew, callsMax: callsMaxOf(parts, context) };
     return { ...own, load };
   };
+  const operations: Scenario["operations"] = (random, context) => {
+    const planned = parts.scenario.operations(random, context);
+    const isVaried = hasEdition09(definition, behavioursOf(context.settings));
+    return isVaried ? withVariedLengths(random.fork("lengths"), planned) : planned;
+  };
   return scenario({
     name: parts.workload.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`),
     ...(named && { nodeNames: named.map(([name]) => name) }),
@@ -135,16 +146,25 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
     },
     watch: (control, context, options) => {
       const replicas = claim === true ? context.nodes : claim || undefined;
+      const foreignTopics = control.world.observedTopics();
       const watch = { ...parts.scenario.watch?.(control, context, options), replicas };
+      for (const topic of control.world.observedTopics()) if (!foreignTopics.includes(topic)) workloadTopics.add(topic);
       const [{ silently = [] }, stage] = [watch, { control, context, definition: untyped }];
       const eventually = [
         ...(watch.eventually ?? []),
         ...statesConverge(stage, usesState, logger.ofHost.bind(null, control, context)),
       ];
+      const log = callLogOf(control);
+      if (log !== undefined && hasEdition09(definition, behavioursOf(context.settings))) {
+        log.activity.watchTimers();
+        const early = atRest(stage, []);
+        const isWaiting = (): boolean => log.all.some(({ f, end }) => !end && definition.mayWait?.includes(f));
+        log.atRest.push(...allowingBacklog(context, [{ ...early, applies: () => early.applies!() && !isWaiting() }]));
+      }
       const all = [...eventually, atRest(stage, eventually)];
       return { ...watch, silently: allowingBacklog(context, silently), eventually: allowingBacklog(context, all) };
     },
-    ...(stress && { operations: stressed(parts.scenario.operations, parts) }),
+    operations: stress ? stressed(operations, parts) : operations,
     leftOut: [
       ...unreplicated(untyped, parts.writes.length > 0 && !(usesState && isCluster), "state?" in parts.signatures),
       ...unselected(untyped, stressParts(parts, [server, ...Object.values(servers)].some(keepsData))),

@@ -5,6 +5,7 @@ import { resolveInput } from "../run/resolve.ts";
 import { scenario } from "../run/scenario.ts";
 import { keepingData, redisServer } from "../runtime/guests/emulators.ts";
 import { queue, replicas } from "./index.ts";
+import { NO_JOB_KILL } from "./job-kills.ts";
 
 const [encode, decode] = [(text) => new TextEncoder().encode(`${text}\n`), (bytes) => new TextDecoder().decode(bytes)];
 
@@ -205,13 +206,15 @@ test("a job hangs only if the queue claims to survive that, and the summary name
       await run(jobs({}, options), { seed: "1", settings: settings && { ...settings, hasTwoNames: true } })
     ).happened.leftOut.join();
   expect(await leftOut({})).toMatch(
-    /concurrent calls.*edition: "0.8".*hasSilentConnections: true.*hasHangingJobs: true/,
+    /concurrent calls.*edition: "0.9".*hasSilentConnections: true.*hasHangingJobs: true/,
   );
-  const all = { edition: "0.8", hasSilentConnections: true, names: ["a", "b"], ...hanging };
+  const all = { edition: "0.9", hasSilentConnections: true, names: ["a", "b"], ...hanging };
   const calm = { hasFaults: false, hasBursts: false };
-  expect(await leftOut(all, calm)).toBe("concurrent calls (more seeds, or --set hasBursts=true)");
-  expect(await leftOut({ ...all, stress: false }, { hasFaults: false })).toBe("concurrent calls (stress: true)");
-  expect(await leftOut(all, { ...calm, hasBursts: true })).toBe("");
+  expect(await leftOut(all, calm)).toBe(`concurrent calls (more seeds, or --set hasBursts=true),${NO_JOB_KILL.what}`);
+  expect(await leftOut({ ...all, stress: false }, { hasFaults: false })).toBe(
+    `concurrent calls (stress: true),${NO_JOB_KILL.what}`,
+  );
+  expect(await leftOut(all, { ...calm, hasBursts: true })).toBe(NO_JOB_KILL.what);
   const plan = { format: 1, faults: [{ kind: "kill", hosts: ["c1"], atUs: 1_000_000, forUs: 1_000 }] };
   const killed = await run(jobs({}, all), { seed: "1", plan, settings: { hasTwoNames: false } });
   expect(killed.happened.leftOut).toContain("errors and hangs without faults (more seeds, or --set hasFaults=false)");

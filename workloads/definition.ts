@@ -91,17 +91,18 @@ export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[numbe
   /**
    * Selects the defaults that this release recommends. Set it in every new test. With "0.8", `stress` and
    * `hasProductionLimits` default to true, a call that throws or never returns fails a run without faults, and most
-   * runs are small.
+   * runs are small. "0.9" also requires calls to end and writes to work again after faults, reorders file calls, and
+   * varies the length of values.
    */
-  readonly edition?: "0.8";
+  readonly edition?: "0.8" | "0.9";
   /**
    * About how many calls each participant makes in every run. The chaos phase is scaled alike, and no run draws a load
    * or a bulk. Default: the workload's usual number, and with an `edition` also fewer.
    */
   readonly calls?: number;
   /**
-   * The errors that are correct even without a fault. Each entry is searched for in an error's name, message, code and
-   * causes, and in a text such as "take() threw Error: empty".
+   * The errors that are correct even without a fault. Each entry is searched for in an error's name, class, message,
+   * code and causes, and in a text such as "take() threw Error: empty".
    */
   readonly expectedErrors?: readonly (string | RegExp)[];
   /** The functions that may wait forever, such as one that takes from an empty queue. */

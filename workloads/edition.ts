@@ -1,7 +1,7 @@
 /** What `edition` changes in a workload. sim/behaviours.ts has the defaults of each edition. */
 import { CALLS_SUCCEED } from "../run/calls/accounting.ts";
 import { COMMON_SETTINGS, type Setting, type SettingsSpec, type SettingValue } from "../run/settings.ts";
-import { EDITIONS } from "../sim/behaviours.ts";
+import { type Behaviours, EDITIONS } from "../sim/behaviours.ts";
 import type { Definition } from "./definition.ts";
 import type { RunSizes } from "./load.ts";
 import type { LeftOut } from "./stress.ts";
@@ -10,7 +10,7 @@ type FirstRuns = { readonly [setting: string]: { readonly [run: number]: Setting
 
 /**
  * A campaign begins with small runs, whose failures come soon and are easy to read. Only a run without faults can blame
- * a call for an error or a hang, and a short campaign would often draw none. So four of its first 20 runs have no
+ * each call for its error or hang, and a short campaign would often draw none. So four of its first 20 runs have no
  * faults, each with another kind of concurrency. The first has no bursts, which would excuse a timeout.
  */
 const firstRuns = ({ small, medium, full }: RunSizes): FirstRuns => ({
@@ -29,6 +29,11 @@ export function withEdition<T extends Pick<Definition<never>, "edition">>(defini
   if (definition.edition === undefined) return definition;
   const given = Object.entries(definition).filter(([, value]) => value !== undefined);
   return { ...definition, ...EDITIONS[definition.edition], ...Object.fromEntries(given) };
+}
+
+/** Whether a run has what "0.9" adds. A repro of 0.8.0 keeps its run when its test moves to that edition. */
+export function hasEdition09({ edition }: Pick<Definition<never>, "edition">, behaviours: Behaviours): boolean {
+  return edition === "0.9" && behaviours.hasEdition09;
 }
 
 /** The workload's settings, with the edition's values for the first runs of a campaign. */
@@ -56,7 +61,7 @@ export function unselected({ edition, stress }: Definition<never>, ofStress: Lef
   return [
     ...drawn,
     ...listed(stress === false ? unstressed : [], "stress: true"),
-    ...listed(edition === undefined ? [...(stress === undefined ? unstressed : []), calm] : [], 'edition: "0.8"'),
+    ...listed(edition === undefined ? [...(stress === undefined ? unstressed : []), calm] : [], 'edition: "0.9"'),
     ...(edition === undefined
       ? []
       : [{ what: `${calm} (more seeds, or --set hasFaults=false)`, unless: CALLS_SUCCEED }]),

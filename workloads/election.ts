@@ -15,6 +15,8 @@ import {
 import { type Participant, toJson } from "./participant.ts";
 import { type Poll, type Problem, polled } from "./polling.ts";
 import type { Token } from "./lock.ts";
+import { behavioursOn } from "../sim/behaviours.ts";
+import { hasEdition09 } from "./edition.ts";
 
 export type ElectionFunctions = {
   /** Whether this participant believes that it leads. It is polled. */
@@ -51,7 +53,8 @@ export function election(definition: ElectionDefinition): Scenario {
       optionalMonitors: ["fencing-tokens"],
       watch: (control, context, options) => {
         const watch = watchHolders(control, context, { ...definition, ...options, permits: 1, name: "one-leader" });
-        const poll = { name: "leader-elected", ask: opinionOf, problemWith };
+        const ask = opinionOf.bind(null, hasEdition09(definition, behavioursOn(control.world)));
+        const poll = { name: "leader-elected", ask, problemWith };
         return { ...watch, silently: [polled({ control, context, definition }, poll)] };
       },
       sentences: () => HOLDER_SENTENCES,
@@ -64,10 +67,12 @@ const isLeader: Poll<ElectionFunctions>["ask"] = (participant) => participant.re
 /** `leader` is absent for a participant without that function. */
 type Opinion = { readonly leads: boolean; readonly leader?: PlainJson };
 
-const opinionOf: Poll<ElectionFunctions>["ask"] = (participant) =>
+const opinionOf = (needsToken: boolean, participant: Participant<ElectionFunctions>): ReturnType<typeof isLeader> =>
   participant.read(async (functions) => {
     const leads: unknown = await functions.isLeader();
     if (leads === "refused") return leads;
+    // A leader whose token keeps throwing cannot act as one.
+    if (leads && needsToken) functions.token?.();
     return {
       leads: Boolean(leads),
       ...(typeof functions.leader === "function" && { leader: toJson(await functions.leader()) }),

@@ -1,6 +1,6 @@
 /** Enters each call of a participant's functions in the run's log, and decides which errors the test expects. */
 import { isThenable, suggestion } from "../nemesis/issue.ts";
-import { type Boot, type CallLog, callLogOf, type LoggedCall } from "../run/calls/call-log.ts";
+import { type Boot, type CallLog, type CallRules, callLogOf, type LoggedCall } from "../run/calls/call-log.ts";
 import { callsOf } from "../run/place.ts";
 import type { ScenarioContext } from "../run/scenario.ts";
 import { isMistake } from "../run/verdict/text-kinds.ts";
@@ -10,14 +10,16 @@ import type { Host } from "../sim/host.ts";
 import { type Definition, TIMEOUT_US } from "./definition.ts";
 import { type Contract, describe } from "./participant.ts";
 import type { Step } from "./stress.ts";
+import { behavioursOf } from "../sim/behaviours.ts";
+import { hasEdition09 } from "./edition.ts";
 
 export type Logged = {
   /** For each function that writes, an operation that calls it after the final reads. `id` is unique among these. */
   readonly lastWrites: { readonly [name: string]: (id: number) => Step };
   /** The functions that need not return, and for which the workload says what an error means. */
   readonly waiting?: readonly string[];
-  /** The errors that are part of the workload, as aborts are for transactions. */
-  readonly usualErrors?: readonly RegExp[];
+  /** Further words for a conflict, in a workload of which aborts are a part. */
+  readonly conflicts?: readonly RegExp[];
 };
 
 type Named = Pick<Contract<never>, "workload" | "signatures">;
@@ -35,13 +37,19 @@ type Policy = {
   readonly names: readonly string[];
   readonly exempt: readonly string[];
   readonly expectedErrors: readonly (string | RegExp)[];
-  readonly usualErrors: readonly RegExp[];
+  readonly conflicts: readonly RegExp[];
+  /** Whether one participant makes several calls at once. */
+  readonly isCrowded: boolean;
+  readonly excusesByFacts: boolean;
 };
 
-/** Programs and their libraries have no common code for these errors, so their words decide. */
-const TIMEOUT = /time[d -]*out|deadline.exceeded|\bin time\b|\bwithin \d/i;
+/** Programs and their libraries have no common code for these errors, so their words say which excuse they claim. */
+export const TIMEOUT: RegExp = /time[d -]*out|deadline.exceeded|\bin time\b|\bwithin \d/i;
 const ABORTED_TRANSACTION =
   /\b(40001|40P01)\b|could not serialize|serialization (failure|error)|deadlock.(detected|found)|write.?conflict|transaction.*(abort|conflict|roll(ed)?.?back)|abort.*transaction/i;
+/** From edition "0.9" on. It lacks the words that a database also has for a transaction that failed by a mistake. */
+const CONFLICT =
+  /\b(40001|40P01|SQLITE_BUSY\w*)\b|could not serialize|serialization (failure|error)|deadlock.(detected|found)|write.?conflict|transaction.*conflict|conflict.*transaction|database is locked/i;
 
 const CAUSES_MAX = 3;
 const FRAMES_MAX = 2;
@@ -49,51 +57,82 @@ const FRAMES_MAX = 2;
 /** Throws UsageError for an unknown name in `mayWait`. */
 export function loggerOf(definition: Definition<never>, parts: Logged & Named): Logger {
   const { edition, expectedErrors = [], mayWait = [], timeoutUs = TIMEOUT_US } = definition;
-  const { workload, signatures, lastWrites, waiting = [], usualErrors = [] } = parts;
+  const { workload, signatures, lastWrites, waiting = [], conflicts = [] } = parts;
   const names = [...new Set([...Object.keys(signatures).map((name) => name.replaceAll("?", "")), "state", "atRest"])];
   const stray = mayWait.find((name) => !names.includes(name));
   if (stray !== undefined) {
     const next = suggestion(stray, names, "Functions");
     throw new UsageError(`${workload}(): mayWait: no function ${quoted(stray)}. ${next}`);
   }
-  const rules = { isStrict: edition !== undefined, timeoutUs, mayWait: [...waiting, ...mayWait] };
-  const policyOf = ({ settings }: ScenarioContext): Policy => {
-    const isCrowded = ["hasBursts", "isOpenLoop", "hasBulk"].some((name) => settings[name] === true);
-    const usual = [ABORTED_TRANSACTION, ...usualErrors, ...(isCrowded ? [TIMEOUT] : [])];
-    return { names, exempt: [...waiting, "atRest"], expectedErrors, usualErrors: usual };
-  };
+  const rulesOf = ({ settings }: ScenarioContext): CallRules => ({
+    isStrict: edition !== undefined,
+    needsFacts: hasEdition09(definition, behavioursOf(settings)),
+    timeoutUs,
+    mayWait: [...waiting, ...mayWait],
+  });
+  const policyOf = (context: ScenarioContext): Policy => ({
+    names,
+    exempt: [...waiting, "atRest"],
+    expectedErrors,
+    conflicts: [rulesOf(context).needsFacts ? CONFLICT : ABORTED_TRANSACTION, ...conflicts],
+    isCrowded: ["hasBursts", "isOpenLoop", "hasBulk"].some((name) => context.settings[name] === true),
+    excusesByFacts: behavioursOf(context.settings).excusesByFacts,
+  });
   return {
     ofParticipant(host, context, invoke) {
       const log = callLogOf(host.boot);
       if (log === undefined) return (functions) => functions;
       const writes = Object.entries(lastWrites).map(([f, stepOf]) => [f, (id: number) => invoke(stepOf(id))] as const);
-      const boot = log.enrol(host.name, { rules, participants: context.clients, writes: new Map(writes) });
+      const boot = log.enrol(host.name, {
+        rules: rulesOf(context),
+        participants: context.clients,
+        writes: new Map(writes),
+      });
       return viewOf(log, boot, policyOf(context));
     },
     ofHost(control, context, name) {
       const log = callLogOf(control);
       if (log === undefined) return (functions) => functions;
       const known = log.boots.find(({ host }) => host === name);
-      const boot = known ?? log.enrol(name, { rules, participants: context.clients, writes: new Map() });
+      const boot =
+        known ?? log.enrol(name, { rules: rulesOf(context), participants: context.clients, writes: new Map() });
       return viewOf(log, boot, policyOf(context));
     },
   };
 }
 
+function logError(log: CallLog, policy: Policy, call: LoggedCall, error: unknown): void {
+  const { f, boot } = call;
+  const { needsFacts, mayWait } = boot.rules;
+  const chain = chainOf(error);
+  const [text = "", ...causes] = chain.map(withCode);
+  const classes = policy.excusesByFacts ? chain.flatMap(withClass) : [];
+  // These begin as the failure's kind does, so that a test can expect an error of one function.
+  const ofFunction = [text, ...classes].map((each) => `${f}() threw ${each}`);
+  const texts = [text, ...causes, ...classes];
+  const matches = (it: string | RegExp): boolean =>
+    [...ofFunction, ...texts].some((each) => (typeof it === "string" ? each.includes(it) : each.search(it) >= 0));
+  const says = (words: RegExp): boolean => !isMistake(text) && words.test(texts.join());
+  // Each rule gives the benefit of the doubt: a wait excuses with `needsFacts`, and otherwise it accuses a last write.
+  const hasWaited = needsFacts ? log.activity.hasWaited(call) : !policy.excusesByFacts || !log.activity.isPrompt(call);
+  call.hasGivenUp = hasWaited && says(TIMEOUT);
+  if (needsFacts) log.judged.add(describe(error));
+  if (policy.expectedErrors.some(matches)) {
+    log.expected.add(describe(error));
+    log.end(call, "ended");
+    return;
+  }
+  log.end(call, call.hasGivenUp ? "timed-out" : "threw");
+  boot.lastErrors.set(f, text);
+  if (policy.exempt.includes(f) || (policy.excusesByFacts && call.hasGivenUp && mayWait.includes(f))) return;
+  const blamesLoad = policy.isCrowded && (needsFacts ? call.hasGivenUp : says(TIMEOUT));
+  const claim = policy.conflicts.some(says) ? "conflict" : blamesLoad ? "load" : null;
+  if (claim === null || needsFacts)
+    log.threw(call, text, claim, () => [...framesOf(error), ...causes.map((it) => `cause: ${it}`)]);
+}
+
 function viewOf(log: CallLog, boot: Boot, policy: Policy): View {
-  const threw = (call: LoggedCall, error: unknown): void => {
-    const [text = "", ...causes] = chainOf(error);
-    // The first text is how the failure's kind begins, so that a test can expect an error of one function.
-    const texts = [`${call.f}() threw ${text}`, text, ...causes];
-    const matches = (it: string | RegExp): boolean =>
-      texts.some((each) => (typeof it === "string" ? each.includes(it) : each.search(it) >= 0));
-    const says = (words: RegExp): boolean => !isMistake(text) && words.test([text, ...causes].join());
-    const isExpected = policy.expectedErrors.some(matches);
-    const isAllowed = policy.usualErrors.some(says) || policy.exempt.includes(call.f);
-    log.end(call, says(TIMEOUT) && !isExpected ? "timed-out" : "ended");
-    if (isExpected) log.expected.add(describe(error));
-    else if (!isAllowed) log.threw(call, text, () => [...framesOf(error), ...causes.map((it) => `cause: ${it}`)]);
-  };
+  const threw = (call: LoggedCall, error: unknown): void => logError(log, policy, call, error);
   const returned = (call: LoggedCall, value: unknown): void =>
     log.end(call, policy.exempt.includes(call.f) ? "ended" : value === "refused" ? "refused" : "succeeded");
   const logged = (name: string, task: () => unknown, args: readonly unknown[]): unknown => {
@@ -122,13 +161,24 @@ function viewOf(log: CallLog, boot: Boot, policy: Policy): View {
   };
 }
 
-/** The error and its causes, each with its code. */
-function chainOf(error: unknown, depth = 0): string[] {
-  const { cause, code, errors } = Object(error);
-  const text = describe(error);
-  const coded = ["string", "number"].includes(typeof code) && !text.includes(code) ? `${text} (${code})` : text;
+/** The error and its causes. */
+function chainOf(error: unknown, depth = 0): unknown[] {
+  const { cause, errors } = Object(error);
   const next = cause ?? (Array.isArray(errors) ? errors[0] : undefined);
-  return [coded, ...(next === undefined || depth === CAUSES_MAX ? [] : chainOf(next, depth + 1))];
+  return [error, ...(next === undefined || depth === CAUSES_MAX ? [] : chainOf(next, depth + 1))];
+}
+
+function withCode(error: unknown): string {
+  const { code } = Object(error);
+  const text = describe(error);
+  return ["string", "number"].includes(typeof code) && !text.includes(code) ? `${text} (${code})` : text;
+}
+
+/** A class that sets no `name` inherits that of its parent. This is the text that its error would otherwise have. */
+function withClass(error: unknown): string[] {
+  const { name, message } = Object(error);
+  const own = Object(error).constructor?.name;
+  return typeof message === "string" && own && own !== name ? [describe({ name: own, message })] : [];
 }
 
 function framesOf(error: unknown): string[] {

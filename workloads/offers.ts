@@ -9,6 +9,9 @@ import type { Signatures } from "./participant.ts";
 
 type Tested = { readonly workload: string; readonly signatures: Signatures };
 
+/** The source of a function whose `length` says nothing: it has a rest parameter, reads `arguments`, or is a proxy. */
+const FORWARDS = /^[^(]*\(\s*\.\.\.|\barguments\b|\[native code\]/;
+
 /** Returns what Seedbed may use of a program's exports. */
 export function viewOf(
   definition: Pick<Definition<never>, "hasActions" | "hasState">,
@@ -35,6 +38,7 @@ export function viewOf(
       state: whyNotState === null ? state?.bind(exports) : undefined,
       ...(hasActions === undefined && { actionsAre: whyNotActions === null ? "presumed" : "foreign" }),
       ...(state !== undefined && hasState === undefined && { isStatePresumed: true }),
+      ...(isInDoubt && FORWARDS.test(Function.prototype.toString.call(state)) && { isStateForwarded: true }),
     };
     // A copy of the other exports would call their getters.
     return Object.setPrototypeOf(offer, exports);

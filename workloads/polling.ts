@@ -69,8 +69,7 @@ export function polled<F>({ control, context, definition }: Stage, poll: Poll<F>
     const values = new Map<string, PlainJson>();
     for (const host of asked) {
       const answer = answers.get(host) ?? { type: "fail", error: "it is down, or does not answer" };
-      if (answer.type !== "ok")
-        return { text: `${host} cannot be read: ${answer.error}`, about: [host], kinds: [UNREADABLE] };
+      if (answer.type !== "ok") return unreadable(host, answer.error);
       values.set(host, answer.value);
     }
     return poll.problemWith(values);
@@ -103,6 +102,10 @@ export function polled<F>({ control, context, definition }: Stage, poll: Poll<F>
     pending: () => (isProven ? null : pending()),
     mismatch: () => problem ?? {},
   };
+}
+
+export function unreadable(host: string, error: string): Problem {
+  return { text: `${host} cannot be read: ${error}`, about: [host], kinds: [UNREADABLE] };
 }
 
 /** "a, b, c and 4 more" */

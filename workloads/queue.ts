@@ -2,10 +2,12 @@
 import { z } from "zod";
 import type { Mismatch } from "../checkers/differences.ts";
 import type { Moment, Monitor, Violation } from "../checkers/monitor.ts";
+import { MID_JOB } from "../nemesis/draw/job-kills.ts";
 import { watchMonitors } from "../run/monitors.ts";
 import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
 import { assemble, stepsOf } from "./assemble.ts";
 import { type Definition, hasServers, WITHIN_US } from "./definition.ts";
+import { JOB_KILLS, NO_JOB_KILL, watchJobKills, workFor } from "./job-kills.ts";
 import { loadOf, spread } from "./load.ts";
 import { argumentOf, keyOf, NAME_FIELDS, type Name, type Names, nameOf, namesIn, naming, withNames } from "./names.ts";
 import { type Participant, toJson } from "./participant.ts";
@@ -71,7 +73,7 @@ const hung: WeakSet<ScenarioContext> = new WeakSet();
 
 /** Jobs are handled as often as the guarantee says, and after healing none stays stuck. */
 export function queue(definition: QueueDefinition): Scenario {
-  const { guarantee = "at-least-once", jobUs = 1_000_000, withinUs = WITHIN_US, hasHangingJobs } = definition ?? {};
+  const { guarantee = "at-least-once", jobUs = 1_000_000, hasHangingJobs } = definition ?? {};
   return assemble(definition, {
     workload: "queue",
     fields: {
@@ -96,8 +98,12 @@ export function queue(definition: QueueDefinition): Scenario {
       settings: {
         ...(hasServers(definition ?? {}) && definition.participants === undefined && { clients: WORKERS }),
         hasBacklog: BACKLOG,
+        hasJobKills: JOB_KILLS,
       },
-      leftOut: hasHangingJobs ? [] : [{ what: "a job handler that hangs (hasHangingJobs: true)" }],
+      leftOut: [
+        ...(hasHangingJobs ? [] : [{ what: "a job handler that hangs (hasHangingJobs: true)" }]),
+        ...(guarantee === "exactly-once" ? [] : [NO_JOB_KILL]),
+      ],
       operations: (random, context) => {
         const planned = spread(JOBS, (_, id) => ({ f: "enqueue", value: `j${id}` }))(random, context);
         const hanging = hasHangingJobs && random.chance(HANGING_PER_MILLION) ? random.pick(planned) : null;
@@ -109,32 +115,39 @@ export function queue(definition: QueueDefinition): Scenario {
             stepsOf(process, { f: "enqueue", ...keyOf(name), value: `last${process + 1}${letter}` }),
           ),
         ),
-      watch: (control, context, options) => {
-        const jobs = new Jobs(guarantee);
-        const { monitors } = watchMonitors(control, context.clients, options, [jobs]);
-        const allFinish = {
-          name: "jobs-finish",
-          withinUs,
-          pending: () => jobs.unfinished(),
-          mismatch: () => jobs.stuck(),
-        };
-        const conditions = [{ ...allFinish, lateReason: () => jobs.unfinished("unfinished") }];
-        const counts = () => jobs.excused();
-        if (guarantee !== "at-most-once") return { monitors, counts, silently: conditions, eventually: conditions };
-        const mismatch = (): Mismatch => ({ ...jobs.stuck(), kinds: ["no new job is handled"] });
-        const pending = (): string | null => {
-          const reason = jobs.standstill(namesIn(definition, context));
-          // The count shows that a backlog still moves.
-          return reason && loadOf(context) > 1 ? `${reason} Workers have started ${jobs.judged()} others.` : reason;
-        };
-        return { monitors, counts, eventually: [{ ...allFinish, pending, mismatch }] };
-      },
+      watch: watchOf(definition, guarantee),
       sentences: () => ({
+        [MID_JOB]: () => null,
         job: ({ job, stage, queue }: Event) =>
           WORDS[stage] && { text: `${WORDS[stage]} "${job}"${naming("on", queue)}`, about: [`"${job}"`] },
       }),
     }),
   });
+}
+
+function watchOf(definition: QueueDefinition, guarantee: (typeof GUARANTEES)[number]): NonNullable<Scenario["watch"]> {
+  const { withinUs = WITHIN_US } = definition ?? {};
+  return (control, context, options) => {
+    const jobs = new Jobs(guarantee);
+    const { monitors } = watchMonitors(control, context.clients, options, [jobs]);
+    const allFinish = {
+      name: "jobs-finish",
+      withinUs,
+      pending: () => jobs.unfinished(),
+      mismatch: () => jobs.stuck(),
+    };
+    const conditions = [{ ...allFinish, lateReason: () => jobs.unfinished("unfinished") }];
+    const kills = watchJobKills(control, context);
+    const counts = () => ({ ...jobs.excused(), killsDuringJobs: kills() });
+    if (guarantee !== "at-most-once") return { monitors, counts, silently: conditions, eventually: conditions };
+    const mismatch = (): Mismatch => ({ ...jobs.stuck(), kinds: ["no new job is handled"] });
+    const pending = (): string | null => {
+      const reason = jobs.standstill(namesIn(definition, context));
+      // The count shows that a backlog still moves.
+      return reason && loadOf(context) > 1 ? `${reason} Workers have started ${jobs.judged()} others.` : reason;
+    };
+    return { monitors, counts, eventually: [{ ...allFinish, pending, mismatch }] };
+  };
 }
 
 function invoker(
@@ -159,7 +172,7 @@ function invoker(
     const isLong = host.random.chance(
       Math.ceil(250_000 / (context.settings["hasBacklog"] === true ? 1 : loadOf(context))),
     );
-    await host.timers.sleep(host.random.below(isLong ? jobUs : Math.ceil(jobUs / 20)));
+    await workFor(host, context, host.random.below(isLong ? jobUs : Math.ceil(jobUs / 20)));
     report(job, "finished", queue);
   };
   for (const queue of names)

@@ -8,14 +8,18 @@ import type { Eventually, Scenario } from "../run/scenario.ts";
 import { warn } from "../run/warnings.ts";
 import { starterOf } from "../runtime/guests/go/starter.ts";
 import { behavioursOf } from "../sim/behaviours.ts";
-import { PART_PREFIX } from "../sim/handles.ts";
+import { type Offer, PART_PREFIX } from "../sim/handles.ts";
 import { stateProblem } from "./convergence.ts";
 import { type Definition, hasServers, nodesOf } from "./definition.ts";
 import { providedHosts } from "./faults.ts";
 import type { View } from "./logged-calls.ts";
 import { jsonOfState } from "./offers.ts";
 import { type Answer, describe } from "./participant.ts";
-import { type Problem, polled, type Stage } from "./polling.ts";
+import { type Problem, polled, type Stage, unreadable } from "./polling.ts";
+import { isOutage } from "../run/verdict/text-kinds.ts";
+
+const MAY_NEED_ARGUMENTS =
+  "state() is not compared, because it may need arguments: set hasState to true to compare it, or else to false";
 
 /** Servers are compared with those of the same program, and participants unless the workload uses their `state`. */
 export function statesConverge(
@@ -24,33 +28,33 @@ export function statesConverge(
   loggedOn: (host: string) => View,
 ): Eventually[] {
   const { control, context, definition } = stage;
-  const ownAt = (host: string) =>
-    control.host(host).offers.filter(({ [PART_PREFIX]: prefix = "" }) => prefix === partPrefixOf(context));
-  const handlesAt = (host: string) => ownAt(host).filter(({ state }) => typeof state === "function");
+  const handlesAt = (host: string) => offersOfPart(stage, host).filter(({ state }) => typeof state === "function");
   const offers = (host: string): boolean => handlesAt(host).length > 0;
   // A replica that never finishes its start offers nothing, but it runs the same program as one that does.
   const membersOf = (side: readonly string[]): string[] =>
     running(control, side).filter((host) =>
-      control.host(host).handle && ownAt(host).length > 0
+      control.host(host).handle && offersOfPart(stage, host).length > 0
         ? offers(host)
         : !control.host(host).disk.hasLastingHarm && alike(definition, side, host).some(offers),
     );
-  const { comparesStates, convertsStrictly, groupsStatesByProgram } = behavioursOf(context.settings);
+  const behaviours = behavioursOf(context.settings);
+  const { comparesStates, convertsStrictly, groupsStatesByProgram, ignoresForwardedState } = behaviours;
   const servers = hasServers(definition) ? context.nodes : [];
-  const sides = [
-    ...(groupsStatesByProgram ? byProgram(definition, servers) : [servers]),
-    isTaken ? [] : context.clients,
-  ];
+  const ofServers = groupsStatesByProgram ? byProgram(definition, servers) : [servers];
+  const sides = [...ofServers, isTaken ? [] : context.clients];
   const groups = (): string[][] => sides.map(membersOf).filter(({ length }) => length > 1);
   const applies = (): boolean => {
-    const alone = servers.filter((host) => offers(host) && sides.some((side) => side.length === 1 && side[0] === host));
-    if (alone.length > 0 && servers.filter(offers).length > 1)
-      warn(`state() is compared only between servers of the same program: ${alone.join(", ")} went unchecked`);
+    warnOfLoners(servers.filter(offers), sides);
     return groups().length > 0;
   };
   /** By host, the latest state that has no JSON: null for a removed member, and undefined for any other. */
   const blanks = new Map<string, null | undefined>();
+  // Such a `state` may be a call of the tested API. Only its answers can show that it lacks an argument.
+  const mayBeForeign = (host: string): boolean =>
+    ignoresForwardedState && definition.edition === undefined && handlesAt(host).some((it) => it.isStateForwarded);
+  const errors = new Map<string, string>();
   const askHost = async (host: string): Promise<Answer<PlainJson>> => {
+    errors.delete(host);
     try {
       const all = await Promise.all(handlesAt(host).map((handle) => (loggedOn(host)(handle).state as () => unknown)()));
       const state = all.length === 0 ? "refused" : all.length === 1 ? all[0] : all;
@@ -63,20 +67,21 @@ export function statesConverge(
       else blanks.delete(host);
       return value === "refused" ? { type: "fail", error: "it is still starting, or refuses" } : { type: "ok", value };
     } catch (error) {
-      return { type: "fail", error: `state() threw ${describe(error)}` };
+      const text = `state() threw ${describe(error)}`;
+      if (!mayBeForeign(host) || isOutage(describe(error))) return { type: "fail", error: text };
+      errors.set(host, text);
+      return { type: "ok", value: null };
     }
   };
   const problemWith = (answers: ReadonlyMap<string, PlainJson>): Problem | null =>
     sides.flatMap((side) => {
       const asked = [...answers].flatMap(([host, state]) => (side.includes(host) ? { host, state } : []));
-      const members = asked.filter(({ state }) => state !== null);
-      const empty = asked.find(({ host, state }) => state === null && blanks.get(host) === undefined);
-      if (members.length > 0 && empty !== undefined) {
-        const text = `state() is undefined on ${empty.host}, but not on ${members[0]!.host}. Only null means removed.`;
-        return { text, about: [empty.host], kinds: ["the states differ"] };
+      if (asked.length > 0 && asked.every(({ host, state }) => state === null && mayBeForeign(host))) {
+        warn(MAY_NEED_ARGUMENTS);
+        for (const { host } of asked) blanks.delete(host);
+        return [];
       }
-      if (members.length > 0) return stateProblem(members) ?? [];
-      return asked.length === 0 ? [] : { text: "state() returns nothing on any replica.", kinds: ["no state"] };
+      return problemAmong(asked, blanks, errors) ?? [];
     })[0] ?? null;
   const condition = polled(stage, { name: NAME, askHost, problemWith, begin: () => groups().flat() });
   const pending = (): string | null => {
@@ -86,6 +91,33 @@ export function statesConverge(
     return reason;
   };
   return comparesStates ? [{ ...condition, pending, applies }] : [];
+}
+
+function offersOfPart({ control, context }: Stage, host: string): readonly Offer[] {
+  return control.host(host).offers.filter(({ [PART_PREFIX]: prefix = "" }) => prefix === partPrefixOf(context));
+}
+
+function warnOfLoners(offering: readonly string[], sides: readonly (readonly string[])[]): void {
+  const alone = offering.filter((host) => sides.some((side) => side.length === 1 && side[0] === host));
+  if (alone.length > 0 && offering.length > 1)
+    warn(`state() is compared only between servers of the same program: ${alone.join(", ")} went unchecked`);
+}
+
+function problemAmong(
+  asked: readonly { readonly host: string; readonly state: PlainJson }[],
+  blanks: ReadonlyMap<string, null | undefined>,
+  errors: ReadonlyMap<string, string>,
+): Problem | null {
+  const members = asked.filter(({ state }) => state !== null);
+  const failed = asked.find(({ host }) => errors.has(host));
+  if (failed !== undefined) return unreadable(failed.host, errors.get(failed.host)!);
+  const empty = asked.find(({ host, state }) => state === null && blanks.get(host) === undefined);
+  if (members.length > 0 && empty !== undefined) {
+    const text = `state() is undefined on ${empty.host}, but not on ${members[0]!.host}. Only null means removed.`;
+    return { text, about: [empty.host], kinds: ["the states differ"] };
+  }
+  if (members.length > 0) return stateProblem(members);
+  return asked.length === 0 ? null : { text: "state() returns nothing on any replica.", kinds: ["no state"] };
 }
 
 /** A system counts as replicated if several nodes run the same program. */

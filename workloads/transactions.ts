@@ -61,7 +61,7 @@ export function transactions(definition: TransactionsDefinition): Scenario {
     lastWrites: {
       transact: (id) => ({ f: "txn", value: KEYS.map((key, i) => ["append", key, LAST_FROM + 4 * id + i]) }),
     },
-    usualErrors: [ABORT],
+    conflicts: [ABORT],
     killsParticipants: false,
     usualCalls: OPERATIONS / 2,
     loadMax: LOAD_MAX,

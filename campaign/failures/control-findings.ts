@@ -10,15 +10,17 @@ export type ControlFinding = {
   readonly seed: string;
   readonly origin?: Origin;
   readonly properties: readonly string[];
+  /** Whether the run without faults holds with one call at a time. Absent if that is not known. */
+  readonly needsOverlap?: boolean;
   readonly disk?: Pick<HostDiskOptions, "tearPerMillion" | "syncCommitsNames">;
 };
 
-export function controlText({ scenario, properties, disk, ...run }: ControlFinding): string {
+export function controlText({ scenario, properties, disk, needsOverlap, ...run }: ControlFinding): string {
   const what = `(${runLabel(run)}): ${properties.join(", ")}.`;
   if (disk === undefined)
     return [
       `${scenario} fails without any fault ${what}`,
-      "  Check the set-up and the stated guarantee first. Otherwise this is a bug that needs no fault.",
+      `  ${adviceOn(needsOverlap)}`,
       "  Latency, clock offsets and the workload's own steps, such as a final kill, are not faults.",
       "  --set hasFaults=false runs the campaign without faults.",
     ].join("\n");
@@ -32,6 +34,14 @@ export function controlText({ scenario, properties, disk, ...run }: ControlFindi
     `  The same run holds if ${assumptions.join(", and if ")}.`,
     `  Other failures may not. Only if your disks guarantee that, give the scenario disk: () => ({ ${options.join(", ")} }).`,
   ].join("\n");
+}
+
+function adviceOn(needsOverlap: boolean | undefined): string {
+  if (needsOverlap)
+    return "It holds with one call at a time, so it needs overlapping or closely following calls: look for a race.";
+  return needsOverlap === false
+    ? "It also fails with one call at a time. If the set-up and the stated guarantee are right, this is a bug."
+    : "Check the set-up and the stated guarantee first. Otherwise this is a bug that needs no fault.";
 }
 
 type FailedRun = Pick<RunOutcome, "verdicts"> & {

@@ -1,7 +1,7 @@
 /**
  * Control runs for the failures of a user's scenario: the first failure again without any fault, and the first of each
  * kind on a more lenient disk. Both point to the set-up more often than to a bug, so a failure is reported only once
- * they are done.
+ * they are done. A failure of a workload that needs no fault is also tried with one call at a time.
  */
 import { setImmediate } from "node:timers/promises";
 import type { RunInput } from "../../run/result.ts";
@@ -17,6 +17,9 @@ import { knownLoopOf } from "../../run/stuck/hangs.ts";
 import { compareSeeds } from "../runs/seed-order.ts";
 import type { Executor } from "../workers/executor.ts";
 import { referenceTo } from "../runs/run-name.ts";
+import { canRunWithoutFaults, withoutFaults } from "../without-faults.ts";
+import { SERIAL_PAUSE_US } from "../../run/clients/one-at-a-time.ts";
+import { readyOperations } from "../../run/definition/optional-parts.ts";
 
 type Failure = Extract<CampaignEvent, { type: "failure" }>;
 
@@ -25,6 +28,7 @@ const LENIENT_DISKS: readonly (readonly [HostDiskOptions, RegExp])[] = [
   [{ syncCommitsNames: true }, /^disk\.(create|mkdir|rename|unlink|rmdir)-lost$/],
   [{ tearPerMillion: 0 }, /^disk\.torn-sector$/],
 ];
+const SERIAL_CALLS_MAX = 2_000;
 /** For a check whose every failure is a kind of its own. */
 const DISK_CONTROLS_MAX = 20;
 /**
@@ -84,19 +88,25 @@ export class Controls {
   }
 
   async #withoutFaults({ ref, scenario }: Cataloged, { details }: Failure): Promise<Found | null> {
-    // A scenario with a plan of its own may depend on it, and so does an upgrade test.
-    if (scenario.plan !== undefined || scenario.faults.kinds.includes("upgrade")) return null;
-    // An empty plan does not remove the faults of a script or of `watch`.
-    if (scenario.script !== undefined || unplannedIn(details).length > 0) return null;
+    // An empty plan does not remove the faults of `watch`.
+    if (!canRunWithoutFaults(scenario) || unplannedIn(details).length > 0) return null;
     if (this.findings.some((each) => each.scenario === ref.name && each.disk === undefined)) return null;
     const [{ result }, hadNone] = [details, hasNoFault(details)];
     if (!hadNone && this.#rerunWithoutFaults.has(ref.name)) return null;
     this.#rerunWithoutFaults.add(ref.name);
-    const settings = { ...result.input.settings, healing: "all" };
     const as = runsAs(ref, result);
-    const input = { ...result.input, settings, plan: { format: 1, faults: [] }, choices: [] };
-    const properties = (hadNone ? [result] : await this.#run(as, [input])).flatMap(violated);
-    return properties.length === 0 ? null : { properties };
+    const [calm] = hadNone ? [result] : await this.#run(as, [withoutFaults(result.input)]);
+    const properties = calm === undefined ? [] : violated(calm);
+    if (properties.length === 0) return null;
+    // The operations of other scenarios may wait for each other, or only observe the system.
+    const mayBeSerial = readyOperations(scenario) && scenario.floors?.writes?.length && as.knownLoop === undefined;
+    const input = mayBeSerial && calm!.operations.ok > 0 ? serialInput(result.input, calm!) : null;
+    const [serial] = input === null ? [] : await this.#run({ ...as, isSerial: true }, [input]);
+    if (serial && violated(serial).some((name) => properties.includes(name)))
+      return { properties, needsOverlap: false };
+    // A run that got through far fewer calls may not have reached the failure.
+    const hasHeld = serial?.verdict === "held" && 2 * serial.operations.ok >= calm!.operations.ok;
+    return hasHeld ? { properties, needsOverlap: true } : { properties };
   }
 
   async #onLenientDisks({ ref }: Cataloged, { line, details }: Failure): Promise<Found | null> {
@@ -135,7 +145,16 @@ export class Controls {
   }
 }
 
-type Found = Pick<ControlFinding, "properties" | "disk">;
+type Found = Pick<ControlFinding, "properties" | "disk" | "needsOverlap">;
+
+/** The same calls without bursts, and with time for each. Null if they are too many. */
+function serialInput(failed: RunInput, { operations: { ok, fail, info } }: RunSummary): RunInput | null {
+  const { workload = [], settings = {}, ...rest } = withoutFaults(failed);
+  const count = Math.min(workload.length, ok + fail + info);
+  if (count > SERIAL_CALLS_MAX) return null;
+  const chaosUs = Number(settings["clients"]) * Number(settings["chaosUs"]) + count * SERIAL_PAUSE_US;
+  return { ...rest, settings: { ...settings, chaosUs }, workload: workload.map(({ isConcurrent: _, ...it }) => it) };
+}
 
 function runsAs(scenario: Cataloged["ref"], failure: RunSummary): RunsAs {
   return { scenario, isValidating: failure.specification !== undefined, ...knownLoopOf(failure) };

@@ -108,6 +108,7 @@ const job = z.strictObject({
   stepsShare: z.number().optional(),
   soleProperty: z.string().optional(),
   soughtProperty: z.string().optional(),
+  isSerial: z.boolean().optional(),
   knownLoop: z.string().optional(),
   untilUs: count.optional(),
   disk: z.never().optional(),

@@ -20,6 +20,8 @@ import type { Cataloged } from "../catalog.ts";
 import type { RunLine } from "../store/run-line.ts";
 import { numberedSeeds, type PlannedRun, type RunPlan, type RunSelection, type SeedList } from "./run-plan.ts";
 import { isInShard, shardNumber } from "./shard.ts";
+import { CALLS_SUCCEED } from "../../run/calls/accounting.ts";
+import { canRunWithoutFaults } from "../without-faults.ts";
 
 /** For each scenario. If half of its runs have no fault, chance makes one campaign in two million unknown. */
 export const ADDED_SEEDS_MAX: number = 20;
@@ -29,6 +31,9 @@ const NUMBERS_MAX = 100_000_000;
 const EARLY_SEEDS = 20;
 /** Enough to find a value that one seed in a hundred draws. */
 const CANDIDATES_MAX = 1_000;
+
+/** What distinguishes the kinds of runs without faults. */
+const CALM_SETTINGS = ["hasFaults", "healing", "hasBursts", "isOpenLoop"];
 
 /** Settings that one run of a campaign should have together. */
 type Wish = { readonly [name: string]: SettingValue };
@@ -46,9 +51,32 @@ export type Covering = {
 };
 
 /** A range asks for exact seeds, so its summary only names the values that it lacks. */
-function wishesOf(scenario: Scenario, { isRange }: Covering): Wish[] {
-  const covered = isRange ? [] : coveredSettings(scenario);
-  return covered.flatMap(({ name, values }) => values.map((value) => ({ [name]: value })));
+function wishesOf(scenario: Scenario, covering: Covering): Wish[] {
+  const covered = covering.isRange ? [] : coveredSettings(scenario);
+  const ofValues = covered.flatMap(({ name, values }) => values.map((value) => ({ [name]: value })));
+  return [...ofValues, ...calmWishes(scenario, covering)];
+}
+
+/**
+ * An edition promises runs without faults, but its `inRuns` apply only to seeds that end in those numbers. A campaign
+ * gets the kinds of such runs that as many counted seeds would have, and at least the first.
+ */
+function calmWishes(scenario: Scenario, { seeds, fixed }: Covering): Wish[] {
+  const hasEdition = scenario.leftOut?.some(({ unless }) => unless === CALLS_SUCCEED);
+  if (!hasEdition || !canRunWithoutFaults(scenario)) return [];
+  const spec = settingsSpec(scenario);
+  const inRuns = (name: string): { readonly [run: number]: SettingValue } => {
+    const setting = spec[name];
+    return (setting?.kind !== "integer" && fixed[name] === undefined && setting?.inRuns) || {};
+  };
+  const numbers = Object.entries(inRuns("hasFaults")).flatMap(([number, value]) => (value ? [] : Number(number)));
+  const wishes = numbers
+    .filter((number, i) => i === 0 || number < seeds.length)
+    .map((number) => {
+      const names = CALM_SETTINGS.filter((name) => inRuns(name)[number] !== undefined);
+      return Object.fromEntries(names.map((name) => [name, inRuns(name)[number]!]));
+    });
+  return [{ hasFaults: false }, ...wishes];
 }
 
 /** The runs for the wishes that neither `--set` overrides nor an early seed fulfils. */

@@ -51,6 +51,8 @@ export function sizeOf({ plan, workload, settings, choices }: WholeInput): Input
 /** An operation that a process came to. */
 export type CalledOperation = {
   readonly planned: PlannedOperation;
+  /** The position of its invocation in the history. */
+  readonly entry: number;
   readonly calledUs: number;
   /** When its process was free for the next one; infinite when it never was. */
   freeUs: number;
@@ -67,7 +69,7 @@ export function calledIn({ input, details }: Failing): readonly CalledOperation[
     (isShared ? shared : queues[planned.process % clients]!).push(planned);
   const latest: (CalledOperation | undefined)[] = [];
   const called: CalledOperation[] = [];
-  for (const { type, process, timeUs, arrival } of details.history) {
+  for (const [entry, { type, process, timeUs, arrival }] of details.history.entries()) {
     if (arrival === "forwarded" || (arrival === "open-loop" && type !== "invoke")) continue;
     const client = process % clients;
     const before = latest[client];
@@ -80,7 +82,12 @@ export function calledIn({ input, details }: Failing): readonly CalledOperation[
     // Its client host crashed while the one before was outstanding: no answer was written down.
     if (before?.freeUs === Number.POSITIVE_INFINITY) before.freeUs = timeUs - planned.afterUs;
     // A shared operation stays with the client that took it.
-    const now = { planned: { ...planned, process: client }, calledUs: timeUs, freeUs: arrival ? timeUs : Infinity };
+    const now = {
+      planned: { ...planned, process: client },
+      entry,
+      calledUs: timeUs,
+      freeUs: arrival ? timeUs : Infinity,
+    };
     latest[client] = now;
     called.push(now);
   }

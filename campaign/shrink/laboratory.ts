@@ -16,6 +16,7 @@ export type RunsAs = Pick<
   | "soughtProperty"
   | "untilUs"
   | "disk"
+  | "isSerial"
   | "knownLoop"
 >;
 

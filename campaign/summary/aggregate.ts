@@ -402,10 +402,10 @@ export class Aggregate {
 
 /**
  * Faults can leave a run of a correct system with too little to check, or with too many orders. One thin run in ten is
- * only a remark, and so is one in 50 that is undecided and was followed up.
+ * only a remark, and so is one in ten that is undecided and was followed up.
  */
 function hasFewUnknownRuns({ unknown, tested: { thinRuns, searchedRuns }, lines }: Sum): boolean {
-  return unknown > 0 && unknown === thinRuns + searchedRuns && thinRuns * 10 <= lines && searchedRuns * 50 <= lines;
+  return unknown > 0 && unknown === thinRuns + searchedRuns && thinRuns * 10 <= lines && searchedRuns * 10 <= lines;
 }
 
 function withUnknownRunsHeld({ held, unknown, unknowns, tested }: Sum): Partial<ScenarioReport> {

@@ -38,6 +38,7 @@ export type Job = {
   readonly soleProperty?: string;
   readonly soughtProperty?: string;
   readonly knownLoop?: string;
+  readonly isSerial?: boolean;
   readonly untilUs?: number;
   readonly disk?: HostDiskOptions;
 };

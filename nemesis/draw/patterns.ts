@@ -22,6 +22,7 @@ import { lateMessages, minorityFailover } from "./fitted/late.ts";
 import { drawFitted, drawLastingHarm, longAbsence } from "./fitted/fitted.ts";
 import { isMesh } from "./fitted/hosts.ts";
 import { drawAbandoned, drawOutlastingCut } from "./lasting-chains.ts";
+import { jobKills } from "./job-kills.ts";
 import { drawRollout } from "./rollout.ts";
 import { type Stage, whileBusy } from "./stage.ts";
 import type { Layer } from "./storms/rounds.ts";
@@ -98,6 +99,7 @@ export const PATTERNS: readonly Pattern[] = [
   { name: "callback-pauses", needs: (it) => it.isLearned, draw: drawLayer("callback-pauses", callbackPauses) },
   { name: "late-requests", needs: (it) => it.storm !== undefined, draw: drawLayer("late-requests", lateRequests) },
   { name: "long-absence", needs: (it) => it.isLong, draw: longAbsence, displaces: startsMeanwhile },
+  { name: "job-kills", needs: (it) => it.hasJobKills, draw: jobKills },
   // A storm displaces the crashes that show what a disk has suffered, so some plans get the damage again.
   { name: "permanent-damage", needs: (it) => it.mayHarm, draw: drawLastingHarm, stream: "fitted" },
 

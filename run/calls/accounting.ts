@@ -1,7 +1,7 @@
-/** What the log of calls proves: the properties of a run without faults, and the calls that a pass must name. */
+/** What the log of calls proves: which errors and hangs fail a run, and the calls that a pass must name. */
 import type { Verdict } from "../../checkers/verdict.ts";
 import { behavioursOf } from "../../sim/behaviours.ts";
-import { invalidVerdict, validVerdict } from "../checks.ts";
+import { invalidVerdict, unknownVerdict, validVerdict } from "../checks.ts";
 import type { Tested } from "../result.ts";
 import type { Run } from "../run.ts";
 import type { Eventually } from "../scenario.ts";
@@ -9,12 +9,18 @@ import { milliseconds } from "../stuck/stuck.ts";
 import type { Course } from "../verdict/denials.ts";
 import type { LoggedCall } from "./call-log.ts";
 import { WRITES_ANSWER } from "./last-writes.ts";
+import { mayBeLost } from "./lost-calls.ts";
+import { beganBeforeEndOf, throwsOf } from "./throws.ts";
+import { isMistake } from "../verdict/text-kinds.ts";
+import { acceptsGap } from "../definition/floors.ts";
+import { readyOperations } from "../definition/optional-parts.ts";
 
 export const CALLS_SUCCEED = "calls-succeed";
 const CALLS_RETURN = "calls-return";
 
 /** A system that keeps completing old calls is working off a backlog, and gets up to this many deadlines. */
 const BACKLOG_DEADLINES = 10;
+const BREAKING_KINDS: readonly string[] = ["reset", "kill", "stop", "power-loss", "blackhole"];
 const CALLS_SHOWN = 3;
 const ARGUMENT_LENGTH_MAX = 30;
 
@@ -23,19 +29,28 @@ function isAccounted({ calls, context }: Run): boolean {
   return isStrict && calls.isCalm && behavioursOf(context.settings).accountsForCalls;
 }
 
-/** In a run without faults, each call that is open now must return. */
-export function callsReturn(run: Run): Eventually {
-  const { calls, limits } = run;
-  const awaited = calls
-    .open()
-    .filter(({ boot: { rules }, startUs }) => rules.isStrict && startUs + rules.timeoutUs <= calls.calmUntilUs);
-  const left = (): LoggedCall[] => awaited.filter((call) => call.boot.open.has(call));
+/**
+ * Each call that is open now must return: in a run without faults, and with `needsFacts` unless it may have been lost.
+ * Only the latter applies right after healing.
+ */
+export function callsReturn(run: Run, phase: "healed" | "last"): Eventually {
+  const { calls, control, limits } = run;
+  const isCalm = phase === "last" && isAccounted(run);
+  const hasNoExcuse = ({ boot: { rules }, startUs }: LoggedCall): boolean =>
+    isCalm && rules.isStrict && startUs + rules.timeoutUs <= calls.calmUntilUs;
+  const awaited = calls.open().filter((call) => hasNoExcuse(call) || call.boot.rules.needsFacts);
+  const left = (): LoggedCall[] => {
+    const { boots } = calls;
+    const open = awaited.filter((call) => call.end === undefined && (hasNoExcuse(call) || boots.includes(call.boot)));
+    // Later calls may be queued behind the oldest, so they share its excuse.
+    return open[0] !== undefined && mayBeLost(control, open[0].startUs) ? open.filter(hasNoExcuse) : open;
+  };
   const withinUs = Math.max(limits.livenessUsMax, ...calls.boots.map(({ rules }) => rules.timeoutUs));
   return {
     name: CALLS_RETURN,
     withinUs,
     withinUsMax: BACKLOG_DEADLINES * withinUs,
-    applies: () => isAccounted(run),
+    applies: () => isCalm || calls.needsFacts,
     pending: () => {
       const [oldest, ...others] = left();
       if (oldest === undefined) return null;
@@ -51,32 +66,75 @@ export function callsReturn(run: Run): Eventually {
   };
 }
 
-/** In a run without faults, no call may throw once every participant has had a success. */
+/** For a run that has failed `calls-return`: the fault that most likely stranded its oldest call. */
+export function strandingNotes({ calls, eventually, nemesis }: Run): string[] {
+  const [oldest] = eventually.get(CALLS_RETURN)?.kind === "invalid" ? calls.open() : [];
+  if (oldest === undefined) return [];
+  const faults = nemesis.windows({ isEffective: true }).filter(({ endUs }) => endUs >= oldest.startUs);
+  faults.sort((x, y) => x.startUs - y.startUs);
+  const fault = faults.find(({ kind }) => BREAKING_KINDS.includes(kind)) ?? faults[0];
+  if (fault === undefined) return [];
+  return [
+    `the call was open during the ${fault.kind} at ${milliseconds(fault.startUs)}, and no connection is half open.`,
+  ];
+}
+
+/** Before the first fault, no call may throw without an excuse. */
 export function callsSucceed(run: Run): Verdict[] {
-  const { calls, hasMonitors } = run;
-  if (!hasMonitors || !isAccounted(run)) return [];
-  const throws = [...calls.throws].filter(([, { call }]) => call.boot.rules.isStrict);
-  if (throws[0] === undefined) return [validVerdict(CALLS_SUCCEED, calls.endedCount)];
-  const [[, { call, timeUs, lines, overlapping, times }], ...others] = [throws[0], ...throws.slice(1)];
+  const { calls, context, hasMonitors } = run;
+  const { accountsForCalls, countsEarlyErrors } = behavioursOf(context.settings);
+  if (!hasMonitors || !accountsForCalls || !(isAccounted(run) || countsEarlyErrors)) return [];
+  const throws = throwsOf(run).filter(({ call }) => call.boot.rules.isStrict);
+  const [first, ...others] = throws;
+  if (first === undefined)
+    return isAccounted(run) ? [unjudgedError(run) ?? validVerdict(CALLS_SUCCEED, calls.endedCount)] : [];
+  const { call, lines, times, claim } = first;
+  const { timeUs, number } = call.end!; // it has thrown
+  const overlapping = calls.all.filter(
+    (it) =>
+      beganBeforeEndOf(it, call) && (it.end?.number ?? Infinity) > number && !it.boot.rules.mayWait.includes(it.f),
+  );
+  const closing = [
+    ...(times === 1 ? [] : [`It threw ${times} times.`]),
+    ...(isMistake(lines[0]!) ? [] : ["If this error is correct, list a part of its text in expectedErrors."]),
+  ];
   const all = [
     `${describeCall(call)} threw without any fault: ${lines[0]}`,
     ...lines.slice(1),
+    ...(claim === "load" ? ["Load does not explain it: for most of its wait, no other call was being served."] : []),
+    ...(claim === "conflict" ? ["No other work overlapped it, so it had nothing to conflict with."] : []),
     ...(overlapping.length === 0 ? [] : [`It overlapped ${describeCalls(overlapping)}.`]),
-    ...others.slice(0, CALLS_SHOWN).map(([, each]) => `${describeCall(each.call)} threw too: ${each.lines[0]}`),
-    `${times === 1 ? "" : `It threw ${times} times. `}If this error is correct, list a part of its text in expectedErrors.`,
+    ...others.slice(0, CALLS_SHOWN).map((each) => `${describeCall(each.call)} threw too: ${each.lines[0]}`),
+    ...(closing.length === 0 ? [] : [closing.join(" ")]),
   ];
-  const mismatch = { about: [call.boot.host], kinds: throws.map(([kind]) => kind) };
+  const mismatch = { about: [call.boot.host], kinds: throws.map(({ kind }) => kind) };
   const verdict = invalidVerdict(CALLS_SUCCEED, calls.endedCount, all, [], mismatch);
   return [verdict.kind === "invalid" ? { ...verdict, evidence: { ...verdict.evidence, timeUs } } : verdict];
 }
 
+/** An operation can also throw outside of the participant's functions, as when a result cannot be read. */
+function unjudgedError({ calls, scenario, workload }: Run): Verdict | undefined {
+  if (!calls.needsFacts || readyOperations(scenario) === undefined) return undefined;
+  const found = workload.fates.find(
+    ({ isThrown, error = "", endUs, operation }) =>
+      isThrown && endUs < calls.calmUntilUs && !calls.hasJudged(error) && !acceptsGap(scenario, "errors", operation.f),
+  );
+  const reason = `"${found?.operation.f}" threw without any fault, but not in a call, so check its result: ${found?.error}`;
+  return found && unknownVerdict(CALLS_SUCCEED, calls.endedCount, reason);
+}
+
 /** For each property of the log, the refusals during each call that it blames if it has failed. */
-export function refusalsInBlamedCalls({ calls }: Run): Course["refusalsInBlamed"] {
+export function refusalsInBlamedCalls(run: Run): Course["refusalsInBlamed"] {
+  const { calls } = run;
+  const failedWrites = calls.unanswered.flatMap(
+    (name) => calls.all.findLast(({ f, end }) => f === name && end?.how === "threw") ?? [],
+  );
+  const openWrites = calls.open().filter(({ f }) => calls.unanswered.includes(f));
   const during = (blamed: readonly LoggedCall[]): string[][] => blamed.map((call) => calls.refusalsDuring(call));
   return {
-    [CALLS_SUCCEED]: [...calls.throws.values()].map(({ refusals }) => refusals),
+    [CALLS_SUCCEED]: throwsOf(run).map(({ refusals }) => refusals),
     [CALLS_RETURN]: during(calls.overdue()),
-    [WRITES_ANSWER]: during(calls.open().filter(({ f }) => calls.unanswered.includes(f))),
+    [WRITES_ANSWER]: during(calls.needsFacts ? [...openWrites, ...failedWrites] : openWrites),
   };
 }
 
@@ -88,7 +146,8 @@ export function openCallsOf({ calls }: Run): Pick<Tested, "openCalls" | "openCal
     return { f, error: describeCall(own[0]!), times: own.length };
   });
   if (rows.length === 0) return {};
-  const isCalm = calls.isCalm && overdue[0]!.startUs < calls.calmUntilUs;
+  const { startUs, boot } = overdue[0]!;
+  const isCalm = calls.isCalm && startUs + boot.rules.timeoutUs <= calls.calmUntilUs;
   return isCalm ? { openCalls: rows } : { openCallsWithFaults: rows };
 }
 

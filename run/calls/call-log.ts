@@ -6,12 +6,15 @@ import { hasBuggified } from "../../sim/buggify.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Run } from "../run.ts";
-import { errorKind } from "../verdict/text-kinds.ts";
+import type { Eventually } from "../scenario.ts";
+import { Activity } from "./activity.ts";
 
 /** What a ready workload demands of the calls of its participants. */
 export type CallRules = {
   /** Whether a call that throws or never returns fails a run without faults. */
   readonly isStrict: boolean;
+  /** From edition "0.9" on: words alone excuse no error, and calls must also end well once the faults are over. */
+  readonly needsFacts: boolean;
   readonly timeoutUs: number;
   /** The functions that need not return. */
   readonly mayWait: readonly string[];
@@ -31,8 +34,12 @@ export type Boot = Caller & {
   readonly open: Set<LoggedCall>;
   /** For each function, when the latest of its calls began that has had a response. */
   readonly answeredUs: Map<string, number>;
-  /** When a call last threw a timeout. */
-  timedOutUs: number;
+  /** When a call last ended with an error that does not count as a response. */
+  failedUs: number;
+  /** The functions that have returned, or thrown an expected error. The others may still wait for a dependency. */
+  readonly started: Set<string>;
+  /** For each function, its latest error that the test does not expect. */
+  readonly lastErrors: Map<string, string>;
   /** Whether it has had a success. */
   isServing: boolean;
 };
@@ -44,21 +51,32 @@ export type LoggedCall = {
   readonly startUs: number;
   /** Whether every participant had had a success when it began. */
   readonly isWarm: boolean;
+  /** Whether its function was not yet among those that its boot has `started`. */
+  readonly isEarly: boolean;
+  /** How many calls had ended when it began. This orders the calls of one moment. */
+  readonly endedBefore: number;
+  /** Whether it has waited and thrown a timeout, even one that the test expects. */
+  hasGivenUp?: boolean;
+  /** `number` counts the ends of a run from 0. */
+  end?: { readonly how: Ending; readonly timeUs: number; readonly number: number };
 };
 
-/** The first error of one kind that a function threw without a fault. `lines` begin with the error itself. */
-export type Throw = {
+/**
+ * "timed-out": the participant has waited and given up, which is no response of the system. "threw": any other error
+ * that the test does not expect. "ended": an expected error, or a result that says nothing about the system.
+ */
+export type Ending = "succeeded" | "refused" | "timed-out" | "threw" | "ended";
+
+/** An unexpected error before any fault. throws.ts decides whether its call is to blame. */
+export type LoggedError = {
   readonly call: LoggedCall;
-  readonly timeUs: number;
+  /** They begin with the error itself. */
   readonly lines: readonly string[];
-  readonly overlapping: readonly LoggedCall[];
-  times: number;
-  /** The add-ons and APIs that Seedbed has refused during every call that threw it. */
-  refusals: readonly string[];
+  /** The excuse that its words ask for. */
+  readonly claim: "load" | "conflict" | null;
+  /** The add-ons and APIs that Seedbed has refused during the call. */
+  readonly refusals: readonly string[];
 };
-
-/** Errors may have words that differ in each call. */
-const KINDS_MAX = 10;
 
 /** Wrappers copy a Host, but keep its `boot`. */
 const logs: WeakMap<Host["boot"] | Control, CallLog> = new WeakMap();
@@ -70,8 +88,16 @@ export function callLogOf(owner: Host["boot"] | Control): CallLog | undefined {
 export class CallLog {
   /** The functions that have succeeded. */
   readonly succeeded: Set<string> = new Set();
-  /** By kind of failure. */
-  readonly throws: Map<string, Throw> = new Map();
+  /** In the order in which they began. */
+  readonly all: LoggedCall[] = [];
+  readonly errors: LoggedError[] = [];
+  /** With `needsFacts`: the unexpected errors since the first fault. */
+  readonly errorsAfterFaults: { readonly call: LoggedCall; readonly error: string }[] = [];
+  /** The texts of all errors that calls with `needsFacts` threw. */
+  readonly judged: Set<string> = new Set();
+  readonly activity: Activity;
+  /** What must come true after healing if no call is open, before any new operation. */
+  readonly atRest: Eventually[] = [];
   /** The errors that the test expects, and that a call threw. */
   readonly expected: Set<string> = new Set();
   /** The writes that had no response at the deadline for the last writes. */
@@ -82,11 +108,14 @@ export class CallLog {
   readonly #run: Run;
   readonly #boots: Map<string, Boot> = new Map();
   readonly #slow: Set<string> = new Set();
+  /** By function and error, because a stack trace is slow to read. */
+  readonly #lines: Map<string, readonly string[]> = new Map();
   #hasFaults = false;
 
   constructor(run: Run) {
     const { control, scenario } = run;
     this.#run = run;
+    this.activity = new Activity(run);
     logs.set(control, this);
     control.onLifecycle((host, change) => {
       if (change !== "down") return;
@@ -102,7 +131,16 @@ export class CallLog {
   }
 
   enrol(host: string, caller: Caller): Boot {
-    const boot: Boot = { ...caller, host, open: new Set(), answeredUs: new Map(), timedOutUs: 0, isServing: false };
+    const boot: Boot = {
+      ...caller,
+      host,
+      open: new Set(),
+      answeredUs: new Map(),
+      failedUs: 0,
+      started: new Set(),
+      lastErrors: new Map(),
+      isServing: false,
+    };
     this.#boots.set(host, boot);
     return boot;
   }
@@ -110,6 +148,10 @@ export class CallLog {
   /** Those that are running. */
   get boots(): Boot[] {
     return [...this.#boots.values()];
+  }
+
+  get needsFacts(): boolean {
+    return this.boots.some(({ rules }) => rules.needsFacts);
   }
 
   /** Whether the run has had no fault and no action so far. */
@@ -121,40 +163,45 @@ export class CallLog {
 
   begin(boot: Boot, f: string, args: readonly unknown[]): LoggedCall {
     const isWarm = boot.participants.every((host) => this.#boots.get(host)?.isServing === true);
-    const call = { f, args, boot, startUs: this.#run.control.nowUs, isWarm };
+    const startUs = this.#run.control.nowUs;
+    const call = { f, args, boot, startUs, isWarm, isEarly: !boot.started.has(f), endedBefore: this.endedCount };
+    this.activity.began(call);
+    this.all.push(call);
     boot.open.add(call);
     return call;
   }
 
-  /** "timed-out": the participant has given up by itself, which is no response of the system. */
-  end(call: LoggedCall, how: "succeeded" | "refused" | "timed-out" | "ended"): void {
+  end(call: LoggedCall, how: Ending): void {
     const { f, boot, startUs } = call;
-    this.endedCount++;
+    call.end = { how, timeUs: this.#run.control.nowUs, number: this.endedCount++ };
     boot.open.delete(call);
-    if (how === "timed-out") boot.timedOutUs = this.#run.control.nowUs;
+    this.activity.ended(call);
+    if (how === "timed-out" || (how === "threw" && boot.rules.needsFacts)) boot.failedUs = call.end.timeUs;
     else boot.answeredUs.set(f, Math.max(startUs, boot.answeredUs.get(f) ?? 0));
+    if (how !== "timed-out" && how !== "threw") boot.started.add(f);
     if (how === "timed-out" || this.#isOld(call)) this.#slow.add(f);
     if (how === "succeeded") this.succeeded.add(f);
     // A follower may refuse every call, so its refusal counts once another participant has had a success.
     boot.isServing ||= how === "succeeded" || (how === "refused" && this.succeeded.size > 0);
   }
 
-  /** For an error that the test does not expect. `details` is called only for the first one of its kind. */
-  threw(call: LoggedCall, error: string, details: () => readonly string[]): void {
+  /** For an error that the test does not expect. `details` is called only for the first one with its text. */
+  threw(call: LoggedCall, error: string, claim: LoggedError["claim"], details: () => readonly string[]): void {
     const { nowUs: timeUs, world } = this.#run.control;
     // A guest's `process.exit` unwinds its stack with an error.
     if (this.#boots.get(call.boot.host) !== call.boot) return;
+    if (call.boot.rules.needsFacts && claim === null && !this.isCalm) this.errorsAfterFaults.push({ call, error });
     if (!call.isWarm || !this.isCalm || timeUs >= this.calmUntilUs || hasBuggified(world)) return;
-    const kind = `${call.f}() threw ${errorKind(error, [])}`;
-    const refusals = this.refusalsDuring(call);
-    const first = this.throws.get(kind);
-    if (first !== undefined) {
-      first.times++;
-      first.refusals = first.refusals.filter((what) => refusals.includes(what));
-    } else if (this.throws.size < KINDS_MAX) {
-      const lines = [error, ...details()];
-      this.throws.set(kind, { call, timeUs, lines, overlapping: this.open(), times: 1, refusals });
-    }
+    const key = `${call.f} ${error}`;
+    const lines = this.#lines.get(key) ?? [error, ...details()];
+    this.#lines.set(key, lines);
+    this.errors.push({ call, lines, claim, refusals: this.refusalsDuring(call) });
+  }
+
+  /** An operation may put the name of its step before the error, and cut it short. */
+  hasJudged(error: string): boolean {
+    const text = error.replace(/^\w+\(\): /, "");
+    return this.judged.has(text) || [...this.judged].some((each) => each.startsWith(text));
   }
 
   /** What Seedbed has refused to any program since the call began. */

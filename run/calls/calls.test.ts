@@ -1,37 +1,10 @@
 /** Calls that throw or never return: which of them fail a run, and which are only named. */
 import { expect, test } from "vitest";
-import { describeKinds } from "../../campaign/failures/signature.ts";
 import { compose, rpc } from "../../index.ts";
 import { election, keyValue, lock, membership, transactions, workload } from "../../workloads/index.ts";
 import { execute } from "../execute.ts";
 import { resolveSettings } from "../settings.ts";
-
-const SECOND = 1_000_000;
-const QUICK = { withinUs: 10 * SECOND, limits: { overtimeUs: 1 } };
-const PAUSE = { kind: "pause", hosts: ["n1"], atUs: SECOND, forUs: 1_000 };
-const never = () => new Promise(() => {});
-const throwing = (error) => () => Promise.reject(error);
-
-async function outcomeOf(scenario, faults = [], settings = {}) {
-  const input = { seed: "1", plan: { format: 1, faults }, settings: { chaosUs: 3 * SECOND, ...settings } };
-  const outcome = await execute(scenario, input);
-  const reason = outcome.result.properties.map((each) => each.reason).join("\n");
-  return { ...outcome.result, history: outcome.history, kinds: describeKinds(outcome), reason };
-}
-
-/** Returns a function that does `sometimes` at every seventh call. */
-function seventh(sometimes, usually = () => 1) {
-  let count = 0;
-  return (...args) => (++count % 7 === 0 ? sometimes() : usually(...args));
-}
-
-/** It has no model. */
-function echo(sometimes, more = {}) {
-  const participant = () => ({ call: seventh(sometimes) });
-  const writes = { call: (_, { unique }) => [unique] };
-  return workload({ ...QUICK, edition: "0.8", stress: false, participant, participants: 1, writes, ...more });
-}
-const OLD = { edition: undefined, assert: () => true };
+import { echo, never, OLD, outcomeOf, PAUSE, QUICK, SECOND, seventh, throwing } from "./calls.fixture.ts";
 
 test("a call that never returns fails a run without faults, which names the oldest", async () => {
   const { kinds, reason } = await outcomeOf(echo(never));
@@ -103,7 +76,7 @@ test("without an edition or with a fault, the run holds and its account has the 
   expect(await outcomeOf(echo(never, OLD))).toMatchObject({ verdict: "held", tested: { openCalls: open } });
   const faulty = await outcomeOf(echo(never), [PAUSE]);
   expect(faulty).toMatchObject({ verdict: "held", tested: { openCallsWithFaults: open } });
-  const early = await outcomeOf(echo(BROKEN), [{ ...PAUSE, atUs: 2 * SECOND }]);
+  const early = await outcomeOf(echo(BROKEN), [{ ...PAUSE, atUs: 2 * SECOND }], { hasFixes09: false });
   expect(early).toMatchObject({ verdict: "held", tested: { errors: [{ f: "call", error: "Error: broken" }] } });
   expect(await outcomeOf(echo(BROKEN, OLD))).toMatchObject({ verdict: "held", tested: { errors: [{ f: "call" }] } });
   expect((await outcomeOf(echo(BROKEN, { ...OLD, expectedErrors: ["broken"] }))).tested.errors).toEqual([]);
@@ -125,7 +98,7 @@ test("the calls of other workloads count too, also outside operations and in a c
   expect((await outcomeOf(members)).kinds).toEqual(["calls-return: view() never returned"]);
   const server = () => {
     let asked = 0;
-    return { state: () => (++asked === 1 ? BROKEN() : 1) };
+    return { state: () => (++asked === 2 ? BROKEN() : 1) };
   };
   const replicated = echo(() => 1, { server, servers: 2 });
   expect((await outcomeOf(replicated)).kinds).toEqual(["calls-succeed: state() threw Error: broken"]);
@@ -262,7 +235,7 @@ test("the edition implies stress, and some of the first runs have concurrency bu
 });
 
 test.each([
-  [{ edition: "0.9" }, /edition: .*"0.8"/],
+  [{ edition: "0.7" }, /edition: .*"0.9"/],
   [{ edition: undefined }, /nothing would be checked.*edition/],
   [{ mayWait: ["cal"] }, /mayWait: no function "cal". Did you mean "call"/],
   [{ expectedErrors: [""] }, /expectedErrors\[0\]: expected a regular expression/],

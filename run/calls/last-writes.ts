@@ -1,69 +1,142 @@
 /**
  * After the final reads, each participant calls each kind of write that has succeeded in the run, and must get a
- * response. That finds a deadlock which spares the other functions. These calls are not in the history.
+ * response. That finds a deadlock which spares the other functions. With `needsFacts`, an unexpected error is no
+ * response, which finds a client that never reconnects. These calls are not in the history.
  */
 import { behavioursOf } from "../../sim/behaviours.ts";
-import { simulatedClients } from "../clients/client-stage.ts";
+import { retryPauseUs, simulatedClients } from "../clients/client-stage.ts";
 import type { Run } from "../run.ts";
 import type { Eventually } from "../scenario.ts";
-import type { Boot } from "./call-log.ts";
+import type { Boot, LoggedCall } from "./call-log.ts";
 
 export const WRITES_ANSWER = "writes-answer";
 
 /** The progress of one participant. */
-type Turn = { readonly done: Set<string>; attempts: number; dueUs: number; awaited: string | null };
+type Turn = {
+  readonly done: Set<string>;
+  attempts: number;
+  /** The attempts in a row that have not ended in time. */
+  waits: number;
+  /** The attempts in a row that have not called their function. */
+  skips: number;
+  dueUs: number;
+  awaited: string | null;
+};
 
-export function writesAnswer(run: Run): Eventually {
-  const { calls, control, context, limits, options, workload } = run;
-  const startUs = control.nowUs;
-  const turns = new Map<Boot, Turn>();
-  let count = 0;
-  const isOwed = (boot: Boot, f: string): boolean => {
-    const { isStrict, mayWait } = boot.rules;
-    const { disk } = control.host(boot.host);
-    // Without an edition, a function may wait if it does so without faults (usual-waits.ts).
-    const waitsAnyway = !isStrict && (calls.isCalm || options.usualWaits?.includes(f) === true);
-    if (!calls.succeeded.has(f) || mayWait.includes(f) || waitsAnyway || disk.hasLastingHarm) return false;
-    return turns.get(boot)?.done.has(f) !== true && (boot.answeredUs.get(f) ?? 0) <= startUs;
-  };
-  const owedBy = (boot: Boot): string[] => [...boot.writes.keys()].filter((f) => isOwed(boot, f));
-  const unanswered = (): string[] => [...new Set(calls.boots.flatMap(owedBy))];
+/** Together they take a small part of the deadline. */
+const SKIPS_MAX = 5;
+const SKIP_PAUSE = { usMax: 1_000_000, share: 1 / 30 };
 
-  // One call may hang on a connection that a fault has broken, so a write is repeated, with growing pauses.
-  const advance = (boot: Boot, owed: readonly string[]): void => {
-    const turn = turns.get(boot) ?? { done: new Set(), attempts: 0, dueUs: 0, awaited: null };
-    turns.set(boot, turn);
-    const isWaiting = turn.awaited !== null && owed.includes(turn.awaited);
-    if (isWaiting && control.nowUs < turn.dueUs) return;
-    if (isWaiting) turn.attempts++;
-    const f = owed[turn.attempts % owed.length]!;
-    const sinceUs = control.nowUs;
-    turn.awaited = f;
-    turn.dueUs = sinceUs + boot.rules.timeoutUs * (1 + turn.attempts);
-    simulatedClients(control).schedule(boot.host, 1, async () => {
-      await boot.writes.get(f)!(++count);
-      // The operation may have had nothing to call the function with.
-      if (boot.timedOutUs <= sinceUs && ![...boot.open].some((call) => call.startUs > sinceUs)) turn.done.add(f);
-    });
-  };
+/** `onClosed` is called once the history is complete, before the first of these writes. */
+export function writesAnswer(run: Run, onClosed: () => void): Eventually {
+  const { calls, context, limits, workload } = run;
+  const writes = new LastWrites(run);
+  const debtors = (): Boot[] => calls.boots.filter((boot) => writes.owedBy(boot).length > 0);
   return {
     name: WRITES_ANSWER,
     withinUs: limits.livenessUsMax,
-    applies: () => behavioursOf(context.settings).repeatsWrites && unanswered().length > 0,
+    applies: () => behavioursOf(context.settings).repeatsWrites && debtors().length > 0,
     pending: () => {
       if (!workload.isIdle) return "the operations of the workload have not ended.";
+      if (!workload.late.isClosed) onClosed();
       // A late read could see these writes, of which the checks know nothing.
       workload.late.isClosed = true;
-      const owing = calls.boots.map((boot) => ({ boot, owed: owedBy(boot) })).filter(({ owed }) => owed.length > 0);
-      for (const { boot, owed } of owing) advance(boot, owed);
-      if (owing[0] === undefined) return null;
-      return `${owing[0].owed[0]}() succeeded earlier, but after the final reads it gives ${owing[0].boot.host} no response.`;
+      const owing = debtors();
+      for (const each of owing) writes.advance(each);
+      const [boot] = owing;
+      if (boot === undefined) return null;
+      const f = writes.owedBy(boot)[0]!;
+      if (writes.keepsThrowing(boot, f))
+        return `after the final reads, ${f}() of ${boot.host} keeps throwing ${boot.lastErrors.get(f)}`;
+      const past = calls.succeeded.has(f) ? "succeeded earlier, but" : "has never succeeded, and";
+      return `${f}() ${past} after the final reads it gives ${boot.host} no response.`;
     },
     mismatch: () => {
-      const names = unanswered();
-      if (calls.unanswered.length === 0) calls.unanswered = names;
-      const about = calls.boots.filter((boot) => owedBy(boot).length > 0).map(({ host }) => host);
-      return { about: about.slice(0, 1), kinds: names.map((f) => `${f}() no longer responds`) };
+      const debts = debtors().flatMap((boot) => writes.owedBy(boot).map((f) => ({ boot, f })));
+      if (calls.unanswered.length === 0) calls.unanswered = [...new Set(debts.map(({ f }) => f))];
+      const kinds = debts.map(
+        ({ boot, f }) => `${f}() ${writes.keepsThrowing(boot, f) ? "keeps throwing" : "no longer responds"}`,
+      );
+      return { about: debts.slice(0, 1).map(({ boot }) => boot.host), kinds: [...new Set(kinds)] };
     },
   };
+}
+
+class LastWrites {
+  readonly #run: Run;
+  readonly #startUs: number;
+  readonly #endUs: number;
+  readonly #turns: Map<Boot, Turn> = new Map();
+  /** In a run without faults, the calls that threw before their function had started. */
+  readonly #early: readonly LoggedCall[];
+  #count = 0;
+
+  constructor(run: Run) {
+    const { calls, context, control, limits } = run;
+    this.#run = run;
+    this.#startUs = control.nowUs;
+    this.#endUs = control.nowUs + limits.livenessUsMax;
+    const errors = behavioursOf(context.settings).excusesByFacts && calls.isCalm ? calls.errors : [];
+    this.#early = errors.flatMap(({ call }) => (call.isEarly && call.boot.rules.isStrict ? call : []));
+  }
+
+  owedBy(boot: Boot): string[] {
+    return [...boot.writes.keys()].filter((f) => this.#isOwed(boot, f));
+  }
+
+  keepsThrowing(boot: Boot, f: string): boolean {
+    const isAttempt = (call: LoggedCall): boolean => call.boot === boot && call.f === f && call.startUs > this.#startUs;
+    return boot.rules.needsFacts && this.#run.calls.all.findLast((it) => it.end && isAttempt(it))?.end?.how === "threw";
+  }
+
+  /** One call may hang on a connection that a fault has broken, so a write is repeated, with growing pauses. */
+  advance(boot: Boot): void {
+    const { control } = this.#run;
+    const owed = this.owedBy(boot);
+    const turn = this.#turns.get(boot) ?? { done: new Set(), attempts: 0, waits: 0, skips: 0, dueUs: 0, awaited: null };
+    this.#turns.set(boot, turn);
+    if (turn.awaited !== null && owed.includes(turn.awaited)) {
+      if (control.nowUs < turn.dueUs) return;
+      turn.attempts++;
+      turn.waits++;
+    }
+    const f = owed[turn.attempts % owed.length]!;
+    const sinceUs = control.nowUs;
+    turn.awaited = f;
+    turn.dueUs = sinceUs + boot.rules.timeoutUs * (1 + turn.waits);
+    simulatedClients(control).schedule(boot.host, 1, () => this.#attempt(boot, f, turn, sinceUs));
+  }
+
+  async #attempt(boot: Boot, f: string, turn: Turn, sinceUs: number): Promise<void> {
+    const { calls, control, limits } = this.#run;
+    const earlier = calls.all.length;
+    await boot.writes.get(f)!(++this.#count);
+    if ([...boot.open].some((call) => call.startUs > sinceUs)) return;
+    // The operation may have had nothing to call the function with. If that has been throwing, it gets more chances.
+    const isSkipped = !calls.all.slice(earlier).some((call) => call.boot === boot && call.f === f);
+    turn.skips = isSkipped ? turn.skips + 1 : 0;
+    const isInDoubt = isSkipped && boot.rules.needsFacts && boot.lastErrors.has(f) && turn.skips <= SKIPS_MAX;
+    if (boot.failedUs <= sinceUs && !isInDoubt) turn.done.add(f);
+    else if (boot.rules.needsFacts) {
+      // Each dead connection of a pool may cost one error, so these attempts follow each other closely.
+      const pauseUs = isSkipped
+        ? Math.min(SKIP_PAUSE.usMax, SKIP_PAUSE.share * limits.livenessUsMax)
+        : retryPauseUs(simulatedClients(control), turn.attempts, this.#endUs);
+      turn.waits = 0;
+      turn.dueUs = control.nowUs + pauseUs;
+    }
+  }
+
+  #isOwed(boot: Boot, f: string): boolean {
+    const { calls, control, options } = this.#run;
+    const { isStrict, needsFacts, mayWait } = boot.rules;
+    // A write that has only thrown so far gets this long to start. If it never does, it fails `calls-succeed`.
+    if (!boot.started.has(f) && this.#early.some((call) => call.boot === boot && call.f === f))
+      return control.nowUs < this.#endUs;
+    // Without an edition, a function may wait if it does so without faults (usual-waits.ts).
+    const waitsAnyway = !isStrict && (calls.isCalm || options.usualWaits?.includes(f) === true);
+    const isUsed = calls.succeeded.has(f) || (needsFacts && boot.lastErrors.has(f));
+    if (!isUsed || mayWait.includes(f) || waitsAnyway || control.host(boot.host).disk.hasLastingHarm) return false;
+    return this.#turns.get(boot)?.done.has(f) !== true && (boot.answeredUs.get(f) ?? 0) <= this.#startUs;
+  }
 }

@@ -15,6 +15,9 @@ export type CallFate = {
   error?: string;
 };
 
+/** The error of an operation that is allowed to wait. Such a liveness or final operation is not repeated. */
+export const WAITS = "no result yet, which mayWait allows";
+
 /** How an error begins that a client has caught, and returns as text. */
 const CAUGHT = /^\w*Error\b/;
 

@@ -8,7 +8,7 @@
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { requireOutcome } from "../definition/return-checks.ts";
 import type { Client, GivenOutcome, Outcome, PlannedOperation } from "../scenario.ts";
-import { type CallFate, settle } from "./call-fates.ts";
+import { type CallFate, settle, WAITS } from "./call-fates.ts";
 import { type Assignment, type ClientStage, retryPauseUs } from "./client-stage.ts";
 import { entryOf, type Said } from "./entry.ts";
 import { forward, handOver, resume } from "./forwarding.ts";
@@ -276,12 +276,14 @@ export class Workload {
   #recordOutcome(slot: Slot, call: Call, outcome: GivenOutcome): void {
     this.counts[outcome.type]++;
     settle(call.fate, outcome, this.#stage.nowUs());
+    // Seedbed unwinds the stack of a killed guest with an error.
+    if (this.#stage.isDown?.(slot.host)) call.fate.isThrown = false;
     this.#record(slot, call, outcome);
   }
 
   #isDone(slot: Slot, { f, key }: PlannedOperation, type: Outcome["type"]): boolean {
     if (type === "ok") this.#succeeded.add(`${f} ${key}`).add(f);
-    if (!isRefusal(slot.lastError)) return type === "ok";
+    if (!isRefusal(slot.lastError)) return type === "ok" || slot.lastError === WAITS;
     // In a workload where each participant has its own key, no other one would ever complete this key.
     const isOwn = this.#slots.every((it) => it === slot || it.queue.every((each) => each.key !== key));
     return this.#succeeded.has(isOwn && slot.client?.load?.peers.length ? f : `${f} ${key}`);

@@ -47,8 +47,8 @@ export type Floors = {
    */
   readonly mustTest?: boolean;
   /**
-   * Up to 2% of a campaign's runs may stay undecided, if it has decided 20 smaller runs near each. The summary names
-   * them. Default: false, so each makes the campaign unknown.
+   * One in ten of a campaign's runs may stay undecided, if it has decided 20 smaller runs near each, and one with all
+   * answered calls. The summary names them. Default: false, so each makes the campaign unknown.
    */
   readonly allowsUndecided?: boolean;
   /**

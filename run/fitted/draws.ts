@@ -102,7 +102,10 @@ export function fittingOf(
   const harmedMax = lastingHarmMax?.(settings) ?? 0;
   const harm = { mayHarm: harmedMax > 0, ...(storms === true && { harmedMax }) };
   const isExtended = longerChaos(scenario, seed).extendedUs === settings.chaosUs;
+  // A composition puts the name of a part before that of its setting.
+  const hasJobKills = Object.entries(settings).some(([name, value]) => /\bhasJobKills$/.test(name) && value === true);
   const ofWorkload = {
+    hasJobKills,
     bulksUs: bulksUs(workload, WORKLOAD_START_US),
     quiet: quietPeriodOf(workload, WORKLOAD_START_US, settings.chaosUs),
   };

@@ -4,12 +4,18 @@ import { LIMITS, type Run } from "../run.ts";
 import type { Scenario } from "../scenario.ts";
 import { takeOutcome } from "../verdict/outcome.ts";
 import { Overtime } from "./overtime.ts";
+import { behavioursOf } from "../../sim/behaviours.ts";
+import { type FailingStart, failingStarts } from "../stuck/failing-starts.ts";
+
+/** Each boot loads a program again, which is slow. After this many that fail alike, the overtime ends. */
+const FAILED_BOOTS_MAX = 10;
 
 export function overtime({ limits }: Scenario): Extension | null {
   const { overtimeUs = 0 } = limits ?? {};
   if (overtimeUs <= 0) return null;
   /** Null until a deadline has passed. */
   let begun: Overtime | null = null;
+  let failing: FailingStart | undefined;
   return {
     async missedDeadline(run, missed, wait) {
       // A run that only looks for a property, or is to be stopped, has no use for more than the verdict.
@@ -17,11 +23,18 @@ export function overtime({ limits }: Scenario): Extension | null {
       // A stuck program explains the miss, and is slow to simulate.
       if (begun === null && run.stuck.judge(true).some(({ verdict }) => verdict?.kind === "invalid")) return false;
       const eventsMax = limits?.eventsMax ?? LIMITS.eventsMax;
-      const stage = { world: run.control.world, overtimeUs, eventsMax, runUntil: run.runUntil };
+      const sinceUs = run.control.nowUs;
+      const runUntil = async (timeUs: number): Promise<boolean> => {
+        if (behavioursOf(run.context.settings).shortensOvertime)
+          failing = failingStarts(run.control, sinceUs).find(({ times }) => times >= FAILED_BOOTS_MAX);
+        return failing === undefined && run.runUntil(timeUs);
+      };
+      const stage = { world: run.control.world, overtimeUs, eventsMax, runUntil };
       begun ??= new Overtime(takeOutcome(run), missed, stage);
       return begun.extend(wait);
     },
-    outcome: (run, take) => begun?.outcome(causeOfEnd(run)) ?? take(),
+    outcome: (run, take) =>
+      begun?.outcome(failing ? `the failing starts of ${failing.host}` : causeOfEnd(run)) ?? take(),
   };
 }
 

@@ -9,7 +9,7 @@ export const HALF_OPEN = "half-open";
 export const UNANSWERED = "no operation succeeded, and ";
 
 /** Before that, a reset may still be on its way. */
-const HALF_OPEN_US_MIN = 1_000_000;
+export const HALF_OPEN_US_MIN = 1_000_000;
 const SHOWN_MAX = 2;
 
 export function halfOpenNotes({ network, nowUs }: Control): string[] {

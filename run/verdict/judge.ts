@@ -2,25 +2,25 @@
  * From what a run left to its verdict: every property with its own, the worst of them for the run, and the numbers of
  * its floors.
  */
-import type { HistoryEvent } from "../../checkers/history.ts";
 import { isDeparture, thin, type Verdict } from "../../checkers/verdict.ts";
 import { noWriteReason, writesOf } from "../../checkers/writes.ts";
 import { doubtOfSharing } from "../../runtime/event-hooks.ts";
 import type { Undecided } from "../../runtime/undecided.ts";
 import { shortfallsOf } from "../clients/catch-up.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../checks.ts";
+import { type Checkable, type Checked, checkHistory } from "./check-history.ts";
 import { claims, type NamedVerdict } from "./claims.ts";
 import { type Course, denialNotes, endedByRefusal, NOTE, stalledByRefusal } from "./denials.ts";
 import { withErrors } from "./errors.ts";
 import { measure } from "./measure.ts";
 import { isGiven } from "../definition/optional-parts.ts";
 import { LEAK_PROPERTY } from "../leaks.ts";
-import type { Limits, RunEnd, Scenario, ScenarioContext, Watch } from "../scenario.ts";
+import type { RunEnd } from "../scenario.ts";
 import { assertInvariant } from "../../sim/invariant.ts";
 import type { Properties } from "../../sim/properties.ts";
 import type { FaultWindow, PropertyResult, RunVerdict, Thrown } from "../result.ts";
 import type { Stuck } from "../stuck/stuck.ts";
-import { type RunError, runErrorOf } from "./run-error.ts";
+import { catching, type RunError } from "./run-error.ts";
 import { type RunValidation, SPECIFICATION_PROPERTY } from "../specification/validation.ts";
 
 /** Unknown when a plan that was given struck with none of its faults: the run says nothing about it. */
@@ -34,12 +34,9 @@ export type Judgement = {
   readonly sometimes: { readonly [name: string]: boolean };
 };
 
-type Evidence = {
-  readonly scenario: Scenario;
-  readonly context: ScenarioContext;
-  readonly history: readonly HistoryEvent[];
-  readonly watch: Watch;
-  readonly insight?: unknown;
+type Evidence = Checkable & {
+  /** What the checks said earlier, if the run went on after its history was complete. */
+  readonly checked?: Checked | undefined;
   readonly properties: Properties;
   readonly liveness: Verdict | null;
   /** What `eventually` came to, each by its name. */
@@ -48,7 +45,6 @@ type Evidence = {
   readonly recovery?: readonly Verdict[];
   readonly bounds: readonly { readonly name: string; readonly reason: string }[];
   readonly windows: readonly FaultWindow[];
-  readonly limits: Pick<Limits, "checkerStepsMax">;
   readonly validation: RunValidation | null;
   readonly isSpecificationAlone: boolean;
   /** What ended the run: then nothing was seen to its end, and no check is asked. */
@@ -61,10 +57,6 @@ type Evidence = {
   readonly mustWrite?: boolean;
   /** The only property that counts where nothing fails; null for all of them. */
   readonly soleProperty: string | null;
-  /** The only property that is asked for; null for all of them. */
-  readonly soughtProperty: string | null;
-  /** The run has final operations, and ended before all had completed. */
-  readonly lacksFinal?: boolean;
   /** What clients threw, for a run that is too thin. */
   readonly thrown: readonly Thrown[];
   /** What else may explain a run that does not hold. */
@@ -166,18 +158,6 @@ function soleNamed(named: readonly NamedVerdict[], name: string): NamedVerdict {
   return named.find((each) => each.name === name) ?? { name, verdict: validVerdict(name, 0), monitor: true };
 }
 
-/** Calls a function of the scenario. If it throws, the error is noted and the other properties are still judged. */
-function catching<T>(runErrors: RunError[], ask: () => T): T | null {
-  try {
-    return ask();
-  } catch (error) {
-    const runError = runErrorOf(error);
-    if (runError === null) throw error;
-    if (!runErrors.some(({ property }) => property === runError.property)) runErrors.push(runError);
-    return null;
-  }
-}
-
 function verdictOfError({ property, lines, place }: RunError): NamedVerdict {
   const evidence = { property, lines, proof: [], ...(place !== undefined && { place }) };
   const verdict = withErrors({ kind: "invalid", checker: property, operations: 0, evidence }, lines.slice(0, 1));
@@ -233,27 +213,16 @@ function firstThrown([first]: readonly Thrown[]): string {
 }
 
 function allButSpecification(evidence: Evidence, runErrors: RunError[]): NamedVerdict[] {
-  const { scenario, context, history, watch, limits, runError, soughtProperty, insight } = evidence;
+  const { scenario, watch, runError } = evidence;
   const named: NamedVerdict[] = [];
-  const skipped: string[] = [];
-  const add = (name: string, monitor: boolean, ask: () => Verdict): void => {
-    const verdict = catching(runErrors, ask);
-    if (verdict !== null) named.push({ name, verdict, monitor });
-  };
-  if (runError === null) {
-    const stepsMax = Math.floor(limits.checkerStepsMax / scenario.checks.length);
-    const witness = catching(runErrors, () => watch.witness?.());
-    const seen = witness === undefined || witness === null ? {} : { witness };
-    // Each check has a list of its own: one that sorts it in place must not disturb the next.
-    for (const { name, check, needsFinal = scenario.checksNeedFinal ?? true } of scenario.checks) {
-      if (soughtProperty !== null && soughtProperty !== name) continue;
-      if (needsFinal && evidence.lacksFinal === true) skipped.push(name);
-      else
-        add(name, false, () =>
-          check({ ...context, history: [...history], stepsMax, ...seen, ...(insight ? { insight } : {}) }),
-        );
+  const checked = runError === null ? (evidence.checked ?? checkHistory(evidence)) : null;
+  if (checked !== null) {
+    named.push(...checked.named);
+    runErrors.push(...checked.runErrors);
+    for (const monitor of watch.monitors ?? []) {
+      const verdict = catching(runErrors, () => monitor.verdict(endOf(evidence)));
+      if (verdict !== null) named.push({ name: monitor.name, verdict, monitor: true });
     }
-    for (const monitor of watch.monitors ?? []) add(monitor.name, true, () => monitor.verdict(endOf(evidence)));
   }
   named.push(...claims(evidence.properties, scenario));
   if (evidence.liveness !== null)
@@ -262,7 +231,7 @@ function allButSpecification(evidence: Evidence, runErrors: RunError[]): NamedVe
   for (const verdict of evidence.eventually) named.push({ name: verdict.checker, verdict, monitor: true });
   for (const { name, reason } of evidence.bounds)
     named.push({ name, verdict: invalidVerdict(name, 0, [reason]), monitor: false });
-  for (const name of skipped)
+  for (const name of checked?.skipped ?? [])
     named.push({ name, verdict: unknownVerdict(name, 0, "the final operations did not complete"), monitor: false });
   return named;
 }

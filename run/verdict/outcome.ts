@@ -1,6 +1,6 @@
 /** Turns what a simulated run has left into its outcome: judge.ts decides the verdict, and the rest is copied. */
 import type { Undecided } from "../../runtime/undecided.ts";
-import { callsSucceed, refusalsInBlamedCalls } from "../calls/accounting.ts";
+import { callsSucceed, refusalsInBlamedCalls, strandingNotes } from "../calls/accounting.ts";
 import { missingActions } from "../actions/actions.ts";
 import { withPresumedExports } from "../actions/presumed.ts";
 import { invalidVerdict } from "../checks.ts";
@@ -20,6 +20,11 @@ import { type Judgement, judge } from "./judge.ts";
 import type { RunError } from "./run-error.ts";
 import { accountOf } from "./tested.ts";
 import { withUnplanned } from "../unplanned-faults.ts";
+import { behavioursOf } from "../../sim/behaviours.ts";
+import { failingStartNotes } from "../stuck/failing-starts.ts";
+import { type Checkable, checkHistory } from "./check-history.ts";
+import { watchForHangs } from "../stuck/hangs.ts";
+import { hasDoubtfulErrors } from "../calls/throws.ts";
 
 /** Taken once, since a history with late answers is copied at each access. */
 type Ending = {
@@ -43,6 +48,7 @@ export function takeOutcome(run: Run): RunOutcome {
       faultWindows: [...nemesis.windows({ hasActions: true }), ...run.unplanned, ...keptDown],
       fates: control.world.fates.complete(),
       inputHash: inputHashOf(run.drawn),
+      ...(hasDoubtfulErrors(run) && { hasDoubtfulErrors: true }),
       ...(untilUs === Number.POSITIVE_INFINITY ? {} : { nodes: nodeStates(run) }),
     };
   };
@@ -51,35 +57,54 @@ export function takeOutcome(run: Run): RunOutcome {
   return around(run, (extension) => extension.outcome, takeWithNotes);
 }
 
-function judgeRun(run: Run, { stuck, history, windows }: Ending): Judgement {
-  const { scenario, context, options, limits, control, workload } = run;
-  const reason = `stopped after ${limits.eventsMax} events, the scenario's limit (eventsMax)`;
-  const bounded: Undecided = { property: "bounded", cause: reason, remedy: "Look for a loop of timers or messages." };
+/** A check may also read the state of the programs, which calls outside the history are about to change. */
+export function checkHistoryNow(run: Run): void {
+  if (!behavioursOf(run.context.settings).checksBeforeLastWrites || run.options.isSpecificationAlone === true) return;
+  // A slow check must not be taken for a slow program.
+  watchForHangs(null);
+  run.checked = checkHistory(checkableOf(run, run.workload.history));
+  watchForHangs(run);
+}
+
+function checkableOf(run: Run, history: Ending["history"]): Checkable {
+  const { scenario, context, options, limits } = run;
   const startsUs = run.nemesis.windows({ hasActions: true }).map(({ startUs }) => startUs);
   const firstFaultUs = run.input.choices.length > 0 ? 0 : Math.min(...startsUs);
-  return judge({
+  return {
     scenario,
     context,
     history,
     watch: run.watch,
-    insight: run.order && insightOf(scenario, context, { hints: run.order.hints(), firstFaultUs }),
+    insight: run.order && !run.checked && insightOf(scenario, context, { hints: run.order.hints(), firstFaultUs }),
+    limits: { checkerStepsMax: Math.ceil(limits.checkerStepsMax * (options.stepsShare ?? 1)) },
+    soughtProperty: options.soughtProperty ?? null,
+    lacksFinal: !run.hasReadFinally && !run.isStopped && hasFinalOperations(scenario, context),
+  };
+}
+
+function judgeRun(run: Run, { stuck, history, windows }: Ending): Judgement {
+  const { options, limits, control, workload } = run;
+  const reason = `stopped after ${limits.eventsMax} events, the scenario's limit (eventsMax)`;
+  const bounded: Undecided = { property: "bounded", cause: reason, remedy: "Look for a loop of timers or messages." };
+  return judge({
+    ...checkableOf(run, history),
+    checked: run.checked,
     properties: control.world.properties,
     liveness: run.liveness,
     eventually: [...callsSucceed(run), ...run.eventually.values()],
     bounds: run.isOutOfEvents ? [{ name: bounded.property, reason }] : [],
     windows,
-    limits: { checkerStepsMax: Math.ceil(limits.checkerStepsMax * (options.stepsShare ?? 1)) },
     validation: run.validation,
     isSpecificationAlone: options.isSpecificationAlone ?? false,
     runError: run.error,
     idlePlan: idlePlan(run),
     untested: run.extensions.flatMap((extension) => extension.untested?.(run) ?? []),
     soleProperty: options.soleProperty ?? null,
-    soughtProperty: options.soughtProperty ?? null,
-    lacksFinal: !run.hasReadFinally && !run.isStopped && hasFinalOperations(scenario, context),
     thrown: workload.thrown.list(),
     notes: [
       ...(workload.counts.ok === 0 && history.length > 0 ? unansweredNotes(control) : []),
+      ...failingStartNotes(run),
+      ...strandingNotes(run),
       ...halfOpenNotes(control),
     ],
     stuck,

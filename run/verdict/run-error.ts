@@ -56,3 +56,15 @@ function describe({ part, what, cause }: ScenarioError): string[] {
     ? [line, "node must return the program: write node: () => program, not node: program."]
     : [line];
 }
+
+/** Calls a function of the scenario. If it throws, the error is noted and the other properties are still judged. */
+export function catching<T>(runErrors: RunError[], ask: () => T): T | null {
+  try {
+    return ask();
+  } catch (error) {
+    const runError = runErrorOf(error);
+    if (runError === null) throw error;
+    if (!runErrors.some(({ property }) => property === runError.property)) runErrors.push(runError);
+    return null;
+  }
+}

@@ -22,6 +22,7 @@ import type { HistoryEvent } from "../../checkers/history.ts";
 import { AGREE } from "../../sim/agreement.ts";
 import type { Exit } from "../../sim/control.ts";
 import { ACTION_ROW, actionFates, hasAnyAction } from "../actions/actions.ts";
+import { throwsOf } from "../calls/throws.ts";
 
 type Facts = Judgement & {
   readonly history: readonly HistoryEvent[];
@@ -34,6 +35,9 @@ type RunAccount = Pick<RunResult, "tested" | "untested" | "happened" | "restarts
 export const SETUP_DONE = "a setup step has finished";
 /** The same for a program that an episode ends between two synchronous statements. */
 export const EPISODE_KILL = "an episode kills it";
+
+/** The channels on which a ready workload reports to itself. A user can do nothing about a silent one. */
+export const workloadTopics: WeakSet<Run["topics"][number]> = new WeakSet();
 
 const NO_EFFECT = "no fault had an effect";
 const DAMAGED = "kept restarting after lasting damage to its disk";
@@ -86,6 +90,7 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
   // With `healing: core`, nodes go down after the chaos phase even in a run without faults.
   const isCalm = ({ endUs }: CallFate): boolean =>
     windows.length + run.input.choices.length === 0 &&
+    (calls.isCalm || !calls.needsFacts) &&
     (context.settings.healing === "all" || context.nodes.length < 3 || endUs < (run.faultsEndUs ?? Infinity));
   const actions = actionFates(run);
   const thrown = [...workload.fates, ...actions].filter(({ isThrown }) => isThrown);
@@ -93,10 +98,13 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
   const isNews = ({ error }: Tested["errors"][number]): boolean =>
     ![...calls.expected].some((it) => error.endsWith(it));
   const provoked = errorsOf(thrown.filter((call) => !isCalm(call) && !isOutage(call.error ?? ""))).filter(isNews);
-  const unprovoked = errorsOf(thrown.filter(isCalm)).filter(isNews);
+  const isJudged = (call: CallFate): boolean => isCalm(call) && calls.hasJudged(call.error ?? "");
+  const unprovoked = errorsOf(thrown.filter((call) => isCalm(call) && !isJudged(call))).filter(isNews);
   const isNamed = verdicts.some(({ name, verdict }) => name === CALLS_SUCCEED && verdict.kind === "invalid");
   // The log also has the calls that belong to no operation, and those before a run's first fault.
-  const logged = [...calls.throws.values()].map(({ call: { f }, lines: [error = ""], times }) => ({ f, error, times }));
+  const logged = throwsOf(run).map(({ call: { f }, lines: [error = ""], times }) => ({ f, error, times }));
+  const excusedErrors = isNamed ? 0 : thrown.filter(isJudged).length;
+  const excused = Object.fromEntries(Object.entries(counts).filter(([name]) => name.startsWith("excused")));
   const writes = own.filter(({ isOk, operation }) => isOk && isWrite(operation)).length;
   const outlasted = Object.entries(counts).filter(([name]) => name.startsWith("outlasted "));
   const values = coveredSettings(scenario).map(({ name }) => `${name}=${context.settings[name]}`);
@@ -116,7 +124,7 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
         .map((host) => [host, kindsOn([host], windows)["power-loss"] ?? 0]),
     ),
     properties: Object.fromEntries(names.map((name) => [name, Number(hasChecked(name))])),
-    excused: Object.fromEntries(Object.entries(counts).filter(([name]) => name.startsWith("excused"))),
+    excused: excusedErrors > 0 ? { ...excused, excusedErrors } : excused,
     ...(outlasted.length > 0 && { outlasted: Object.fromEntries(outlasted) }),
     thinRuns: Number(isThin),
     errors: isNamed ? [] : (unprovoked.length > 0 ? unprovoked : logged).slice(0, ERRORS_MAX),
@@ -224,7 +232,7 @@ function testedLittle({ scenario, context }: Run, facts: Facts, loops: ReadonlyM
   return reasons.length === 0 ? {} : { untested: { reasons, isStrict: floors?.mustTest === true, ...errors } };
 }
 
-function omitted({ scenario, control, context, keptDown, watch }: Run, { verdicts }: Facts): Happened {
+function omitted({ scenario, control, context, keptDown, watch }: Run, { verdicts, counts }: Facts): Happened {
   const leftOut: NonNullable<Run["scenario"]["leftOut"]> = [
     ...(scenario.leftOut ?? lacksOf(scenario)),
     ...[...control.world.properties.leftOut].map((what) => ({ what })),
@@ -234,6 +242,7 @@ function omitted({ scenario, control, context, keptDown, watch }: Run, { verdict
     unless === HALF_OPEN
       ? verdicts.some(({ verdict }) => verdict.kind !== "valid") && halfOpenNotes(control).length > 0
       : context.settings[unless] === true ||
+        (counts[unless] ?? 0) > 0 ||
         (unless === ACTION_ROW && hasAnyAction({ control })) ||
         (unless === OUTSIDERS && keptDown !== null) ||
         watch.eventually?.some(({ name, applies }) => name === unless && applies?.()) ||
@@ -255,7 +264,9 @@ function watched({ scenario, control, watch, topics }: Run, { verdicts }: Facts)
   const judged = verdicts
     .filter(({ name, verdict }) => required.includes(name) && verdict.kind !== "unknown")
     .map(({ name, verdict }) => [name, verdict.kind === "invalid" || verdict.operations > 0] as const);
-  const published = topics.map(({ kind, hasRecords }) => [kind, hasRecords === true] as const);
+  const published = topics
+    .filter((it) => !workloadTopics.has(it))
+    .map(({ kind, hasRecords }) => [kind, hasRecords === true] as const);
   const notes = [...judged, ...published].every(([, did]) => did) ? [] : denialNotes(control.world.properties);
   return {
     ...(judged.length > 0 && { monitors: Object.fromEntries(judged) }),

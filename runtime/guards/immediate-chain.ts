@@ -2,6 +2,7 @@
  * How long each turn of a program's event loop takes while immediates follow each other. A program that polls in this way
  * must see the clock move, or it would wait forever. Chunked work looks the same, so the turns stay short for long.
  */
+import { guestUse } from "../guest-use.ts";
 
 /** After so many turns in a row, each one takes time. */
 const TURNS_FREE = 1_000;
@@ -29,6 +30,7 @@ export class ImmediateChain {
     this.#turnedUs = nowUs;
     if (!this.isWaiting || this.#turnsAwake < TURNS_OF_REACTION) this.#wokenUs = nowUs;
     if (!this.isWaiting) return this.#turns > TURNS_FREE ? TURN_US : 0;
+    guestUse.hastenedTurns++;
     const share = (QUIET_SHARE * this.#pending * this.#callbacks) / CALLBACKS_MAX;
     return Math.min(WAITING_TURN_US_MAX, Math.max(TURN_US, Math.floor(share * (nowUs - this.#wokenUs))));
   }

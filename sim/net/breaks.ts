@@ -78,6 +78,11 @@ export class Breaks {
     if (connection?.ends.every(isInUse) === true) this.#countBroken(connection);
   }
 
+  /** Whether a process still uses this end of a connection that a `blackhole` has hit. */
+  isSilenced(end: Endpoint): boolean {
+    return isInUse(end) && Boolean(end.silencedBy ?? this.#byFlow.get(end.start.flow)?.blackhole);
+  }
+
   numberOf(end: Endpoint): number | undefined {
     return this.#byFlow.get(end.start.flow)?.number;
   }

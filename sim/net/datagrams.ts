@@ -52,6 +52,10 @@ export class Datagrams implements Protocol {
   readonly watchers: OnDelivery[] = [];
   /** The datagram that the triggers are being offered, if its codec describes it. */
   offered: Packet | null = null;
+  /** When a datagram was last lost, on its way or with the process that may have received it. */
+  lostUs = -1;
+  /** The ports that any host has had open. A datagram to another one, as to an absent collector, expects no reply. */
+  readonly #served: Set<number> = new Set();
   readonly #kernel: Kernel;
   readonly #topology: Topology;
   readonly #wire: Wire;
@@ -84,6 +88,7 @@ export class Datagrams implements Protocol {
       isOpen: true,
     };
     host.datagramPorts.set(number, port);
+    this.#served.add(number);
     return {
       address: port.address,
       send: (to, message) => {
@@ -102,6 +107,7 @@ export class Datagrams implements Protocol {
 
   /** The process of the host has ended: its ports and what waited in their buffers are gone. */
   endProcess(host: NetHost): void {
+    if (host.datagramPorts.size > 0) this.lostUs = this.#kernel.nowUs;
     for (const port of host.datagramPorts.values()) port.isOpen = false;
     host.datagramPorts.clear();
     for (const packet of host.waiting) this.#wire.drop(packet, "crash");
@@ -132,6 +138,10 @@ export class Datagrams implements Protocol {
       isSync: port.isSync,
       tieKey: link.key,
     });
+  }
+
+  dropped({ port }: Packet): void {
+    if (this.#served.has(port)) this.lostUs = this.#kernel.nowUs;
   }
 
   isAwaited(packet: Packet): boolean {
@@ -333,6 +343,7 @@ export class Datagrams implements Protocol {
     try {
       const message = port.codec.decode(bytes);
       this.#kernel.mark("net.garbled");
+      this.dropped(packet);
       return message;
     } catch {
       this.#kernel.mark("net.damaged");

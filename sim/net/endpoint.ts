@@ -133,6 +133,10 @@ export class Endpoint {
     return this.#sendSide.bufferedBytes;
   }
 
+  get isRetransmitting(): boolean {
+    return this.#backoff > 0 && this.#timer !== null;
+  }
+
   get hasKeepAlive(): boolean {
     return this.#keepAlive !== null;
   }

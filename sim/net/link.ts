@@ -59,6 +59,7 @@ export type Protocol = {
   schedule(packet: Packet): EventId;
   /** Whether somebody at the target would take the packet if it arrived now. */
   isAwaited(packet: Packet): boolean;
+  dropped?(packet: Packet): void;
   /** For the trace. */
   describe(packet: Packet): { readonly [key: string]: PlainData };
 };

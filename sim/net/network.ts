@@ -12,6 +12,7 @@ import type { BreakOptions } from "./breaks.ts";
 import { type HalfOpen, halfOpenOf, type Unanswered, unansweredOf } from "./contacts.ts";
 import { keepingContexts } from "./contexts.ts";
 import { type CheckCodec, describedName, Datagrams, type OnDelivery, type Oversized } from "./datagrams.ts";
+import type { Endpoint } from "./endpoint.ts";
 import { withIsolation } from "./isolation.ts";
 import type { Meter } from "./meter.ts";
 import { makeNetHost, type NetHost } from "./net-host.ts";
@@ -168,6 +169,21 @@ export class Network {
     return this.#topology.hosts.flatMap(halfOpenOf);
   }
 
+  /** Whether a process has a connection open that a `blackhole` has hit. */
+  get hasSilencedConnection(): boolean {
+    return this.#endpoints().some((end) => this.#streams.breaks.isSilenced(end));
+  }
+
+  /** Whether a connection waits to send a lost segment again. */
+  get isRetransmitting(): boolean {
+    return this.#endpoints().some((end) => end.isRetransmitting);
+  }
+
+  /** When a datagram was last lost, on its way or with the process that may have received it. Otherwise -1. */
+  get datagramLostUs(): number {
+    return this.#datagrams.lostUs;
+  }
+
   /** The ports that programs have tried to reach, and that have never answered. */
   unansweredPorts(): Unanswered[] {
     return this.#topology.hosts.flatMap(unansweredOf);
@@ -221,6 +237,10 @@ export class Network {
    */
   addRule(options: RuleOptions): () => void {
     return this.#topology.addRule(options);
+  }
+
+  #endpoints(): Endpoint[] {
+    return this.#topology.hosts.flatMap(({ endpoints }) => [...endpoints.values()]);
   }
 
   #hostOf(incarnation: Incarnation): NetHost {

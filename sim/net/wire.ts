@@ -124,6 +124,7 @@ export class Wire {
     const { link } = packet.flow;
     kernel.note(link.key ^ Math.imul(DROP_CODE[reason], 0x9e3779b1));
     kernel.note(packet.ordinal);
+    packet.protocol.dropped?.(packet);
     if (!kernel.isTracing) return;
     const { protocol, ordinal } = packet;
     kernel.trace("net.drop", link.from.name, { to: link.to.name, ordinal, reason, ...protocol.describe(packet) });

@@ -19,7 +19,7 @@ function wrong(value) {
 }
 
 /** The call has its effect, which makes it harder to notice. */
-const hanging =
+export const hanging =
   (call) =>
   (...args) => {
     const result = call(...args);
@@ -32,7 +32,7 @@ function fail() {
 }
 
 /** A function that has returned a promise fails with one. */
-function sometimes(call, instead) {
+export function sometimes(call, instead) {
   let isAsync = false;
   return (...args) => {
     if (Math.random() < 1 / 7) return isAsync ? (async () => instead(...args))() : instead(...args);

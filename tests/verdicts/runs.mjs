@@ -21,20 +21,35 @@ function inputOf(scenario, seed, isSmall = false) {
 
 export const runSeed = (scenario, seed, options) => execute(scenario, inputOf(scenario, seed), options);
 
+const inputsOf = (scenario, length, isSmall) => Array.from({ length }, (_, i) => inputOf(scenario, i + 1, isSmall));
+
+export function outcomeOf(scenario, seeds) {
+  return outcomeOfInputs(scenario, [...inputsOf(scenario, SMALL_SEEDS, true), ...inputsOf(scenario, seeds, false)]);
+}
+
+/** Each run has just these faults. */
+export function outcomeUnder(scenario, faults, isBroken) {
+  const inputs = inputsOf(scenario, isBroken ? SEEDS.broken : 1, false).map(({ seed, settings }) => ({
+    seed,
+    settings: { ...settings, hasFaults: true, healing: "all", chaosUs: 5_000_000 },
+    plan: { format: 1, faults },
+  }));
+  return outcomeOfInputs(scenario, inputs);
+}
+
 /** "failed" if a run fails, "refused" for what ends a campaign with exit code 64, and "unknown" if no run holds. */
-export async function outcomeOf(scenario, seeds) {
+async function outcomeOfInputs(scenario, inputs) {
   let found = { outcome: "unknown" };
-  const first = (count, isSmall) => Array.from({ length: count }, (_, i) => [i + 1, isSmall]);
-  for (const [seed, isSmall] of [...first(SMALL_SEEDS, true), ...first(seeds, false)]) {
+  for (const input of inputs) {
     let result;
     try {
-      ({ result } = await execute(scenario, inputOf(scenario, seed, isSmall)));
+      ({ result } = await execute(scenario, input));
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
       return { outcome: "refused", why: error.message };
     }
     const problem = ["invalid", "unknown"].flatMap((kind) => result.properties.filter((it) => it.verdict === kind))[0];
-    const why = problem && `seed ${seed}, ${problem.name}: ${problem.reason}`;
+    const why = problem && `seed ${input.seed}, ${problem.name}: ${problem.reason}`;
     if (result.verdict === "failed") return { outcome: "failed", why };
     if (found.outcome !== "held") found = { outcome: result.verdict, why };
   }

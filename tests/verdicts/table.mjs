@@ -7,6 +7,7 @@ import { reasonToAllow } from "./allowed.mjs";
 import { BREAKAGES, broken } from "./breakages.mjs";
 import { CHANGES, withFunctions } from "./changes.mjs";
 import * as correct from "./correct.scenario.mjs";
+import { factCells } from "./facts.mjs";
 import { CHECKS, historyCells } from "./histories.mjs";
 import { outcomeOf, runSeed, SEEDS } from "./runs.mjs";
 
@@ -46,6 +47,7 @@ export async function cellsOf({ defaults, hasGo }) {
       runCell(workload, "plain", plain),
       ...names.flatMap((name) => Object.keys(BREAKAGES).map((it) => runCell(workload, "plain", plain, name, it))),
       ...forms.flatMap((form, i) => changedCells(workload, form, i)),
+      ...factCells(workload, make, definition, names),
       ...checkCells(workload, names, plain),
     ];
   });

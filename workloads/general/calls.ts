@@ -13,6 +13,8 @@ import { outcomeOf, type Participant } from "../participant.ts";
 import type { Step } from "../stress.ts";
 import { drawValue, type Earlier, type Planned, recentOf } from "./arguments.ts";
 import type { Generators, WorkloadDefinition } from "./definition.ts";
+import { WAITS } from "../../run/clients/call-fates.ts";
+import { TIMEOUT } from "../logged-calls.ts";
 
 /** For each function that reads. */
 const FINAL = { draws: 200, readsMax: 32 };
@@ -49,11 +51,15 @@ export class Calls {
     const taskOf = (f: string, value: PlainJson) => (functions: UntypedFunctions) =>
       functions[f]!(...copyOf(argumentsIn(value)));
     let probe: ReturnType<typeof taskOf> | undefined;
+    const mayWait = (this.#behaviours.excusesByFacts && this.#definition.mayWait) || [];
+    // The final reads that have waited. Their calls with other arguments would use up the deadline.
+    const waiting = new Set<string>();
     let prepared: ReturnType<Calls["prepare"]> | undefined;
     const invoke = async (operation: PlannedOperation): Promise<Outcome> => {
       const [{ f }, { unique, value }] = [operation, prepared ?? this.prepare(operation)];
       prepared = undefined;
       if (value === undefined) return { type: "fail", error: "skipped, because it needs an earlier result" };
+      if (waiting.has(f)) return { type: "fail", error: WAITS };
       const [task, isWrite] = [taskOf(f, value), Object.hasOwn(writes, f)];
       const read = probes && isWrite && probe && unique < UNPLANNED_FROM && (await participant.call(probe));
       if (read && read.type !== "ok")
@@ -67,12 +73,20 @@ export class Calls {
         const result = this.#jsonOf(f, typeof returned?.then === "function" ? await returned : returned);
         if (result === "refused") return result;
         if (result !== null && result !== false) this.#results.get(f)!.push({ unique, timeUs: this.nowUs(), result });
-        if (!isWrite) probe = task;
+        if (!isWrite && !mayWait.includes(f)) probe = task;
         return result;
       });
       // The named checkers expect what a read returned in `value`.
       const fieldsOf = (result: PlainJson) => (isWrite || model !== undefined ? { result } : { value: result, result });
-      return outcomeOf(answer, (result) => ({ type: "ok", ...fieldsOf(result) }), isWrite ? undefined : "fail");
+      const outcome = outcomeOf(
+        answer,
+        (result) => ({ type: "ok", ...fieldsOf(result) }),
+        isWrite ? undefined : "fail",
+      );
+      if (outcome.type === "ok" || answer.type !== "info" || !mayWait.includes(f) || !TIMEOUT.test(answer.error))
+        return outcome;
+      if (Object(operation.value).isFinal === true) waiting.add(f);
+      return { type: outcome.type, error: WAITS, ...(outcome.late && { late: outcome.late }) };
     };
     return { invoke, argumentOf: (operation) => (prepared = this.prepare(operation)).value ?? null };
   }

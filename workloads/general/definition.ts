@@ -111,7 +111,7 @@ export function requireWorkload(definition: WorkloadDefinition): void {
       complain(`"${name}" is reserved in a participant. Rename the operation.`);
   }
   if (model === undefined && assert === undefined && checks.length === 0 && definition.edition === undefined)
-    complain('nothing would be checked. Give it a model, assert or checks, or edition: "0.8" to check only its calls.');
+    complain('nothing would be checked. Give it a model, assert or checks, or edition: "0.9" to check only its calls.');
   const problem = model === undefined ? null : problemWithModel(model, names);
   if (problem !== null) complain(`model: ${problem}`);
 }

@@ -91,3 +91,19 @@ workload<ReturnType<typeof participant>, { total: number }>({
 const whole: WorkloadDefinition<ReturnType<typeof participant>> = { participant, writes, model: declaredAlone };
 workload(whole);
 workload({ participant: "./client.js", writes, model: { initial, add: (state) => state, helper: () => 1 } });
+
+// The types of these results overlap those of the participants.
+workload({
+  participant: () => ({ open() {}, counts: () => ({ open: 0, done: 0 }) }),
+  writes: { open: () => [] },
+  reads: { counts: () => [] },
+  model: {
+    initial: () =>
+      new Map([
+        ["open", 0],
+        ["done", 0],
+      ]),
+    open: (all) => void all.set("open", all.get("open")! + 1),
+    counts: (all) => Object.fromEntries(all),
+  },
+});

@@ -40,7 +40,7 @@ export function workload<Functions = UntypedFunctions, State = Untyped>(
 ): Scenario;
 export function workload(definition: WorkloadDefinition): Scenario {
   requireWorkload(definition);
-  const { model, assert, checks = [], settleUs = 0 } = definition;
+  const { model, assert, checks = [], settleUs = 0, mayWait = [] } = definition;
   const generators = { ...definition.writes, ...definition.reads };
   const [names, writes] = [Object.keys(generators), Object.keys(definition.writes)];
   const hasReads = names.length > writes.length;
@@ -67,8 +67,11 @@ export function workload(definition: WorkloadDefinition): Scenario {
       title: `${names.join(", ")}: ${hasChecks ? claim : "no call throws or hangs without a fault"}`,
       settings: { ...(model && { isShort: shortness(definition) }), ...(model && hasReads && { probes: PROBES }) },
       operations: operationsOf(generators, writes),
-      livenessOperations: (process) => {
-        const f = writes.find((each) => drawValue(generators, { f: each, unique: 1, seed: 0 }) !== undefined);
+      livenessOperations: (process, { settings }) => {
+        // A write that may wait proves nothing, so it is the last choice.
+        const waiting = behavioursOf(settings).excusesByFacts ? writes.filter((each) => mayWait.includes(each)) : [];
+        const choices = [...writes.filter((each) => !waiting.includes(each)), ...waiting];
+        const f = choices.find((each) => drawValue(generators, { f: each, unique: 1, seed: 0 }) !== undefined);
         return stepsOf(process, { f: f ?? writes[0]!, value: { $call: 1 } });
       },
       finalOperations: (context) => {

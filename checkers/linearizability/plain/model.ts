@@ -80,11 +80,8 @@ type AsJson<T> = unknown extends T
 
 type AsMap<Value> = ReadonlyMap<unknown, AsJson<Value> | Nothing>;
 
-/** JSON has neither methods nor undefined fields. */
-type AsObject<T> = object & { readonly then?: never } & {
-  readonly [Name in keyof T as IsData<T[Name]> extends true ? Name : never]: AsJson<T[Name]> | Nothing;
-} & { readonly [Name in keyof T]?: AsJson<T[Name]> | Nothing };
-type IsData<T> = undefined extends T ? false : T extends (...args: never) => unknown ? false : true;
+/** Each field is optional, because a type such as that of `Object.fromEntries` does not say which ones it has. */
+type AsObject<T> = object & { readonly then?: never } & { readonly [Name in keyof T]?: AsJson<T[Name]> | Nothing };
 
 /** A mistake in a model, and no verdict about the system. If the model threw in the call `part`, `cause` has the error. */
 export class ModelError extends CheckUsageError {

@@ -34,6 +34,8 @@ export type Conditioning = {
   readonly bulksUs?: readonly number[];
   /** Whether a minority of the nodes stays down after healing. */
   readonly keepsMinorityDown?: boolean;
+  /** Whether workers report the middle of each job, so that kills can be aimed there. */
+  readonly hasJobKills?: boolean;
   /** A long time in which the workload invokes nothing. */
   readonly quiet?: { readonly fromUs: number; readonly untilUs: number } | undefined;
 };

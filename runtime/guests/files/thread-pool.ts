@@ -3,6 +3,8 @@
  * to wake up, so calls that are under way together reach the disk, and complete, in any order.
  */
 import type { Boot } from "../boot.ts";
+import { FILE_ORDER, reordersByDefault } from "../../file-order.ts";
+import { current } from "../../guards/kit.ts";
 
 /** Runs one call, and settles as it does. */
 export type ThreadPool = <T>(call: () => Promise<T>) => Promise<T>;
@@ -14,7 +16,9 @@ const WAKE_US_MAX = 100;
 const LATE = { perMillion: 50_000, usMax: 5_000 };
 
 export function threadPoolOf({ host, options, soon }: Boot): ThreadPool {
-  if (options.reordersFileCalls !== true) return (call) => call();
+  const byDefault = reordersByDefault.get(host.boot);
+  if (options.reordersFileCalls === undefined && byDefault === false) return notingOverlaps();
+  if ((options.reordersFileCalls ?? byDefault) !== true) return (call) => call();
   const size = Number.parseInt(options.env?.["UV_THREADPOOL_SIZE"] ?? `${THREADS}`, 10);
   let idle = Math.max(1, size || 1);
   const queue: (() => void)[] = [];
@@ -31,4 +35,16 @@ export function threadPoolOf({ host, options, soon }: Boot): ThreadPool {
       queue.push(() => void call().finally(release).then(resolve, reject));
       dispatch();
     });
+}
+
+/** Keeps the order of the calls, and reports that as untested if two of them overlap. */
+function notingOverlaps(): ThreadPool {
+  let open = 0;
+  const end = (): number => open--;
+  return (call) => {
+    const result = call();
+    if (++open > 1) current()?.leaveOut?.(FILE_ORDER);
+    result.then(end, end);
+    return result;
+  };
 }

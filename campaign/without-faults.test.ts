@@ -1,0 +1,72 @@
+/** The runs without faults that a campaign adds for a workload with an edition. */
+import { expect, test } from "vitest";
+import { echo, never, OLD, PAUSE, SECOND, throwing } from "../run/calls/calls.fixture.ts";
+import { execute } from "../run/execute.ts";
+import { resolveSettings } from "../run/settings.ts";
+import { counter } from "../workloads/index.ts";
+import { Controls } from "./failures/controls.ts";
+import { coveringRuns } from "./runs/added-seeds.ts";
+import { numberedSeeds } from "./runs/run-plan.ts";
+import { followErrors } from "./without-faults.ts";
+
+test("a campaign gets runs without faults, whatever its seeds are called", () => {
+  const added = (seeds, fixed = {}, more = {}) => {
+    const scenario = echo(never, { stress: true, ...more });
+    const covering = { seeds, prefix: "1", isRange: true, fixed, given: "nothing", inputOf: (_, seed) => ({ seed }) };
+    return coveringRuns({ scenario }, covering).map(({ input }) => resolveSettings(scenario, input.seed, fixed));
+  };
+  const range = numberedSeeds("", 1, 20);
+  for (const hasBursts of [false, true])
+    expect(added(range)).toContainEqual(expect.objectContaining({ hasFaults: false, hasBursts }));
+  expect(added(numberedSeeds("", 1, 1))).toMatchObject([{ hasFaults: false }]);
+  for (const count of [3, 10, 20]) expect(added(numberedSeeds("a/", 0, count))).toEqual([]);
+  expect([added(range, { hasFaults: "true" }), added(range, {}, OLD)]).toEqual([[], []]);
+});
+
+test("an error after a fault fails the seed if the same calls throw it without the fault", async () => {
+  const verdictsOf = async (edition, isBroken) => {
+    const participant = (host) => {
+      let lastUs = host.clock.monotonicUs();
+      const call = (unique) => {
+        const gapUs = host.clock.monotonicUs() - lastUs;
+        lastUs += gapUs;
+        return isBroken(unique, gapUs) && throwing(new Error("broken"))();
+      };
+      return { call };
+    };
+    const scenario = echo(never, { edition, participant });
+    const plan = { format: 1, faults: [{ ...PAUSE, atUs: 0.6 * SECOND, forUs: SECOND }] };
+    const first = await execute(scenario, { seed: "1", plan, settings: { chaosUs: 3 * SECOND, runSize: 100 } });
+    const last = await followErrors(scenario, first, (input, options) => execute(scenario, input, options));
+    expect(first.result.operations.info).toBe(1);
+    return [first.result.verdict, (await execute(scenario, last.result.input)).result.verdict];
+  };
+  expect(await verdictsOf("0.9", (unique) => unique === 70)).toEqual(["held", "failed"]);
+  expect(await verdictsOf("0.8", (unique) => unique === 70)).toEqual(["held", "held"]);
+  expect(await verdictsOf("0.9", (_, gapUs) => gapUs >= SECOND)).toEqual(["held", "held"]);
+});
+
+test.each([
+  ["a lost update", 1, true],
+  ["a wrong sum", 2, false],
+])("a run with one call at a time says whether %s needs overlapping calls", async (_, factor, needsOverlap) => {
+  const participant = (host) => {
+    let total = 0;
+    const add = async (amount) => {
+      const before = total;
+      await host.timers.sleep(5_000);
+      total = before + factor * amount;
+    };
+    return { add, read: () => total };
+  };
+  const scenario = counter({ edition: "0.9", participant, participants: 1 });
+  const details = await execute(scenario, { seed: "a/12" });
+  const run = async ({ isSerial }, [input]) => [
+    { type: "done", summary: (await execute(scenario, input, { isSerial })).result },
+  ];
+  const entry = { ref: { name: "counter", file: "test.mjs" }, scenario };
+  const controls = new Controls([entry], () => {}, { laboratory: () => ({ run, close() {} }) });
+  controls.onEvent({ type: "failure", line: details.result, details });
+  await controls.settled();
+  expect(controls.findings).toMatchObject([{ needsOverlap }]);
+});

@@ -1,0 +1,118 @@
+/** What the edition 0.9 requires once the faults have ended. */
+import { expect, test } from "vitest";
+import { jsonCodec } from "../../index.ts";
+import { keyValue, queue, replicas } from "../../workloads/index.ts";
+import { learnTiming, run } from "../execute.ts";
+import { resolveInput } from "../resolve.ts";
+import { echo, never, outcomeOf, PAUSE, QUICK, SECOND, throwing } from "./calls.fixture.ts";
+
+const NEW = { edition: "0.9" };
+
+/** At 2 s, it calls `begin` with its state. */
+const changing = (begin, functions) => (host) => {
+  const state = {};
+  host.timers.after(2 * SECOND, () => void begin(state, host));
+  return functions(state, host);
+};
+
+test("a call that only the next call would release fails, unless it may wait", async () => {
+  const participant = changing(
+    (state) => (state.strands = true),
+    (state) => ({
+      call: () => state.release?.() ?? (state.strands && new Promise((resolve) => (state.release = () => [resolve()]))),
+    }),
+  );
+  const outcomeWith = (more) => outcomeOf(echo(never, { participant, ...more }), [PAUSE]);
+  const { kinds, reason } = await outcomeWith(NEW);
+  expect(kinds).toEqual(["calls-return: call() never returned"]);
+  expect(reason).toContain("mayWait");
+  for (const more of [{}, { ...NEW, mayWait: ["call"] }]) expect((await outcomeWith(more)).verdict).toBe("held");
+});
+
+test("atRest is asked before the next call can tidy up", async () => {
+  const participant = (host) => {
+    let isLeaking = false;
+    host.timers.after(3.8 * SECOND, () => void (isLeaking = true));
+    const call = () => void (isLeaking = false);
+    return { call, atRest: () => isLeaking && "a leak" };
+  };
+  const { history, kinds } = await outcomeOf(echo(never, { ...NEW, participant }), [PAUSE]);
+  expect(kinds).toEqual(["at-rest: something is wrong at rest"]);
+  expect(history.at(-1).timeUs).toBeLessThanOrEqual(3.6 * SECOND);
+});
+
+test("the wait for open calls does not shorten the deadline of the next ones", async () => {
+  const participant = changing(
+    (state, host) => host.timers.after(15 * SECOND, () => void (state.calls = undefined)) && (state.calls = 0),
+    (state, host) => ({
+      call: () =>
+        state.calls === undefined || (state.calls++ === 0 ? host.timers.sleep(9 * SECOND) : Promise.reject("busy")),
+    }),
+  );
+  expect((await outcomeOf(echo(never, { ...NEW, participant }), [PAUSE])).verdict).toBe("held");
+});
+
+test.each([{ kind: "loss", perMillion: 1_000_000 }, { kind: "kill" }])(
+  "a call may wait forever for a datagram that a $kind has lost",
+  async (fault) => {
+    const codec = jsonCodec();
+    const server = (host) => {
+      const onMessage = (id, from) => void host.timers.after(50_000, () => socket.send(from, id));
+      const socket = host.net.open({ port: 7, codec, onMessage });
+    };
+    const participant = (host) => {
+      const waiting = [];
+      const socket = host.net.open({ port: 0, codec, onMessage: ({ id }) => waiting[id - 1]() });
+      return {
+        call: () => new Promise((resolve) => socket.send({ host: "n1", port: 7 }, { id: waiting.push(resolve) })),
+      };
+    };
+    const scenario = echo(never, { ...NEW, server, participant, faults: { also: { servers: ["kill"] } } });
+    const outcome = await outcomeOf(scenario, [{ ...fault, hosts: ["n1"], atUs: SECOND, forUs: SECOND }]);
+    expect(outcome).toMatchObject({ verdict: "held", tested: { openCallsWithFaults: [{ f: "call" }] } });
+  },
+);
+
+test("a last write is tried often enough to get through a pool of dead connections", async () => {
+  const participant = (host) => {
+    let dead = 0;
+    host.timers.after(3.6 * SECOND, () => void (dead = 40));
+    return { other() {}, call: () => dead-- > 0 && Promise.reject(new Error("Connection is closed")) };
+  };
+  const pooled = echo(never, { ...NEW, participant, writes: { other: () => [], call: () => [] } });
+  expect((await outcomeOf(pooled, [PAUSE])).verdict).toBe("held");
+});
+
+test("a start() that keeps throwing is printed, and cuts the overtime short", async () => {
+  const participant = () => ({ start: throwing(new SyntaxError("bad file")), edit() {}, read: () => [] });
+  const { reason } = await outcomeOf(replicas({ withinUs: 10 * SECOND, participant, participants: 1 }));
+  expect(reason).toMatch(/boots of n1, start\(\) threw SyntaxError: bad file/);
+  expect(reason).toMatch(/had not recovered after 2\d s, when the failing starts of n1/);
+});
+
+test("values vary in length, and a compare-and-set still expects a written one", async () => {
+  const participant = () => ({ read() {}, write() {}, cas: () => false });
+  const store = await learnTiming(keyValue({ ...NEW, hasCas: true, participant }));
+  const valuesOf = (settings) =>
+    resolveInput(store, { seed: "a/9", settings }).workload.flatMap(({ value }) => value ?? []);
+  const varied = valuesOf({});
+  const plain = valuesOf({ hasFixes09: false });
+  expect(new Set(varied.map(({ length }) => length)).size).toBeGreaterThan(8);
+  expect(new Set(varied).size).toBe(new Set(plain).size);
+  expect(varied.map((value) => `v${Number(value.slice(1))}`)).toEqual(plain);
+});
+
+test("queue kills a worker during a job, and says if it did not", async () => {
+  // Its jobs are too short for a kill at a drawn time, and it forgets each one before the work.
+  const participant = () => {
+    let handle = null;
+    return { work: (given) => (handle = given), enqueue: (job) => void handle(job) };
+  };
+  const forgetful = queue({ ...QUICK, participant, jobUs: 2_000 });
+  const aimed = await run(forgetful, { seed: "1", settings: { hasJobKills: true } });
+  expect(aimed.properties).toContainEqual(expect.objectContaining({ name: "jobs-finish", verdict: "invalid" }));
+  expect(aimed.happened.leftOut.join()).not.toContain("killed during a job");
+  const older = await run(forgetful, { seed: "1", settings: { hasFixes09: false } });
+  expect(JSON.stringify(older.input.plan)).not.toContain("job.running");
+  expect((await outcomeOf(forgetful)).happened.leftOut.join()).toContain("killed during a job");
+});

@@ -1,0 +1,162 @@
+/** Which facts excuse an error or a wait, and what must keep holding without an edition. */
+import { expect, test } from "vitest";
+import { rpc } from "../../index.ts";
+import { keyValue } from "../../workloads/index.ts";
+import { echo, never, OLD, outcomeOf, PAUSE, QUICK, SECOND, seventh, throwing } from "./calls.fixture.ts";
+
+const NEW = { edition: "0.9" };
+const BURSTS = { hasBursts: true, isOpenLoop: false, runSize: 40, loadFactor: 1 };
+const api = rpc(7000, ["call", "other"]);
+const served = (server, more) =>
+  echo(never, {
+    server,
+    participant: (host) => api.client(host, "n1"),
+    writes: { other: () => [], call: () => [] },
+    ...more,
+  });
+const kindsOf = async (...given) => {
+  const { verdict, kinds } = await outcomeOf(...given);
+  return verdict === "failed" ? kinds.join("\n") : verdict;
+};
+
+test("an error before the first fault fails the run, and a mistake gets no advice to list it", async () => {
+  const { kinds, reason } = await outcomeOf(
+    echo(() => undefined.name),
+    [{ ...PAUSE, atUs: 2 * SECOND }],
+  );
+  expect(kinds).toEqual([expect.stringMatching(/^calls-succeed: call\(\) threw TypeError/)]);
+  expect(reason).not.toContain("expectedErrors");
+});
+
+test("an expected error may be named by a class that sets no name", async () => {
+  class ValidationError extends Error {}
+  const expecting = (text) => kindsOf(echo(throwing(new ValidationError("bad")), { expectedErrors: [text] }));
+  expect(await expecting("ValidationError")).toBe("held");
+  expect(await expecting("OtherError")).toMatch(/^calls-succeed/);
+});
+
+const withDeadline = (host, us, work) =>
+  Promise.race([work, host.timers.sleep(us).then(throwing(new Error("timed out")))]);
+/** It serves one call at a time, also those whose callers have given up. */
+const queueing = (workUs, deadlineUs) => (host) => {
+  let last = Promise.resolve();
+  return { call: () => withDeadline(host, deadlineUs, (last = last.then(() => host.timers.sleep(workUs)))) };
+};
+/** It has one slot for its pending request. */
+const losingReplies = (host) => {
+  let pending = null;
+  const send = (resolve) => {
+    pending = resolve;
+    host.timers.after(2_000, () => pending());
+  };
+  return { call: () => withDeadline(host, SECOND / 4, new Promise(send)) };
+};
+
+test.each([
+  ["behind other calls", queueing(60_000, 200_000), /^held$/],
+  ["with a deadline of a few milliseconds", queueing(2_000, 5_000), /^held$/],
+  ["on an idle system", losingReplies, /^calls-succeed/],
+  ["that has not waited", () => ({ call: seventh(throwing(new Error("timed out"))) }), /^calls-succeed/],
+])("a timeout %s", async (_, participant, expected) => {
+  for (const isOpenLoop of [false, true]) {
+    const outcomeWith = (more) =>
+      outcomeOf(echo(never, { participant, stress: true, ...more }), [], { ...BURSTS, isOpenLoop });
+    expect(await outcomeWith({})).toMatchObject({ verdict: "held", tested: { errors: [{ f: "call" }] } });
+    const { kinds, verdict, tested } = await outcomeWith(NEW);
+    expect(kinds[0] ?? verdict).toMatch(expected);
+    expect(tested.errors).toEqual([]);
+  }
+});
+
+test("a conflict needs its standard words, and other work", async () => {
+  const database = (words, hasJob) => (host) => {
+    let isBusy = false;
+    const call = async () => {
+      if (isBusy) throw new Error(words);
+      isBusy = true;
+      await host.timers.sleep(20_000);
+      isBusy = false;
+    };
+    const job = () => host.timers.after(3_000, () => call().then(job, job));
+    if (hasJob) job();
+    return { call };
+  };
+  const standard = "could not serialize access";
+  const inBursts = (words) => echo(never, { ...NEW, stress: true, participant: database(words, false) });
+  const excused = { verdict: "held", tested: { excused: { excusedErrors: expect.any(Number) } } };
+  expect(await outcomeOf(inBursts(standard), [], BURSTS)).toMatchObject(excused);
+  expect(await outcomeOf(echo(never, { ...NEW, participant: database(standard, true) }))).toMatchObject(excused);
+  expect(await kindsOf(inBursts("current transaction is aborted"), [], BURSTS)).toMatch(/^calls-succeed/);
+  expect((await outcomeOf(echo(throwing(new Error(standard)), NEW))).reason).toContain("No other work overlapped it");
+});
+
+test.each(["0.8", "0.9"])("with %s, a function may start late, but it must start", async (edition) => {
+  const server = (startUs) => (host) => {
+    let isUp = false;
+    host.timers.after(startUs, () => void (isUp = true));
+    api.serve(host, { other() {}, call: () => isUp || Promise.reject(new Error("no mail server")) });
+  };
+  for (const startUs of [2 * SECOND, 8 * SECOND])
+    expect(await kindsOf(served(server(startUs), { edition }))).toBe("held");
+  expect(await kindsOf(served(server(1_000 * SECOND), { edition }))).toMatch(/^calls-succeed: call.*no mail server/);
+});
+
+test("a function in mayWait may also wait after healing, and in the final reads", async () => {
+  const filling = () => {
+    let count = 0;
+    return { call: () => ++count < 15 || never() };
+  };
+  expect(await kindsOf(echo(never, { participant: filling, mayWait: ["call"] }))).toBe("held");
+  const polled = (host) => api.serve(host, { other() {}, call: seventh(never, () => 1) });
+  const longPoll = { writes: { other: () => [] }, reads: { call: (random) => [random.below(99)] }, mayWait: ["call"] };
+  expect(await kindsOf(served(polled, longPoll))).toBe("held");
+  const participant = () => ({ other() {}, call: never });
+  expect(await kindsOf(echo(never, { ...longPoll, participant, timeoutUs: SECOND }), [], { runSize: 40 })).toBe("held");
+});
+
+test("an error outside of any call makes a run without faults unknown", async () => {
+  const unreadable = () => ({ toJSON: () => undefined.name });
+  expect(await outcomeOf(echo(unreadable, NEW))).toMatchObject({
+    verdict: "unknown",
+    reason: expect.stringContaining("not in a call"),
+  });
+});
+
+test("an assertion does not see the effects of the last writes", async () => {
+  let effects = 0;
+  const server = (host) => {
+    effects = 0;
+    api.serve(host, { other: () => void effects++, call: () => void effects++ });
+  };
+  const counting = served(server, { ...OLD, assert: (calls) => calls.length === effects });
+  expect(await kindsOf(counting, [PAUSE])).toBe("held");
+  expect(await kindsOf(counting, [PAUSE], { hasFixes09: false })).toMatch(/^assert/);
+});
+
+test("a prompt error answers a last write, whatever its words, until the edition 0.9 asks to list it", async () => {
+  const server = (host) => {
+    let isOver = false;
+    host.timers.after(2 * SECOND, () => void (isOver = true));
+    api.serve(host, { other() {}, call: () => isOver && Promise.reject(new Error("the session has timed out")) });
+  };
+  for (const more of [OLD, {}, { ...NEW, expectedErrors: ["session"] }])
+    expect(await kindsOf(served(server, more), [PAUSE])).toBe("held");
+  expect(await kindsOf(served(server, NEW), [PAUSE])).toBe("writes-answer: call() keeps throwing");
+});
+
+test("without an edition, a client's state(key) is not compared, but its state() is", async () => {
+  const store = rpc(7000, ["read", "write", "state"]);
+  const having = (state) => {
+    const server = (host) => {
+      const values = new Map();
+      store.serve(host, { read: (key) => values.get(key), write: (key, value) => void values.set(key, value), state });
+    };
+    return outcomeOf(keyValue({ ...QUICK, server, participant: (host) => store.client(host, "n1") }));
+  };
+  for (const state of [(key) => key.trim(), (key) => key])
+    expect(await having(state)).toMatchObject({
+      verdict: "held",
+      warnings: [expect.stringContaining("may need arguments")],
+    });
+  expect((await having(Math.random)).kinds).toEqual(["states-converge: the states differ"]);
+});

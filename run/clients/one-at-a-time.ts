@@ -1,0 +1,20 @@
+/** For `RunOptions.isSerial`: an operation begins only when no client has one open, and after a pause. */
+import type { ClientStage } from "./client-stage.ts";
+
+/** Work that a call has left behind, such as a write that it did not await, gets this long to finish. */
+export const SERIAL_PAUSE_US = 50_000;
+
+export function oneAtATime(stage: ClientStage, isBusy: () => boolean): ClientStage {
+  let freeUs = 0;
+  const schedule: ClientStage["schedule"] = (host, afterUs, invoke) =>
+    stage.schedule(host, afterUs, () => {
+      const waitUs = isBusy() ? SERIAL_PAUSE_US : freeUs - stage.nowUs();
+      if (waitUs > 0) schedule(host, waitUs, invoke);
+      else invoke();
+    });
+  const record: ClientStage["record"] = (...given) => {
+    freeUs = stage.nowUs() + SERIAL_PAUSE_US;
+    stage.record(...given);
+  };
+  return { ...stage, schedule, record };
+}

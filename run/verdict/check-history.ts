@@ -1,0 +1,41 @@
+/** Calls the checks of a scenario on the history of a run. */
+import type { HistoryEvent } from "../../checkers/history.ts";
+import type { Limits, Scenario, ScenarioContext, Watch } from "../scenario.ts";
+import type { NamedVerdict } from "./claims.ts";
+import { catching, type RunError } from "./run-error.ts";
+
+export type Checkable = {
+  readonly scenario: Scenario;
+  readonly context: ScenarioContext;
+  readonly history: readonly HistoryEvent[];
+  readonly watch: Watch;
+  readonly insight?: unknown;
+  readonly limits: Pick<Limits, "checkerStepsMax">;
+  /** The only property that is asked for; null for all of them. */
+  readonly soughtProperty: string | null;
+  /** The run has final operations, and ended before all had completed. */
+  readonly lacksFinal?: boolean;
+};
+
+/** `skipped` are the checks that lacked the final operations. */
+export type Checked = { readonly named: NamedVerdict[]; readonly skipped: string[]; readonly runErrors: RunError[] };
+
+export function checkHistory(checkable: Checkable): Checked {
+  const { scenario, context, history, watch, limits, soughtProperty, insight, lacksFinal } = checkable;
+  const checked: Checked = { named: [], skipped: [], runErrors: [] };
+  const stepsMax = Math.floor(limits.checkerStepsMax / scenario.checks.length);
+  const witness = catching(checked.runErrors, () => watch.witness?.());
+  const seen = witness === undefined || witness === null ? {} : { witness };
+  for (const { name, check, needsFinal = scenario.checksNeedFinal ?? true } of scenario.checks) {
+    if (soughtProperty !== null && soughtProperty !== name) continue;
+    if (needsFinal && lacksFinal === true) {
+      checked.skipped.push(name);
+      continue;
+    }
+    // Each check has a list of its own: one that sorts it in place must not disturb the next.
+    const given = { ...context, history: [...history], stepsMax, ...seen, ...(insight ? { insight } : {}) };
+    const verdict = catching(checked.runErrors, () => check(given));
+    if (verdict !== null) checked.named.push({ name, verdict, monitor: false });
+  }
+  return checked;
+}
