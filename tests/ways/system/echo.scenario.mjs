@@ -7,7 +7,7 @@ const SLOW_MS = 250;
 const RUN_MS_MAX = 20;
 
 const api = rpc(7000, ["write"], { timeoutUs: 200_000 });
-const write = { process: 0, afterUs: 90_000, f: "write", value: 0 };
+const write = { process: 0, afterUs: 200_000, f: "write", value: 0 };
 const isAmong = (tags, tag) => tags === "all" || tags.includes(tag);
 
 function node(_name, { settings: { tag } }) {
@@ -71,14 +71,14 @@ export const definition = () => ({
   settings: {
     tag: { kind: "integer", min: 100_000_000, max: 999_999_999, about: "identifies the run" },
     clients: { kind: "choice", of: [1], about: "clients" },
-    chaosUs: { kind: "choice", of: [400_000], about: "the length of the chaos phase" },
+    chaosUs: { kind: "choice", of: [1_500_000], about: "the length of the chaos phase" },
   },
   node,
   client(host) {
     const server = api.client(host, "n1");
     return { invoke: async ({ value }) => ({ type: "ok", value: await server.write(value) }) };
   },
-  operations: () => Array(4).fill(write),
+  operations: () => Array(8).fill(write),
   livenessOperations: () => [write],
   faults: { kinds: ["kill", "pause"], points: { message: ["write", "write-reply"] } },
   aimsFaults: true,
