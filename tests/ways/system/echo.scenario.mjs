@@ -14,6 +14,7 @@ function node(_name, { settings: { tag } }) {
   return (host) =>
     api.serve(host, {
       write(value) {
+        host.mark("write");
         if (isAmong(variant.knownBug, tag) || (variant.spreadsKnownBug && tag % 12 === 0)) {
           globalThis.witness.record("known", tag);
           host.always(false, "known-bug", () => ({ tag }));
@@ -80,7 +81,7 @@ export const definition = () => ({
   },
   operations: () => Array(8).fill(write),
   livenessOperations: () => [write],
-  faults: { kinds: ["kill", "pause"], points: { message: ["write", "write-reply"] } },
+  faults: { kinds: ["kill", "pause"], points: { disk: [], mark: ["write"] }, intensityPerMille: 3000 },
   aimsFaults: true,
   acceptedGaps: ["overlap", "reads", "clients"],
   watch,
