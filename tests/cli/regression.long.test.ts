@@ -318,12 +318,12 @@ test("a time limit cuts the search without changing the exit code, and leaves ti
 });
 
 test.each(["ci/coverage/7", "x/aimed", "episodes"])("the runs of the base %s are ordinary seeds", async (base) => {
-  expect((await campaign(`--seeds 12 --base ${base} --save-baseline costs.json`)).code).toBe(0);
-  expect(await tool(`run two.mjs --seed ${base}/1`)).toMatchObject({ code: 0, stderr: "" });
+  expect((await campaign(`--seeds 12 --base ${base} --save-baseline costs.json`, { BUGS: "" })).code).toBe(0);
+  expect(await tool(`run two.mjs --seed ${base}/1`, { BUGS: "" })).toMatchObject({ code: 0, stderr: "" });
 });
 
 test.each(["b/directed-kill", "b/coverage/1/2"])("without a campaign as evidence, --seed %s warns", async (seed) => {
-  const { code, stderr } = await tool(`run two.mjs --seed ${seed}`);
+  const { code, stderr } = await tool(`run two.mjs --seed ${seed}`, { BUGS: "" });
   expect(stderr).toMatch(/this run has other faults.*--base b,/);
   expect(code).toBe(0);
 });

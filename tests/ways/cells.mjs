@@ -139,7 +139,7 @@ async function replay(project, failure) {
 }
 
 async function shrink(project, failure) {
-  const flags = ["--out", "smaller.json", "--shrink-attempts", "12", "--workers", "1"];
+  const flags = ["--out", "smaller.json", "--shrink-attempts", "40", "--workers", "1"];
   const output = await failAgain(project, failure, ["shrink", failure.repro, ...flags]);
   assert(fs.existsSync(project.at("smaller.json")), output);
   expectSmaller(project.json("smaller.json"), failure);

@@ -26,7 +26,7 @@ export const CROSSED = {
   bail: [null, true],
   "max-failures": [null, "2"],
   shrink: [null, false],
-  "shrink-attempts": [null, "12"],
+  "shrink-attempts": [null, "40"],
   "shrink-budget": [null, "5m"],
   baseline: [null, "baseline.json"],
   "cost-limit": [null, "1.25"],
