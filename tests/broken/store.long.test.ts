@@ -206,7 +206,10 @@ test("a failure whose scenario is gone, or whose repro left the corpus, is told 
   rewrite(RESULTS, (text) => {
     const failed = text.split("\n").find((line) => line.includes('"failed"'))!;
     const line = JSON.parse(failed.slice(9)) as object;
-    return formatLine({ ...line, scenario: "gone" }) + formatLine({ ...line, isCorpus: true, corpusId: "abc" });
+    return (
+      formatLine({ ...line, scenario: "gone" }) +
+      formatLine({ ...line, origin: "corpus", isCorpus: true, corpusId: "abc" })
+    );
   });
   const { code, err } = await lastFailed();
   expect(code).toBe(4);
