@@ -51,6 +51,9 @@ export function episodeRuns(
 
 /** How many runs of episodes of this scenario a plan has. */
 export function episodesPlanned(plan: RunPlan, scenario: string): number {
+  // In any other scenario than a service's, such names are ordinary seeds.
+  const entry = plan.entries?.find(({ ref }) => ref.name === scenario);
+  if (entry !== undefined && entry.scenario.service?.episodes === undefined) return 0;
   const isExhaustive = plan.indexOf({ scenario, seed: episodeSeed(1, true) }) >= 0;
   let count = 0;
   while (plan.indexOf({ scenario, seed: episodeSeed(count + 1, isExhaustive) }) >= 0) count++;

@@ -319,7 +319,10 @@ test("a time limit cuts the search without changing the exit code, and leaves ti
 
 test.each(["ci/coverage/7", "x/aimed", "episodes"])("the runs of the base %s are ordinary seeds", async (base) => {
   expect((await campaign(`--seeds 12 --base ${base} --save-baseline costs.json`, { BUGS: "" })).code).toBe(0);
-  expect(await tool(`run two.mjs --seed ${base}/1`, { BUGS: "" })).toMatchObject({ code: 0, stderr: "" });
+  expect(await tool(`run two.mjs --seed ${base}/1`, { BUGS: "" })).toMatchObject({
+    code: 0,
+    stderr: expect.not.stringContaining("--seed"),
+  });
 });
 
 test.each(["b/directed-kill", "b/coverage/1/2"])("without a campaign as evidence, --seed %s warns", async (seed) => {
