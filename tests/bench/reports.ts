@@ -33,6 +33,7 @@ type Outcome = Search | { readonly error: string };
 type Stored = { readonly inputs: string; readonly build: string; readonly outcome: Outcome };
 
 const SIDES: readonly Side[] = ["faulty", "fixed"];
+const RUNS_MAX = { faulty: Infinity, fixed: 20 };
 const KIND_LENGTH_MAX = 70;
 
 /** Resolves to false if a campaign could not run. A miss is a figure, and no error. */
@@ -49,7 +50,7 @@ export async function benchReports(flags: ReportFlags, print = (line: string) =>
   );
   const measure = async (report: Report, side: Side, { main, build }: Installed): Promise<Outcome> => {
     const outcome = await installReport(cache, report, side)
-      .then((folder) => search(report, { main, folder, base, budgetSeconds }))
+      .then((folder) => search(report, { main, folder, base, budgetSeconds, runsMax: RUNS_MAX[side] }))
       .catch((error: Error) => ({ error: error.message }));
     const stored: Stored = { inputs: inputsOf(report, side), build, outcome };
     fs.mkdirSync(results, { recursive: true });

@@ -1,4 +1,4 @@
-/** One campaign of the installed package, which ends at the reported bug or when its processor time is used. */
+/** One campaign of the installed package, which ends at the reported bug or when its runs or its processor time are used. */
 import { spawn } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -27,6 +27,7 @@ export type SearchOptions = {
   readonly folder: string;
   readonly base: string;
   readonly budgetSeconds: number;
+  readonly runsMax: number;
 };
 
 const POLL_MS = 100;
@@ -34,7 +35,8 @@ const POLL_MS = 100;
 const SEEDS = 5_000;
 
 /** Throws if the campaign ends by itself, or tests nothing. Its store stays in the project's folder `out`. */
-export async function search(report: Report, { main, folder, base, budgetSeconds }: SearchOptions): Promise<Search> {
+export async function search(report: Report, options: SearchOptions): Promise<Search> {
+  const { main, folder, base, budgetSeconds, runsMax } = options;
   const flags = ["--workers", "1", "--no-shrink", "--seeds", `${SEEDS}`, "--base", base, "--out", "out", "--quiet"];
   const child = spawn(process.execPath, [main, "campaign", SCENARIO, ...flags], {
     cwd: folder,
@@ -57,7 +59,7 @@ export async function search(report: Report, { main, folder, base, budgetSeconds
       seconds = Math.max(seconds, treeMs(child.pid!) / 1000);
       for (const line of nextLines()) {
         lines.push(line);
-        if (reportedKinds(report, line).length > 0) return summarize(report, lines, seconds);
+        if (reportedKinds(report, line).length > 0 || lines.length >= runsMax) return summarize(report, lines, seconds);
       }
     }
     return summarize(report, lines, seconds);

@@ -2,5 +2,5 @@ import { replicas } from "seedbed/workloads";
 
 export const report = replicas({
   participant: "./participant.cjs",
-  stress: true,
+  edition: "0.9",
 });

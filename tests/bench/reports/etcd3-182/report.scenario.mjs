@@ -5,5 +5,5 @@ export const report = lock({
   servers: { db: etcd() },
   participant: "./participant.cjs",
   overlapUs: 2_000_000,
-  stress: true,
+  edition: "0.9",
 });

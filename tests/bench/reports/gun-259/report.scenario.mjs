@@ -3,5 +3,5 @@ import { replicas } from "seedbed/workloads";
 export const report = replicas({
   server: "./server.cjs",
   participant: "./participant.cjs",
-  stress: true,
+  edition: "0.9",
 });

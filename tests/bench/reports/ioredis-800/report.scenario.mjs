@@ -6,5 +6,5 @@ export const report = keyValue({
   servers: { db: redisServer },
   participant: "./participant.cjs",
   guarantee: "linearizable",
-  stress: true,
+  edition: "0.9",
 });

@@ -5,5 +5,5 @@ export const report = keyValue({
   servers: { origin: redisServer, cache: redisServer },
   participant: "./participant.cjs",
   guarantee: "read-your-writes",
-  stress: true,
+  edition: "0.9",
 });

@@ -4,5 +4,5 @@ export const report = replicas({
   server: "./server.mjs",
   participant: "./participant.mjs",
   hasSilentConnections: true,
-  stress: true,
+  edition: "0.9",
 });

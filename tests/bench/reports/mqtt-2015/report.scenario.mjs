@@ -5,5 +5,5 @@ export const report = pubSub({
   participant: "./participant.cjs",
   guarantee: "offline-queue",
   hasSilentConnections: true,
-  stress: true,
+  edition: "0.9",
 });

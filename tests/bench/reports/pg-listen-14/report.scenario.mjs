@@ -5,5 +5,5 @@ export const report = pubSub({
   servers: { db: postgres({ engine: "installed" }) },
   participant: "./participant.cjs",
   guarantee: "best-effort",
-  stress: true,
+  edition: "0.9",
 });

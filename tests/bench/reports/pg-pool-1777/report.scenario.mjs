@@ -9,5 +9,5 @@ export const report = keyValue({
     }),
   },
   participant: "./participant.cjs",
-  stress: true,
+  edition: "0.9",
 });

@@ -5,5 +5,5 @@ export const report = lock({
   servers: { db: redisServer },
   participant: "./participant.cjs",
   overlapUs: 500_000,
-  stress: true,
+  edition: "0.9",
 });

@@ -4,5 +4,5 @@ export const report = replicas({
   servers: { api: "./server.cjs" },
   participant: "./participant.cjs",
   guarantee: "convergent",
-  stress: true,
+  edition: "0.9",
 });
