@@ -107,3 +107,27 @@ workload({
     counts: (all) => Object.fromEntries(all),
   },
 });
+
+// These results have the type of a parameter.
+type Queue<T> = { push(item: T): Promise<void>; pop(): Promise<T | null> };
+const queueTest = <T extends string>(participant: () => Queue<T>, item: T) =>
+  workload({
+    participant,
+    writes: { push: () => [item], pop: () => [] },
+    model: { initial: () => [] as T[], push: (all, it) => void all.push(it), pop: (all) => all.shift() },
+  });
+const cellTest = <T>(participant: () => { swap(): T; all(): Promise<T[]> }, item: T) =>
+  workload({
+    participant,
+    writes: { swap: () => [] },
+    model: { initial: () => [item], swap: () => item, all: (all) => all },
+  });
+workload({ participant, writes, model: { initial, raw: () => (result) => result === 1 } });
+const queueModel = <T>(): PlainModel<T[], Queue<T> & { peek(): { first?: T | undefined } }> => ({
+  initial: () => [],
+  pop: (all) => all.shift(),
+  peek: (all) => ({ first: all[0] }),
+});
+queueTest(() => ({ push: async () => {}, pop: async () => null }), "a");
+cellTest(() => ({ swap: () => 1, all: async () => [1] }), 1);
+queueModel<string>();

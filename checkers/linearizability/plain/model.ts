@@ -60,7 +60,15 @@ type Anything = NonNullable<unknown> | Nothing;
  * The values whose JSON can equal that of a T: a Map can stand for an object, a Set for a list, and undefined for null.
  * Literal types are widened, as the compiler widens those of a model that is declared alone.
  */
-type AsJson<T> = unknown extends T
+type AsJson<T> = JsonForms<T> | IfGeneric<T>;
+
+/**
+ * Nothing is assignable to the forms of a type parameter, because the compiler cannot resolve them. It replaces an
+ * unresolved index by its bound, so this allows anything for a type parameter, and adds nothing to a known type.
+ */
+type IfGeneric<T> = { generic: Anything }[[T] extends [never] ? "generic" : never];
+
+type JsonForms<T> = unknown extends T
   ? unknown
   : T extends Nothing
     ? Nothing
