@@ -11,11 +11,11 @@ export function withVariedLengths(random: Random, operations: readonly PlannedOp
   // A compare-and-set names the value of an earlier operation.
   const padded = new Map<string, string>();
   const vary = (value: PlainJson): PlainJson => {
-    if (Array.isArray(value)) return value.map(vary);
     if (typeof value !== "string" || !/^[a-z]\d+$/.test(value)) return value;
     const zeros = random.chance(PADDED_PER_MILLION) ? random.logarithmic(1, ZEROS_MAX) : 0;
     if (!padded.has(value)) padded.set(value, value[0] + "0".repeat(zeros) + value.slice(1));
     return padded.get(value)!;
   };
-  return operations.map((operation) => ({ ...operation, value: vary(operation.value) }));
+  // The lists inside a transaction name keys, which must stay those of the final reads.
+  return operations.map((it) => ({ ...it, value: Array.isArray(it.value) ? it.value.map(vary) : vary(it.value) }));
 }

@@ -1,7 +1,7 @@
 /** What the edition 0.9 requires once the faults have ended. */
 import { expect, test } from "vitest";
 import { jsonCodec } from "../../index.ts";
-import { keyValue, queue, replicas } from "../../workloads/index.ts";
+import { keyValue, queue, replicas, transactions } from "../../workloads/index.ts";
 import { learnTiming, run } from "../execute.ts";
 import { resolveInput } from "../resolve.ts";
 import { echo, never, outcomeOf, PAUSE, QUICK, SECOND, throwing } from "./calls.fixture.ts";
@@ -100,6 +100,12 @@ test("values vary in length, and a compare-and-set still expects a written one",
   expect(new Set(varied.map(({ length }) => length)).size).toBeGreaterThan(8);
   expect(new Set(varied).size).toBe(new Set(plain).size);
   expect(varied.map((value) => `v${Number(value.slice(1))}`)).toEqual(plain);
+});
+
+test("the keys of transactions keep their length, so that the final reads see their appends", async () => {
+  const store = await learnTiming(transactions({ ...NEW, participant: () => ({ transact: () => "refused" }) }));
+  const steps = resolveInput(store, { seed: "a/9" }).workload.flatMap(({ value }) => value);
+  expect(new Set(steps.map(([, key]) => key.length))).toEqual(new Set([2]));
 });
 
 test("queue kills a worker during a job, and says if it did not", async () => {
