@@ -175,7 +175,7 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
     ...given,
     acceptedGaps: providedHosts(definition)
       .map((host) => `crashes: ${host}`)
-      .concat(given.acceptedGaps ?? []),
+      .concat(parts.scenario.acceptedGaps ?? [], given.acceptedGaps ?? []),
     settings: {
       ...withFirstRuns(definition, sizes, {
         nodes: only(

@@ -126,6 +126,8 @@ export function replicas(definition: ReplicasDefinition): Scenario {
     scenario: {
       title: "replicas converge, and no acknowledged edit is lost or doubled",
       settings: { latencyUs: LATENCIES.internet, ...(hasItemUpdates && { updatesItems: UPDATES_ITEMS }) },
+      // The participant may lack this function. If it has it, its calls are accounted for as "remove()".
+      acceptedGaps: ["operations: remove"],
       leftOut: [
         ...(survivesCrashes ? [] : [{ what: 'durability (durableAfterUs, or guarantee: "durable")' }]),
         { what: `updates of removable items (${toUpdate})`, unless: "updatesItems" },

@@ -163,6 +163,24 @@ test.each([
   expect(await campaign(changes)).toMatch(expected);
 });
 
+test("a ready workload names an operation that never ran, but no function that its participant may lack", async () => {
+  const participant = () => {
+    const items = [];
+    return { edit: (item) => void items.push(item), read: () => items };
+  };
+  const edits = steps("edit", "edit", "edit").map((step, i) => ({ ...step, value: `e${i}` }));
+  const tooLate = steps("add", "remove").map((step) => ({ ...step, afterUs: 600e6, value: "b1" }));
+  const paused = {
+    ...ready(replicas, participant),
+    operations: () => [...edits, ...tooLate],
+    faults: { kinds: ["pause"] },
+    plan: () => ({ format: 1, faults: [{ kind: "pause", hosts: ["n1"], atUs: 1_000_000, forUs: 1000 }] }),
+  };
+  const summary = await campaign(times(8, paused));
+  expect(summary).toContain('no "add" of s was invoked by the workload (run more seeds');
+  expect(summary).not.toContain('"remove"');
+});
+
 test("a misspelt gap is refused", () => {
   expect(() => scenario({ ...BASE, acceptedGaps: ["crash"] })).toThrow(/acceptedGaps\[0\].*crashes/);
 });

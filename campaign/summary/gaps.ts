@@ -128,10 +128,12 @@ function operations({ name, runs, tested, scenario, minds }: Account): Gap[] {
     const isGrave = alwaysThrows(row) || (needsRead && isRead(f) && invoked - duringFaults >= CALLS_MIN);
     if (succeeded === 0 && (isSure || row.threw > 0))
       return never(`succeeded (${invoked} invoked${causeOf(row)})`, "fix that operation", isSure && isGrave);
-    // A ready workload schedules its operations itself, also those of functions that the participant lacks.
-    if (tested.runsWithOverlap < RUNS_MIN || f.startsWith(ACTION_ROW) || readyOperations(scenario)) return [];
-    if (invoked === 0) return never("was invoked by the workload", "check operations()");
-    return duringFaults === 0 && invoked >= 2 * runs ? never("overlapped a fault", "spread it over chaosUs") : [];
+    if (tested.runsWithOverlap < RUNS_MIN || f.startsWith(ACTION_ROW)) return [];
+    // A ready workload schedules its operations itself.
+    const ready = readyOperations(scenario) && "run more seeds";
+    if (invoked === 0) return never("was invoked by the workload", ready ?? "check operations()");
+    if (duringFaults > 0 || invoked < 2 * runs) return [];
+    return never("overlapped a fault", ready ?? "spread it over chaosUs");
   });
 }
 
