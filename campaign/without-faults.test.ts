@@ -8,6 +8,7 @@ import { Controls } from "./failures/controls.ts";
 import { coveringRuns } from "./runs/added-seeds.ts";
 import { numberedSeeds } from "./runs/run-plan.ts";
 import { followErrors } from "./without-faults.ts";
+import { rpc } from "../index.ts";
 
 test("a campaign gets runs without faults, whatever its seeds are called", () => {
   const added = (seeds, fixed = {}, more = {}) => {
@@ -69,4 +70,22 @@ test.each([
   controls.onEvent({ type: "failure", line: details.result, details });
   await controls.settled();
   expect(controls.findings).toMatchObject([{ needsOverlap }]);
+});
+
+test("in a run with one call at a time, the last writes do not overlap either", async () => {
+  const api = rpc(7000, ["call"]);
+  const server = (host) => {
+    let open = 0;
+    const call = async () => {
+      const isAlone = open++ === 0;
+      await host.timers.sleep(20_000);
+      open--;
+      if (!isAlone) throw new Error("in use");
+    };
+    api.serve(host, { call });
+  };
+  const participant = (host) => api.client(host, "n1");
+  const scenario = echo(never, { edition: "0.9", server, participant, participants: 3 });
+  const input = { seed: "1", settings: { hasFaults: false, runSize: 7 } };
+  expect((await execute(scenario, input, { isSerial: true })).result.verdict).toBe("held");
 });

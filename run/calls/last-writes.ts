@@ -42,7 +42,7 @@ export function writesAnswer(run: Run, onClosed: () => void): Eventually {
       // A late read could see these writes, of which the checks know nothing.
       workload.late.isClosed = true;
       const owing = debtors();
-      for (const each of owing) writes.advance(each);
+      for (const each of run.options.isSerial ? owing.slice(0, 1) : owing) writes.advance(each);
       const [boot] = owing;
       if (boot === undefined) return null;
       const f = writes.owedBy(boot)[0]!;
