@@ -10,8 +10,14 @@ export function canRunWithoutFaults({ plan, faults, script }: Scenario): boolean
   return plan === undefined && script === undefined && !faults.kinds.includes("upgrade");
 }
 
+/** It keeps the settings, some of which may require `healing: core`. */
+export function withEmptyPlan<Input extends RunInput>(input: Input): Input {
+  return { ...input, plan: { format: 1, faults: [] }, choices: [] };
+}
+
+/** No host stays down either. */
 export function withoutFaults(input: RunInput): RunInput {
-  return { ...input, settings: { ...input.settings, healing: "all" }, plan: { format: 1, faults: [] }, choices: [] };
+  return { ...withEmptyPlan(input), settings: { ...input.settings, healing: "all" } };
 }
 
 /**

@@ -1,10 +1,8 @@
 /** For `queue`: only a worker that dies during a job shows whether the job was acknowledged too early. */
 import { MID_JOB } from "../nemesis/draw/job-kills.ts";
-import { listenTo } from "../run/monitors.ts";
 import type { ScenarioContext } from "../run/scenario.ts";
 import type { Setting } from "../run/settings.ts";
 import { requiring } from "../sim/behaviours.ts";
-import type { Control } from "../sim/control.ts";
 import type { Host } from "../sim/host.ts";
 
 export const JOB_KILLS: Setting = {
@@ -26,20 +24,4 @@ export function workFor(host: Host, { settings }: ScenarioContext, forUs: number
   if (settings["hasJobKills"] === true)
     host.timers.after(Math.floor(0.75 * forUs), () => host.observe(MID_JOB, () => null));
   return host.timers.sleep(forUs);
-}
-
-/** Returns the function that counts the workers which have gone down during a job. */
-export function watchJobKills(control: Control, { clients }: ScenarioContext): () => number {
-  const running = new Map<string, number>();
-  let kills = 0;
-  const listeners = {
-    job: ({ stage }: { readonly stage: string }, { host }: { readonly host: string }): void =>
-      void running.set(host, (running.get(host) ?? 0) + Number(stage === "started") - Number(stage === "finished")),
-    "host.down": (host: string): void => {
-      if ((running.get(host) ?? 0) > 0) kills++;
-      running.delete(host);
-    },
-  };
-  listenTo(control, listeners, clients);
-  return () => kills;
 }

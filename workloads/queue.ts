@@ -7,7 +7,7 @@ import { watchMonitors } from "../run/monitors.ts";
 import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
 import { assemble, stepsOf } from "./assemble.ts";
 import { type Definition, hasServers, WITHIN_US } from "./definition.ts";
-import { JOB_KILLS, NO_JOB_KILL, watchJobKills, workFor } from "./job-kills.ts";
+import { JOB_KILLS, NO_JOB_KILL, workFor } from "./job-kills.ts";
 import { loadOf, spread } from "./load.ts";
 import { argumentOf, keyOf, NAME_FIELDS, type Name, type Names, nameOf, namesIn, naming, withNames } from "./names.ts";
 import { type Participant, toJson } from "./participant.ts";
@@ -137,8 +137,7 @@ function watchOf(definition: QueueDefinition, guarantee: (typeof GUARANTEES)[num
       mismatch: () => jobs.stuck(),
     };
     const conditions = [{ ...allFinish, lateReason: () => jobs.unfinished("unfinished") }];
-    const kills = watchJobKills(control, context);
-    const counts = () => ({ ...jobs.excused(), killsDuringJobs: kills() });
+    const counts = () => ({ ...jobs.excused(), killsDuringJobs: jobs.kills });
     if (guarantee !== "at-most-once") return { monitors, counts, silently: conditions, eventually: conditions };
     const mismatch = (): Mismatch => ({ ...jobs.stuck(), kinds: ["no new job is handled"] });
     const pending = (): string | null => {
@@ -192,7 +191,17 @@ function invoker(
 class Jobs implements Monitor<{ job: Event }> {
   readonly name: string;
   readonly violations: Violation[] = [];
-  readonly listens = { job: (event: Event, moment: Moment): void => this.#hear(event, moment) };
+  readonly listens = {
+    job: (event: Event, moment: Moment): void => this.#hear(event, moment),
+    "host.down": (host: string): void => {
+      if ((this.#running.get(host) ?? 0) > 0) this.kills++;
+      this.#running.delete(host);
+    },
+  };
+  /** How often a worker has gone down during a job. */
+  kills = 0;
+  /** The number of jobs that each worker is handling. */
+  readonly #running: Map<string, number> = new Map();
   readonly #jobs: Map<string, Stages> = new Map();
   readonly #once: Event["stage"] | null;
   #started = 0;
@@ -255,6 +264,8 @@ class Jobs implements Monitor<{ job: Event }> {
     const violate = (message: string, kind: string): number =>
       this.violations.push({ message, timeUs: moment.timeUs, about: [`"${job}"`], kinds: [kind] });
     if (stage === "started") this.#started++;
+    if (stage === "started" || stage === "finished")
+      this.#running.set(moment.host, (this.#running.get(moment.host) ?? 0) + (stage === "started" ? 1 : -1));
     if (stage === "started" && (!seen.offered || seen.refused))
       violate(`${moment.host} got the job "${job}", which was never enqueued.`, "a job was never enqueued");
     else if (stage === "started" && seen.offered!.queue !== queue)

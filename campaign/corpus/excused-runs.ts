@@ -7,11 +7,12 @@ import type { CampaignOptions } from "../campaign-options.ts";
 import type { StopReason } from "../summary/campaign-report.ts";
 import type { Executor, Task } from "../workers/executor.ts";
 import { isKnown } from "../failures/kinds.ts";
-import { type KnownFailures, withoutFaults } from "./known-failures.ts";
+import type { KnownFailures } from "./known-failures.ts";
 import type { PoolResult } from "../workers/pool.ts";
 import type { FailureDetails } from "../workers/protocol.ts";
 import type { Records } from "../store/records.ts";
 import type { RunLine } from "../store/run-line.ts";
+import { canRunWithoutFaults, withEmptyPlan } from "../without-faults.ts";
 
 /** For each scenario. */
 const REPEATED_MAX = 20;
@@ -50,9 +51,7 @@ export class ExcusedRuns {
   holds(task: Task, result: Extract<PoolResult, { type: "done" }>): boolean {
     const { run } = task;
     if (run.isCorpus || result.summary.verdict !== "failed" || result.summary.digest === null) return false;
-    // A scenario with a plan of its own may depend on it, and so does an upgrade test.
-    if (run.entry.scenario.plan !== undefined || run.entry.scenario.faults.kinds.includes("upgrade")) return false;
-    if (run.entry.scenario.script !== undefined) return false;
+    if (!canRunWithoutFaults(run.entry.scenario)) return false;
     const line = this.#records.lineOf(task, result);
     const ended = { task, line, details: result.details, properties: result.summary.properties };
     if (!isKnown(this.#known().mark(run, line)) || !this.#hasRoom(ended, [])) return false;
@@ -80,7 +79,7 @@ export class ExcusedRuns {
     for (const each of runs) if (this.#hasRoom(each, chosen) && usedMs() < budgetMs) chosen.push(each);
     const tasks = chosen.map((ended) => {
       const { run, job, index } = ended.task;
-      const input = withoutFaults(ended.details!.result.input); // a failure has details
+      const input = withEmptyPlan(ended.details!.result.input); // a failure has details
       return { index, run: { ...run, name: ended.line.seed, input }, job: { ...job, input }, at: runs.indexOf(ended) };
     });
     if (tasks.length > 0)

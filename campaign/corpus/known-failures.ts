@@ -75,10 +75,6 @@ export function needsFaults(repro: Repro, kind: string): boolean {
   return repro.kept?.kindsWithoutFaults?.includes(kind) !== true && inputsOf(repro).every(hasFaults);
 }
 
-export function withoutFaults(input: ResolvedInput): ResolvedInput {
-  return { ...input, plan: { format: 1, faults: [] }, choices: [] };
-}
-
 /** A repro of an earlier release has only its property. Otherwise the anomaly decides: its check may have been renamed. */
 export function isOwnKind({ kinds, property }: Repro, kind: string): boolean {
   const anomalyOf = (each: string): string => each.slice(each.indexOf(": ") + 1);

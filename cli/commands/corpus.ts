@@ -2,7 +2,7 @@
 import * as path from "node:path";
 import { addToCorpus, changeEntries, entryOf, listCorpus, withKept } from "../../campaign/corpus/edit.ts";
 import { shortId } from "../../campaign/corpus/file.ts";
-import { needsFaults, withoutFaults } from "../../campaign/corpus/known-failures.ts";
+import { needsFaults } from "../../campaign/corpus/known-failures.ts";
 import { inputsOf, type Repro } from "../../campaign/failures/repro.ts";
 import { shareIn } from "../../campaign/corpus/known-shares.ts";
 import { describeKinds, formerKindsOf } from "../../campaign/failures/signature.ts";
@@ -11,6 +11,7 @@ import { episodeNumber } from "../../run/episodes/episodes.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { entryDocument, entryLines, keptLines } from "../report/corpus.ts";
 import { makeTerminal } from "../terminal.ts";
+import { withEmptyPlan } from "../../campaign/without-faults.ts";
 
 type Colored = { readonly color?: boolean | undefined };
 export type CorpusArguments = Colored & { readonly repros: readonly string[]; readonly known?: string | undefined };
@@ -46,7 +47,7 @@ async function asKnown(repro: Repro, file: string, known: string): Promise<Repro
   const { kinds = [], scenario, digest } = repro;
   const isOpen = digest !== null && kinds.some((kind) => needsFaults(repro, kind));
   // A scenario that cannot be loaded gives no evidence. The output names the kinds that count as needing faults.
-  const shown = await kindsOf(file, isOpen ? inputsOf(repro).map(withoutFaults) : []).catch((error): string[] => {
+  const shown = await kindsOf(file, isOpen ? inputsOf(repro).map(withEmptyPlan) : []).catch((error): string[] => {
     if (error instanceof UsageError) return [];
     throw error;
   });
