@@ -303,7 +303,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     else expect(await project.expect(command)).toMatch(/packets dropped.*held.*checked: linearizable, recovers/s);
   },
   lua: async (project) => {
-    expect(await project.expect("seedbed run lua.scenario.mjs --seed 1")).toContain(":42");
+    expect(await project.expect("npx --no-install seedbed run lua.scenario.mjs --seed 1")).toContain(":42");
   },
   postgres: async (project) => {
     expect(await project.expect("seedbed run postgres.scenario.mjs --seed 1")).toContain("answer 42");
