@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { failureRepro, hashJson, Provenance, readRepro } from "../campaign/failures/repro.ts";
 import { type ExplainableRun, failingIn } from "../explain/explain-run.ts";
-import { episodeNumber } from "../run/episodes/episodes.ts";
+import { runsEpisodes } from "../run/episodes/episodes.ts";
 import { shellPath } from "../runtime/shell.ts";
 import { isReproFile } from "./input.ts";
 import type { Notice } from "./library/options.ts";
@@ -11,6 +11,7 @@ import { explainAs, type ExplainOptions, type ExplainResult } from "./library/ex
 import { shrinkRepro } from "./library/shrink.ts";
 import { shrunkLines } from "./report/shrunk.ts";
 import { BUDGET_MS } from "./shrink-flags.ts";
+import { isReproOfEpisodes } from "./open-repro.ts";
 
 const FOLDER = path.join(".seedbed", "shrunk");
 
@@ -25,7 +26,8 @@ export async function explainShrunk(
   const repro = isFile ? readRepro(given) : failureRepro(given.as, given.outcome, new Provenance());
   const { seed, plan, workload = [] } = repro.input;
   const isScripted = workload.length === 0 && plan?.faults.every(({ step }) => step !== undefined);
-  if (repro.shrunk !== undefined || episodeNumber(seed) !== null || isScripted) return null;
+  if (repro.shrunk !== undefined || isScripted) return null;
+  if (isFile ? await isReproOfEpisodes(given, options.scenarioFile) : runsEpisodes(given.scenario, seed)) return null;
   const out = number ? undefined : path.join(FOLDER, `${hashJson([repro.scenario, repro.input]).slice(0, 8)}.json`);
   const giveUp = (reason: string): null => {
     options.onNotice?.({ kind: "info", message: `The failure was not shrunk: ${reason}` });

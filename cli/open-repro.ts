@@ -24,6 +24,7 @@ import { toolVersion } from "../runtime/version.ts";
 import { isSameHash } from "../runtime/line-endings.ts";
 import { recordedAs } from "../campaign/workers/job.ts";
 import type { RunsAs } from "../campaign/shrink/laboratory.ts";
+import { episodeNumber, runsEpisodes } from "../run/episodes/episodes.ts";
 
 export type OpenedRepro = {
   readonly repro: Repro;
@@ -169,4 +170,11 @@ export function differencesOfNode(repro: Repro): string[] {
     .map(([name, was]) => ({ name, was, version: process.versions[name] ?? "none" }))
     .flatMap(({ name, was, version }) => (version === was ? [] : `${name} is ${version}, it was ${was}`));
   return libraries.length === 0 ? [] : [`this is another build of Node: ${libraries.join("; ")}`];
+}
+
+/** Only a service reserves the seeds of episodes, so such a seed alone does not decide it. */
+export async function isReproOfEpisodes(file: string, scenarioFile?: string): Promise<boolean> {
+  const { seed } = readRepro(file).input;
+  if (episodeNumber(seed) === null) return false;
+  return runsEpisodes((await openRepro(file, scenarioFile, () => {})).entry.scenario, seed);
 }

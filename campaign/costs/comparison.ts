@@ -16,6 +16,7 @@ import { type CostReport, type CostRow, isOverLimit, type Outlier } from "./cost
 import { findOutliers, judgeOutlier, LIMIT_MIN, RERUNS } from "./outliers.ts";
 import { type BaselineRun, drawer, type Pair } from "./pairs.ts";
 import { MARKS_MAX, type Sample } from "./samples.ts";
+import { quoted } from "../../runtime/errors.ts";
 
 export type Comparison = {
   readonly baseline?: Baseline | undefined;
@@ -62,7 +63,7 @@ export async function compareWithBaseline(runs: BaselineRuns, comparison: Compar
     outliers.push(...(await followUp(findOutliers(own, subject.pairs, limit), subject, comparison, runs)));
   }
   outliers.sort((x, y) => STATUS_ORDER.indexOf(x.status) - STATUS_ORDER.indexOf(y.status) || y.ratio - x.ratio);
-  const notes = [...new Set(compared.flatMap(({ saved, pairs }) => notesOn(saved, pairs)))];
+  const notes = [...new Set(compared.flatMap((subject) => notesOn(subject, subject.pairs)))];
   return { baseline: baseline.folder, ...(limit !== undefined && { limit }), scenarios, rows, outliers, notes };
 }
 
@@ -135,8 +136,10 @@ function differenceOf(file: BaselineFile, flags: StoredFlags): string {
     : `the baseline is from Seedbed ${file.version}`;
 }
 
-function notesOn({ name, behaviours }: SavedScenario, pairs: readonly Pair[]): string[] {
-  const notes: string[] = [];
+function notesOn({ saved: { name, behaviours }, scenario }: Subject, pairs: readonly Pair[]): string[] {
+  const notes = (scenario.limits?.exemptMarks ?? [])
+    .filter((mark) => !pairs.some(({ after }) => after?.costs[`marks ${mark}`]))
+    .map((mark) => `limits.exemptMarks of ${name} lists ${quoted(mark)}, which no compared run has marked`);
   if (correctionsAfter(behaviours).length > 0)
     notes.push(
       "its seeds ran as in the release that saved it, which skips the costs that are counted since; --save-baseline renews it",

@@ -26,7 +26,7 @@ export type RunOrigin = {
   readonly isRepro?: boolean | undefined;
 };
 
-/** What tells one run of a campaign from every other. */
+/** Identifies a run within its campaign. */
 export type RunName = {
   readonly scenario: string;
   readonly seed: string;
@@ -40,11 +40,12 @@ export function originOf({ origin, isCorpus }: RunOrigin): Origin {
   return origin ?? (isCorpus === true ? "corpus" : "seed");
 }
 
-/** The fields with which a row of a report refers to a run. It has an origin only if its label needs one. */
+/** The fields with which a row of a report refers to a run. It has an origin only if output depends on that. */
 export function referenceTo(run: Named): { readonly seed: string; readonly isCorpus?: true; readonly origin?: Origin } {
   const { seed, isCorpus } = run;
   const origin = originOf(run);
-  return { seed, ...(isCorpus && { isCorpus }), ...(!isSeed(run) && origin !== "corpus" && { origin }) };
+  const isNeeded = isSeed(run) ? origin === "episodes" : origin !== "corpus";
+  return { seed, ...(isCorpus && { isCorpus }), ...(isNeeded && { origin }) };
 }
 
 /** The origin that a name suggests. Only the results of 0.8.0 and earlier have nothing better: any base can mislead. */

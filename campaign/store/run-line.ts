@@ -198,7 +198,7 @@ const lineSchema = z.looseObject({
   warnings: z.array(z.string()).optional(),
 });
 
-/** What tells one run of a campaign from every other. */
+/** The key of a run within its campaign. */
 export function runKey({ scenario, seed, corpusId, origin }: RunName): string {
   // A seed of the baseline runs again if the campaign has drawn another input for it.
   return JSON.stringify([scenario, seed, corpusId ?? null, origin === "baseline"]);

@@ -7,7 +7,6 @@ import { inputsOf, type Repro } from "../../campaign/failures/repro.ts";
 import { shareIn } from "../../campaign/corpus/known-shares.ts";
 import { describeKinds, formerKindsOf } from "../../campaign/failures/signature.ts";
 import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
-import { episodeNumber } from "../../run/episodes/episodes.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { entryDocument, entryLines, keptLines } from "../report/corpus.ts";
 import { makeTerminal } from "../terminal.ts";
@@ -32,7 +31,8 @@ export async function corpusAddCommand({ repros, known, color }: CorpusArguments
 async function withKinds(repro: Repro, file: string): Promise<Repro> {
   if (repro.verdict !== "failed")
     throw new UsageError(`--known: ${file} is not a failure: its verdict is "${repro.verdict}".`);
-  if (episodeNumber(repro.input.seed) !== null)
+  const { isReproOfEpisodes } = await import("../open-repro.ts");
+  if (await isReproOfEpisodes(file))
     throw new UsageError(
       `--known: ${file} has the findings of episodes. List those in the scenario's accept (docs/services/episodes.md).`,
     );

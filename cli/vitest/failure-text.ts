@@ -2,7 +2,6 @@
 import * as path from "node:path";
 import type { StoredReport } from "../../campaign/store/stored-campaign.ts";
 import { StoredFailure } from "../../campaign/store/stored-failure.ts";
-import { episodeNumber } from "../../run/episodes/episodes.ts";
 import { controlText } from "../../campaign/failures/control-findings.ts";
 import { corpusConcerns, corpusLine } from "../report/corpus.ts";
 import { kindTable } from "../report/kinds.ts";
@@ -86,7 +85,7 @@ async function detailsOf(
   const { code, stdout } = await runTool(["explain", path.resolve(smallest), "--no-shrink"], context);
   // A finding of an episode is short, and needs all its lines.
   const text = stdout.trimEnd().replace(/\nDebug: .*$/, "");
-  const explanation = episodeNumber(run.seed) === null ? withinOneScreen(text, smallest, linesMax) : text;
+  const explanation = run.origin === "episodes" ? text : withinOneScreen(text, smallest, linesMax);
   const told = code === 1 ? explanation : `${runLabel(run)}: ${reason}`;
   return [
     told,

@@ -13,6 +13,8 @@ const ANY_KEY = { kty: "OKP", crv: "Ed25519", d: "A".repeat(43), x: "O2onvM62pC1
 const DER = { integer: 0x02, octets: 0x04, sequence: 0x30 };
 const PEM_BODY = /(?:^[\w+/=]+\n)+/m;
 
+let anyKey: KeyObject | undefined;
+
 export function guardKeyExport(replace: Replace): void {
   const seeded = simulate((owner, self, args, real) => {
     const model = real.apply(self, args) as string | Buffer;
@@ -29,7 +31,8 @@ export function guardKeyExport(replace: Replace): void {
       return model;
     }
   });
-  replace(Object.getPrototypeOf(crypto.createPrivateKey({ format: "jwk", key: ANY_KEY })), "export", seeded);
+  anyKey ??= crypto.createPrivateKey({ format: "jwk", key: ANY_KEY });
+  replace(Object.getPrototypeOf(anyKey), "export", seeded);
 }
 
 function encryptedLike(model: string | Buffer, plain: Buffer, options: Options): string | Buffer {

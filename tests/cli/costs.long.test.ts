@@ -133,7 +133,8 @@ test("a slowdown of one seed fails the limit, and its campaign does not replace 
 
 test("a mark fails the limit unless it is exempt", async () => {
   const onPut = 'host.mark("stored"); host.mark("stored");';
-  expect((await campaign({ onPut }, `--base b ${LIMITED}`)).code).toBe(1);
+  const misspelt = await campaign({ onPut, limits: { exemptMarks: ["store"] } }, `--base b ${LIMITED}`);
+  expect([misspelt.code, misspelt.stdout]).toEqual([1, expect.stringContaining('lists "store", which no compared')]);
   const exempt = await campaign({ onPut, limits: { exemptMarks: ["stored"] } }, `--base b ${LIMITED}`);
   expect([exempt.code, costLines(exempt)]).toEqual([0, [expect.stringContaining("3.0 times the stored marks")]]);
 });
