@@ -20,6 +20,7 @@ import type { Scenario } from "../run/scenario.ts";
 import { importedPackages, ownModules } from "../runtime/guest-scripts.ts";
 import { forgettable, forgetUserFiles, hasGrown } from "../runtime/reload.ts";
 import { hasHung } from "../run/stuck/hangs.ts";
+import { runsEpisodes } from "../run/episodes/episodes.ts";
 
 startWatchdog();
 // For good: to install them for each run costs milliseconds, and between runs they pass through.
@@ -79,8 +80,11 @@ async function work(): Promise<void> {
 async function runJob(job: Job): Promise<void> {
   try {
     const scenario = await scenarioOf(job);
+    const isOfEpisodes = runsEpisodes(scenario, job.input.seed);
+    const startClock = (): void =>
+      send({ type: "start", id: job.id, runMsMax: scenario.limits?.runMsMax, isOfEpisodes });
     // Loading the scenario does not count against the run's time limit.
-    send({ type: "start", id: job.id, runMsMax: scenario.limits?.runMsMax });
+    startClock();
     Object.assign(longEvents, { abandonedMs: 0, longestMs: 0 });
     signedMs = { time: performance.now() };
     // The run that learns the timing has another seed.
@@ -89,10 +93,12 @@ async function runJob(job: Job): Promise<void> {
     const cpu = process.cpuUsage();
     const { id: _id, scenario: _ref, input, ...options } = job;
     const first = await execute(scenario, input, options);
+    if (job.isCheckedBriefly && first.verdicts.some(({ verdict }) => verdict.kind === "unknown"))
+      return send({ type: "postponed", id: job.id });
     const executeNear: Parameters<typeof followUp>[2] = (near, own) => {
       // Each has a time limit of its own.
-      send({ type: "start", id: job.id, runMsMax: scenario.limits?.runMsMax });
-      return execute(scenario, near, { ...options, ...own });
+      startClock();
+      return execute(scenario, near, { ...options, isCheckedBriefly: false, ...own });
     };
     let outcome = first;
     if (input.workload === undefined || job.isDrawn)

@@ -30,6 +30,8 @@ export type RunOptions = {
   readonly eventsMax?: number;
   /** The share of `limits.checkerStepsMax` that the checks get, from 0 to 1. Default: 1. */
   readonly stepsShare?: number;
+  /** A check of the history gives up after a tenth of its steps. Any other verdict is the usual one. Default: false. */
+  readonly isCheckedBriefly?: boolean;
   /** Reports only this property if nothing fails. Used for shrunk runs, which are too small to test the others. */
   readonly soleProperty?: string;
   /** Skips work that cannot detect a violation of this property. Other verdicts of the run are not meaningful. */

@@ -29,7 +29,7 @@ export type SpawnOptions = {
 
 /** From here on, what the engine spends on optimizing harder comes back. */
 const LONG_RUNS_MIN = 100;
-const LONG_MS_MIN = 120_000;
+export const LONG_MS_MIN = 120_000;
 
 export type RunnerLoad = {
   /** Of all runners together. */
@@ -42,13 +42,8 @@ export type RunnerLoad = {
 
 /** Whether runners with this much to do gain from a slower start. It changes no digest. */
 export function isLongLived(load: RunnerLoad): boolean {
-  const { runs, timeLimitMs = LONG_MS_MIN } = load;
-  return runs >= earlyRunsOf(load) && timeLimitMs >= LONG_MS_MIN;
-}
-
-/** A campaign that ends at a failure may be short whatever its plan says. After so many runs it has proved to be long. */
-export function earlyRunsOf({ scenarios, runners }: RunnerLoad): number {
-  return LONG_RUNS_MIN * scenarios * runners;
+  const { runs, scenarios, runners, timeLimitMs = LONG_MS_MIN } = load;
+  return runs >= LONG_RUNS_MIN * scenarios * runners && timeLimitMs >= LONG_MS_MIN;
 }
 
 export function spawnRunner(options: SpawnOptions): ChildProcess {

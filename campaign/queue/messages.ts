@@ -105,6 +105,7 @@ const job = z.strictObject({
   isValidating: flag,
   isSpecificationAlone: flag,
   eventsMax: count.optional(),
+  isCheckedBriefly: flag,
   stepsShare: z.number().optional(),
   soleProperty: z.string().optional(),
   soughtProperty: z.string().optional(),

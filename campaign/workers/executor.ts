@@ -118,8 +118,9 @@ export class Executor {
     const isMain = this.#pools.push(pool) === 1;
     if (isMain) this.#inHand = inHand;
     try {
-      for (const tasks of rounds) {
-        await pool.run(this.#jobs(tasks, inHand));
+      const planned = this.#rounds(rounds, inHand);
+      for (const jobs of runners.hardRuns?.afterEach(planned) ?? planned) {
+        await pool.run(jobs);
         while (isMain && this.#inPause.length > 0) {
           for (const work of this.#inPause.splice(0)) await work();
           await pool.resume();
@@ -156,6 +157,10 @@ export class Executor {
   /** Ends every process, for good. */
   close(): void {
     this.#closing.abort();
+  }
+
+  *#rounds<T extends Task>(rounds: Iterable<Iterable<T>>, inHand: Map<Job, T>): Generator<Iterable<Job>> {
+    for (const tasks of rounds) yield this.#jobs(tasks, inHand);
   }
 
   *#jobs<T extends Task>(tasks: Iterable<T>, inHand: Map<Job, T>): Generator<Job> {

@@ -2,7 +2,7 @@
  * A pool of runner processes under watch. A runner that is silent too long, or grows too large, is killed; the run it
  * was at is reported as such and the others go on in a new process.
  */
-import { EPISODES_TIME_FACTOR, episodeNumber } from "../../run/episodes/episodes.ts";
+import { EPISODES_TIME_FACTOR } from "../../run/episodes/episodes.ts";
 import { hasHung } from "../../run/stuck/hangs.ts";
 import { residentBytes } from "../../runtime/spawn.ts";
 import type { Measurement } from "../coverage/measurement.ts";
@@ -12,6 +12,7 @@ import { releaseRunner, startRunner, type Use } from "./runner-process.ts";
 import type { Killed, RunnerLimits, WatchedRunner } from "./runner-limits.ts";
 import { enforceLimits, killedOf, noteDeath } from "./runner-limits.ts";
 import { familyOf } from "./job.ts";
+import type { HardRuns } from "./hard-runs.ts";
 
 export type { Killed, KillReason } from "./runner-limits.ts";
 
@@ -26,8 +27,8 @@ export type PoolOptions = RunnerLimits & {
   readonly execPath?: string | undefined;
   /** See SpawnOptions. Default false. */
   readonly isLongLived?: boolean;
-  /** The first so many runs go to runners that start quickly, which long-lived ones then replace. Default 0. */
-  readonly earlyRuns?: number;
+  /** For this long, runs go to runners that start quickly, which long-lived ones then replace. Default 0. */
+  readonly earlyMs?: number;
   /** Within a campaign, its runners come from and go to other pools of this use. Default: they are its own. */
   readonly use?: Use | undefined;
   /** The runner of another build of the tool; default: our own. */
@@ -37,6 +38,8 @@ export type PoolOptions = RunnerLimits & {
    * next.
    */
   readonly sentMax?: number;
+  /** Takes the runs that a runner postpones. Default: none is postponed. */
+  readonly hardRuns?: HardRuns;
   /** Gets the code coverage of each run. */
   readonly measurement?: Measurement | undefined;
   /** Each of them closes the pool. */
@@ -70,7 +73,7 @@ export class Pool {
   #source: Iterator<Job> | null = null;
   /** The next of them, and what came back from a runner that was killed. */
   #waiting: Job[] = [];
-  #earlyRunsLeft: number;
+  readonly #earlyUntilMs: number;
   isClosed = false;
   #isPaused = false;
   #onIdle: (() => void) | null = null;
@@ -79,7 +82,7 @@ export class Pool {
 
   constructor(options: PoolOptions) {
     this.#options = options;
-    this.#earlyRunsLeft = options.earlyRuns ?? 0;
+    this.#earlyUntilMs = performance.now() + (options.earlyMs ?? 0);
     this.#watch = setInterval(() => this.#check(), WATCH_MS);
     for (const signal of options.signals ?? []) signal?.addEventListener("abort", this.close);
     if (options.signals?.some((signal) => signal?.aborted)) this.close();
@@ -147,7 +150,7 @@ export class Pool {
 
   #spawn(): Runner {
     const { measurement } = this.#options;
-    const isEarly = this.#earlyRunsLeft > 0;
+    const isEarly = performance.now() < this.#earlyUntilMs;
     const child = startRunner({ ...this.#options, ...(isEarly && { isLongLived: false }) });
     const runner: Runner = {
       process: child,
@@ -178,7 +181,7 @@ export class Pool {
     this.#look();
     if (runner.sent.length === 0) runner.clock = loadingClock();
     runner.sent.push(job);
-    const message: ToRunner = { type: "job", job };
+    const message: ToRunner = { type: "job", job: this.#options.hardRuns?.offered(job) ?? job };
     runner.process.send(message, () => {});
     return true;
   }
@@ -223,14 +226,14 @@ export class Pool {
       return;
     }
     if (message.type === "ready" || message.type === "start") {
-      runner.clock = message.type === "ready" ? loadingClock() : this.#clockOf(runner.sent[0]!, message.runMsMax);
+      runner.clock = message.type === "ready" ? loadingClock() : this.#clockOf(runner.sent[0]!, message);
       return;
     }
     if (message.type === "coverage") {
       this.#options.measurement?.add(message.scripts);
       return;
     }
-    if (message.type !== "done" && message.type !== "error") {
+    if (message.type !== "done" && message.type !== "error" && message.type !== "postponed") {
       runner.clock.hear(message.type, Date.now());
       runner.openCalls = message.openCalls;
       return;
@@ -242,20 +245,21 @@ export class Pool {
     runner.openCalls = undefined;
     // An abandoned event may have left the state of a module half changed.
     const isSpoiled = message.type === "done" && job.knownLoop === undefined && hasHung(message.summary);
-    this.#earlyRunsLeft--;
-    const isReplaced = isSpoiled || (runner.isEarly && this.#earlyRunsLeft <= 0);
+    const isReplaced = isSpoiled || (runner.isEarly && performance.now() >= this.#earlyUntilMs);
     if (isReplaced) {
       this.#waiting.unshift(...runner.sent.splice(0));
       runner.process.removeAllListeners("message").kill("SIGKILL");
     }
-    this.#options.onResult(job, message);
+    if (message.type === "postponed") this.#options.hardRuns?.add(job);
+    else this.#options.onResult(job, message);
     if (isReplaced) this.#onExit(runner);
     else this.#feed(runner);
     this.#settleIfIdle();
   }
 
-  #clockOf({ input, runMsMax = 0 }: Job, statedMs = RUN_MS_MAX): RunClock {
-    const factor = episodeNumber(input.seed) === null ? 1 : EPISODES_TIME_FACTOR;
+  #clockOf({ runMsMax = 0 }: Job, start: Extract<FromRunner, { type: "start" }>): RunClock {
+    const statedMs = start.runMsMax ?? RUN_MS_MAX;
+    const factor = start.isOfEpisodes ? EPISODES_TIME_FACTOR : 1;
     return new RunClock(Date.now(), factor * (this.#options.runMsMax ?? Math.max(runMsMax, statedMs)));
   }
 

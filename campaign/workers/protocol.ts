@@ -35,6 +35,8 @@ export type Job = {
   readonly isSpecificationAlone?: boolean;
   readonly eventsMax?: number;
   readonly stepsShare?: number;
+  /** If that does not decide its history, the runner replies "postponed". */
+  readonly isCheckedBriefly?: boolean;
   readonly soleProperty?: string;
   readonly soughtProperty?: string;
   readonly knownLoop?: string;
@@ -75,11 +77,17 @@ export type ToRunner =
 
 export type FromRunner =
   | { readonly type: "ready" }
-  /** `runMsMax`: the limit that the scenario states. */
-  | { readonly type: "start"; readonly id: number; readonly runMsMax?: number | undefined }
+  /** `runMsMax`: the limit that the scenario states. Episodes may take several times as long. */
+  | {
+      readonly type: "start";
+      readonly id: number;
+      readonly runMsMax?: number | undefined;
+      readonly isOfEpisodes?: boolean;
+    }
   /** A runner that exhausts its heap cannot be asked for its open calls. */
   | { readonly type: Sign; readonly openCalls?: string }
   | { readonly type: "settings"; readonly settings: RunSettings }
+  | { readonly type: "postponed"; readonly id: number }
   /** What a run executed of the measured code. Its "done" follows. */
   | { readonly type: "coverage"; readonly scripts: readonly ScriptCounts[] }
   | {

@@ -1,7 +1,8 @@
 /** Chooses the kind of processes for the planned runs of a campaign. */
-import { earlyRunsOf, isLongLived } from "../../runtime/spawn.ts";
+import { isLongLived, LONG_MS_MIN } from "../../runtime/spawn.ts";
 import type { ConductedOptions } from "../campaign-options.ts";
 import type { Runners } from "./executor.ts";
+import { HardRuns } from "./hard-runs.ts";
 
 export function seedRunners(
   options: ConductedOptions,
@@ -9,9 +10,10 @@ export function seedRunners(
 ): Runners {
   const { workers, scenarios, timeLimitMs, measurement, failuresMax, newPerRunMin } = options;
   const load = { runs: runs.planned - runs.done, scenarios: scenarios.length, runners: workers, timeLimitMs };
-  const earlyRuns = failuresMax === undefined ? 0 : Math.max(0, earlyRunsOf(load) - runs.done);
-  const tuning = isLongLived({ ...load, runs: load.runs - earlyRuns }) && { isLongLived: true, earlyRuns };
+  // A campaign that ends at a failure may be short whatever its plan says.
+  const earlyMs = failuresMax === undefined ? 0 : LONG_MS_MIN;
+  const tuning = isLongLived(load) && { isLongLived: true, earlyMs };
   // A worker gets one run at a time, so that little is run after the campaign should have stopped.
   const mayStop = [failuresMax, timeLimitMs, newPerRunMin].some((limit) => limit !== undefined);
-  return { workers, ...tuning, ...(mayStop && { sentMax: 1 }), measurement, use: "seeds" };
+  return { workers, ...tuning, ...(mayStop && { sentMax: 1, hardRuns: new HardRuns() }), measurement, use: "seeds" };
 }

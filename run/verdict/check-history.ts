@@ -15,13 +15,17 @@ export type Checkable = {
   readonly soughtProperty: string | null;
   /** The run has final operations, and ended before all had completed. */
   readonly lacksFinal?: boolean;
+  /** See `RunOptions.isCheckedBriefly`. */
+  readonly isBrief?: boolean;
 };
 
 /** `skipped` are the checks that lacked the final operations. */
 export type Checked = { readonly named: NamedVerdict[]; readonly skipped: string[]; readonly runErrors: RunError[] };
 
+const BRIEF_SHARE = 0.1;
+
 export function checkHistory(checkable: Checkable): Checked {
-  const { scenario, context, history, watch, limits, soughtProperty, insight, lacksFinal } = checkable;
+  const { scenario, context, history, watch, limits, soughtProperty, insight, lacksFinal, isBrief } = checkable;
   const checked: Checked = { named: [], skipped: [], runErrors: [] };
   const stepsMax = Math.floor(limits.checkerStepsMax / scenario.checks.length);
   const witness = catching(checked.runErrors, () => watch.witness?.());
@@ -33,8 +37,12 @@ export function checkHistory(checkable: Checkable): Checked {
       continue;
     }
     // Each check has a list of its own: one that sorts it in place must not disturb the next.
-    const given = { ...context, history: [...history], stepsMax, ...seen, ...(insight ? { insight } : {}) };
-    const verdict = catching(checked.runErrors, () => check(given));
+    const within = (steps: number): ReturnType<typeof check> =>
+      check({ ...context, history: [...history], stepsMax: steps, ...seen, ...(insight ? { insight } : {}) });
+    const brief = isBrief ? catching([], () => within(Math.ceil(BRIEF_SHARE * stepsMax))) : null;
+    // The evidence of a violation can depend on the budget, and a replay must show the same.
+    const verdict =
+      brief !== null && brief.kind !== "invalid" ? brief : catching(checked.runErrors, () => within(stepsMax));
     if (verdict !== null) checked.named.push({ name, verdict, monitor: false });
   }
   return checked;
