@@ -1,6 +1,7 @@
 /**
- * `faults.timing: "auto"`: learns a scenario's profile from one run without faults, and for storms from a busy one. They
- * have a fixed seed and fixed settings, so the profile is a function of the scenario alone, the same in every process.
+ * `faults.timing: "auto"`: learns a scenario's profile from one run without faults, for storms from a busy one, and for
+ * actions from one that calls them. They have a fixed seed and fixed settings, so the profile is a function of the
+ * scenario alone, the same in every process.
  */
 import { BUSIEST } from "../../nemesis/execute/busiest.ts";
 import { interrupt, interruptionsOf } from "../../nemesis/draw/chains.ts";
@@ -8,7 +9,7 @@ import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
 import { noteSettings } from "../../runtime/progress.ts";
 import { policyOf } from "../definition/fault-policy.ts";
 import type { Execute, Extension } from "../extension.ts";
-import { resolveSettings } from "../settings.ts";
+import { resolveSettings, type Settings } from "../settings.ts";
 import { drawsFromProfile, largestSizes, loadsOf, needsProfile } from "./draws.ts";
 import { Profiler } from "./profiler.ts";
 import { sizesOf } from "./sizes.ts";
@@ -18,6 +19,7 @@ import type { RunInput, RunResult } from "../result.ts";
 import { ScenarioError } from "../definition/scenario-error.ts";
 import type { Scenario } from "../scenario.ts";
 import { hasHung } from "../stuck/hangs.ts";
+import { callsOfActions, withReached } from "./acting.ts";
 
 const SEED = "profile";
 /** The run ends a while after the workload, within these bounds. It is repeated with the last if nothing has started. */
@@ -79,17 +81,22 @@ async function learn({ script: _, ...scenario }: Scenario, execute: Execute): Pr
     LENGTH_US.min,
     Math.min(LENGTH_US.max, workloadEndUs(workload, 0) + LENGTH_US.afterWorkload),
   );
+  const completed = async (calm: Profiled, eventsOfBoth: number): Promise<Profile> => {
+    const profile = { ...calm.profile, ...(await learnBusy(scenario, input, calm, eventsOfBoth, execute)) };
+    const acting = await learnActions(scenario, { ...input, workload }, calm, execute);
+    return acting === null ? profile : withReached(profile, acting.profile);
+  };
   const hasSmallRuns = sizesOf(scenario).some(({ setting }) => new Set(setting.of).size > 1);
   const limits = { untilUs, eventsMax: BRIEF.events };
   const brief = hasSmallRuns ? await profileRun(scenario, { ...input, workload }, limits, execute) : null;
   if (brief?.hasWorked && brief.result.virtualUs >= brief.profile.startUs + BRIEF.workUs)
-    return { ...brief.profile, ...(await learnBusy(scenario, input, brief, BRIEF.eventsOfBoth, execute)) };
+    return completed(brief, BRIEF.eventsOfBoth);
   const first = await profileRun(scenario, { ...input, workload }, { untilUs }, execute);
   if (first === null) return UNKNOWN;
   const calm = first.hasStarted
     ? first
     : await profileRun(scenario, { ...input, workload }, { untilUs: LENGTH_US.slow }, execute);
-  return calm === null ? UNKNOWN : { ...calm.profile, ...(await learnBusy(scenario, input, calm, Infinity, execute)) };
+  return calm === null ? UNKNOWN : completed(calm, Infinity);
 }
 
 function calmSettings(scenario: Scenario): NonNullable<RunInput["settings"]> {
@@ -139,6 +146,19 @@ async function learnBusy(
   const loadMax = 1 + Math.floor(ADDED_EVENTS.load / Math.max(1, eventsEach * (calm.input.workload?.length ?? 0)));
   const operationsPerMille = Math.min(1_000, Math.ceil((1_000 * eventsEach * calm.operations.ok) / calm.events));
   return { busyHosts: busy.profile.hosts, loadMax, operationsPerMille };
+}
+
+async function learnActions(
+  scenario: Scenario,
+  usual: RunInput & Required<Pick<RunInput, "workload">>,
+  { profile, result: calm }: Profiled,
+  execute: Execute,
+): Promise<Profiled | null> {
+  if (scenario.faults.hasActions !== true) return null;
+  const faults = callsOfActions(profile, contextOf(calm.input.settings as Settings, scenario).clients, calm.virtualUs);
+  if (faults.length === 0) return null;
+  const limits = { untilUs: calm.virtualUs, eventsMax: calm.events + ADDED_EVENTS.busy, keepsRare: true };
+  return profileRun(scenario, { ...usual, plan: { format: 1, faults } }, limits, execute);
 }
 
 /** For a scenario that cannot set up a run. Its runs then report why. */
