@@ -39,6 +39,8 @@ export type Setting =
        * first. With `[]`, the seed enables the feature only if `--set` does not fix that setting.
        */
       readonly requires?: { readonly [name: string]: readonly SettingValue[] };
+      /** Set by ready workloads for `hasBulk`: the operations of such a run, in percent of the usual number. */
+      readonly size?: number;
       readonly about: string;
     }
   | {

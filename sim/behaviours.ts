@@ -133,6 +133,8 @@ const CORRECTIONS = {
       findsFormOwners: "A flow takes a form's hidden inputs by the rules of HTML.",
       // Runs.
       countsAllTraffic: "Costs include requests over TLS, and the writes of each connection that is not decoded.",
+      sharesEvents: "With an edition, the chance of each class of runs follows from its share of the events.",
+      delaysRetries: 'The condition "late-messages" delays a datagram together with its retries.',
       // Built-in scenarios.
       warnsOfDesign: "A departure from a design rule is a warning, unless the input asks for the rules.",
       outlastsBounds: "The core's plans abandon transfers for good, and have partial cuts that outlast every bound.",

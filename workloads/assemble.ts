@@ -130,6 +130,7 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
       timing: "auto",
       storms: true,
       hasActions: definition.hasActions !== false,
+      ...(definition.edition && { hasShares: true }),
       intensityPerMille: 1_500,
     },
     network: ({ settings }) => ({

@@ -5,6 +5,7 @@ import { type Behaviours, EDITIONS } from "../sim/behaviours.ts";
 import type { Definition } from "./definition.ts";
 import type { RunSizes } from "./load.ts";
 import type { LeftOut } from "./stress.ts";
+import { PER_MILLION_IN_PERCENT, SHARES } from "../run/fitted/shares.ts";
 
 type FirstRuns = { readonly [setting: string]: { readonly [run: number]: SettingValue } };
 
@@ -43,7 +44,8 @@ export function withFirstRuns(
   settings: SettingsSpec,
 ): SettingsSpec {
   if (edition === undefined) return settings;
-  const all = Object.entries<Setting>({ hasFaults: COMMON_SETTINGS.hasFaults, ...settings });
+  const truePerMillion = (100 - SHARES.withoutFaults) * PER_MILLION_IN_PERCENT;
+  const all = Object.entries<Setting>({ hasFaults: { ...COMMON_SETTINGS.hasFaults, truePerMillion }, ...settings });
   const values = firstRuns(sizes);
   const fixed = all.map(([name, it]) => [name, name in values ? { ...it, inRuns: values[name] } : it]);
   return Object.fromEntries(fixed);

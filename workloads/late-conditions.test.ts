@@ -34,15 +34,53 @@ function gossiping(fields, onMessage) {
   return uniqueIds({ server, servers: 2, participant: counting, participants: 1, ...fields });
 }
 
-test("one message of a rare type between servers arrives many timeouts late, and the others are on time", async () => {
+test("as in 0.8.0, one message of a rare type between servers arrives many timeouts late, and the others are on time", async () => {
   const late = [];
   const scenario = gossiping({ edition: "0.8" }, (type, ageUs) => ageUs > 1_000_000 && late.push(type));
-  const inputs = await inputsWith(scenario, ({ type, messagesMax }) => type === "vote" && messagesMax === 1);
+  const inputs = await inputsWith(scenario, ({ type, messagesMax }) => type === "vote" && messagesMax === 1, {
+    hasFixes09: false,
+  });
   const input = inputs.find(({ plan }) => plan.faults[0].meanUs > 1_500_000);
   await run(scenario, { ...input, plan: { ...input.plan, faults: input.plan.faults.slice(0, 1) } });
   expect(late).toEqual(["vote"]);
   const older = gossiping({}, () => {});
   expect(await inputsWith(older, ({ type }) => type)).toEqual([]);
+});
+
+test("a request is late together with its retries, others overtake it, and none arrives after the fault", async () => {
+  const arrivals = [];
+  const server = async (host, { peers }) => {
+    const onMessage = ({ id }) => host.name === "n1" && arrivals.push({ id, atUs: host.clock.monotonicUs() - bootUs });
+    const bootUs = host.clock.monotonicUs();
+    const socket = host.net.open({ port: 1, codec: jsonCodec(), onMessage });
+    for (let sent = 0; sent < 90; sent++) {
+      await host.timers.sleep(50_000);
+      socket.send({ host: peers[0], port: 1 }, { type: "request", id: Math.floor(sent / 3) });
+    }
+  };
+  const scenario = uniqueIds({ server, servers: 2, participant: counting, participants: 1, edition: "0.9" });
+  const [input] = await inputsWith(scenario, ({ type, includesRetries }) => type && includesRetries, {
+    latencyUs: 200,
+  });
+  const arrivalsWith = async (fields) => {
+    const time = { shape: "constant", meanUs: 1_000_000, perMillion: 1_000_000, atUs: 325_000, forUs: 2_000_000 };
+    arrivals.length = 0;
+    await run(scenario, { ...input, plan: { format: 1, faults: [{ ...input.plan.faults[0], ...time, ...fields }] } });
+    return (wanted) => arrivals.flatMap(({ id, atUs }) => (id === wanted ? Math.round(atUs / 25_000) * 25 : []));
+  };
+  const ofOne = await arrivalsWith({ hosts: ["n1"], messagesMax: 1 });
+  expect(ofOne(2)).toEqual([1_350, 1_350, 1_350]);
+  expect(ofOne(3)).toEqual([500, 550, 600]);
+  expect((await arrivalsWith({}))(10)).toEqual([2_325, 2_325, 2_325]);
+});
+
+test("a rare type is delayed in about as many runs as a frequent one", async () => {
+  const inputs = await inputsWith(
+    gossiping({ edition: "0.9" }, () => {}),
+    ({ includesRetries }) => includesRetries,
+  );
+  const countOf = (type) => inputs.filter(({ plan }) => plan.faults.some((it) => it.type === type)).length;
+  for (const type of ["vote", "beat"]) expect(countOf(type) / inputs.length).toBeGreaterThan(0.2);
 });
 
 /** The leader is the first server that the others hear. It gets most messages. */

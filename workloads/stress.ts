@@ -4,7 +4,8 @@ import type { SettingsSpec } from "../run/settings.ts";
 import { behavioursOf } from "../sim/behaviours.ts";
 import type { Random } from "../sim/random.ts";
 import type { Definition } from "./definition.ts";
-import type { RunSizes } from "./load.ts";
+import type { Loaded, RunSizes } from "./load.ts";
+import { USUAL_SIZE } from "../run/fitted/sizes.ts";
 
 export type Step = Omit<PlannedOperation, "process" | "afterUs">;
 
@@ -20,6 +21,7 @@ export type LeftOut = NonNullable<Scenario["leftOut"]>;
 
 const BURSTS = { runsPerMillion: 400_000, beginsPerMillion: 400_000, lengthMax: 8 };
 const OPEN_CALLS_MAX = 32;
+/** An edition derives the chance from the share of bulks instead. */
 const BULK_RUNS_PER_MILLION = 50_000;
 /**
  * Pages, batches and compaction thresholds are mostly round numbers up to a few thousand. Many libraries need quadratic
@@ -28,8 +30,8 @@ const BULK_RUNS_PER_MILLION = 50_000;
 const BULK_ITEMS = { kind: "choice", of: [1_100, 3_300], about: "number of calls in a bulk" } as const;
 
 export function stressSettings(
-  { calls }: Pick<Definition<never>, "calls">,
-  { isSerial, bulks }: Stressed,
+  { calls, participants = 3 }: Pick<Definition<never>, "calls" | "participants">,
+  { isSerial, bulks, usualCalls }: Stressed & Pick<Loaded, "usualCalls">,
   { small, full }: RunSizes,
 ): SettingsSpec {
   const setting = (truePerMillion: number, about: string) =>
@@ -41,10 +43,16 @@ export function stressSettings(
       hasBulk: {
         ...setting(calls === undefined ? BULK_RUNS_PER_MILLION : 0, "a participant gets thousands of calls at once"),
         ...(small < full && { requires: { runSize: [full] } }),
+        ...(calls === undefined && { size: sizeWithBulks(bulks.length, usualCalls * participants) }),
       },
       bulkItems: BULK_ITEMS,
     }),
   };
+}
+
+function sizeWithBulks(count: number, usualCalls: number): number {
+  const meanItems = BULK_ITEMS.of.reduce((sum, items) => sum + items / BULK_ITEMS.of.length, 0);
+  return USUAL_SIZE + Math.ceil((USUAL_SIZE * count * meanItems) / usualCalls);
 }
 
 export function callsMaxOf({ isSerial, callsMax }: Stressed, { settings }: ScenarioContext): number {

@@ -18,7 +18,7 @@ import {
 import { onClients } from "./client-faults.ts";
 import { drawLongCut } from "./cut-patterns.ts";
 import { CONDITION_DRAWS, type Condition, drawExtended, isConditionOn } from "./fitted/conditions.ts";
-import { lateMessages, minorityFailover } from "./fitted/late.ts";
+import { lateMessages, lateWithRetries, minorityFailover } from "./fitted/late.ts";
 import { drawFitted, drawLastingHarm, longAbsence } from "./fitted/fitted.ts";
 import { isMesh } from "./fitted/hosts.ts";
 import { drawAbandoned, drawOutlastingCut } from "./lasting-chains.ts";
@@ -112,6 +112,13 @@ export const PATTERNS: readonly Pattern[] = [
   condition("silent-connections"),
   condition("slow-resets"),
   condition("late-messages", drawLayer("late-requests", lateMessages)),
+  condition("late-messages", drawLayer("late-messages", lateWithRetries)),
+  {
+    name: "late-messages-alone",
+    needs: (it) => it.lateRetries === "alone" && !it.isLong,
+    draw: drawLayer("late-messages", lateWithRetries),
+    displaces: () => true,
+  },
   { ...condition("minority-failover", minorityFailover), displaces: breaksCalm },
   // A run whose length or workload was drawn for one purpose gets only the faults for that purpose.
   { name: "extended", needs: (it) => it.isExtended, draw: drawExtended, displaces: () => true, stream: "conditions" },

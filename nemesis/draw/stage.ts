@@ -51,7 +51,7 @@ export type GenerateOptions = {
   readonly hasActions?: boolean;
   /** Takes the place of most other faults. Default: none. */
   readonly storm?: Storm;
-  /** Whether the chaos phase has the length that `drawLongRun` has drawn. */
+  /** Whether the chaos phase has the length of a long run. */
   readonly isLong?: boolean;
 };
 

@@ -21,6 +21,8 @@ export type LinkFaults = {
     readonly type?: string;
     /** No more messages are delayed. */
     readonly messagesMax?: number;
+    /** Only datagrams are delayed, each with its identical retries, and none beyond the end of the fault. */
+    readonly includesRetries?: boolean;
   } & Partial<Rate>;
   duplicate: OnLinks &
     Rate & {
@@ -56,7 +58,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
 
   delay: {
     ...ofLinks,
-    does: "Delays all messages, or only those of a `type`, a share of them, or the first `messagesMax`.",
+    does: "Delays all messages, or only those of a `type`, a share of them, or the first `messagesMax`. With `includesRetries`, only datagrams are delayed, each with its identical retries, and at most until the fault ends.",
     effective: "a message arrived late",
     fields: () => ({
       ...onLinks,
@@ -65,6 +67,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
       minUs: z.int().min(0).max(60_000_000).exactOptional(),
       type: z.string().min(1).exactOptional(),
       messagesMax: count.exactOptional(),
+      includesRetries: z.boolean().exactOptional(),
       perMillion: rate.exactOptional(),
       correlationPerMillion: rates.correlationPerMillion,
     }),
@@ -83,9 +86,11 @@ export const linkKinds: RecordsOf<LinkFaults> = {
     },
     pairs: [["pause", 300]],
     directed: () => ({ shape: "uniform", meanUs: 20_000, forUs: 1_000_000 }),
-    strike: byRule(({ shape, meanUs, minUs, type, messagesMax, perMillion, correlationPerMillion }) => {
+    strike: byRule((fault, nowUs) => {
+      const { shape, meanUs, minUs, type, messagesMax, perMillion, correlationPerMillion } = fault;
+      const retries = fault.includesRetries && { withRetriesUntilUs: nowUs + fault.forUs };
       const only = { ...(type && { type }), ...(messagesMax && { messagesMax }) };
-      const latency = { shape, meanUs, minUs: minUs ?? (shape === "constant" ? meanUs : 0), ...only };
+      const latency = { shape, meanUs, minUs: minUs ?? (shape === "constant" ? meanUs : 0), ...only, ...retries };
       if (perMillion === undefined) return { delay: latency };
       const burst = correlationPerMillion === undefined ? {} : { correlationPerMillion };
       return { delay: { ...latency, odds: { perMillion, ...burst } } };
@@ -201,9 +206,15 @@ function oddsOf({ perMillion, correlationPerMillion }: Rate): Rate {
 }
 
 /** Strikes by one rule on the links of the fault. */
-function byRule<Fault extends CommonFields & OnLinks>(properties: (fault: Fault) => RuleProperties): Executor<Fault> {
+function byRule<Fault extends CommonFields & OnLinks>(
+  properties: (fault: Fault, nowUs: number) => RuleProperties,
+): Executor<Fault> {
   return (fault, where, active, field) =>
-    field.control.network.addRule({ ...scopeOf(fault, where, field), props: properties(fault), fault: active });
+    field.control.network.addRule({
+      ...scopeOf(fault, where, field),
+      props: properties(fault, field.control.nowUs),
+      fault: active,
+    });
 }
 
 /** Exact links, or those of the hosts in the given direction, or all. */

@@ -49,6 +49,7 @@ export function composeFaults(parts: readonly Part[], values?: Settings): FaultP
     points: unite<Partial<Points>>(policies.map(({ points = {} }) => points)),
     episodes: some("episodes") && ((settings) => unite<FaultChains>(each(settings, (it, own) => it.episodes?.(own)))),
     timing: some("timing") && ((settings) => unite<Timing>(each(settings, (it, own) => it.timing?.(own)))),
+    hasShares: some("hasShares"),
     hasActions: some("hasActions"),
     learnsTiming: some("learnsTiming"),
     conditions: some("conditions") && conditions,

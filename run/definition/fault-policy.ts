@@ -62,6 +62,8 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   readonly impliedKinds?: Readonly<Record<"nodes" | "clients", readonly FaultKind[]>>;
   /** Set by ready workloads: plans also call the programs' `actions`. */
   readonly hasActions?: boolean;
+  /** Set by ready workloads with an edition: each class of runs gets a fixed share of a campaign's events. */
+  readonly hasShares?: boolean;
   /** Set by `compose`: the kinds that any part names. A warning lists those that the composition lacks. */
   readonly kindsOfParts?: Readonly<Record<"nodes" | "clients", readonly FaultKind[]>>;
   /** Set by `learnTiming`. */

@@ -1,13 +1,17 @@
-/** What a scenario's profile adds to the settings and the plan that resolve.ts draws. */
-import { drawExtension, drawLongRun } from "../../nemesis/draw/fitted/conditions.ts";
 import type { GenerateOptions } from "../../nemesis/index.ts";
 import { Random } from "../../sim/random.ts";
 import type { RunInput } from "../result.ts";
 import type { PlannedOperation, Scenario, ScenarioContext } from "../scenario.ts";
-import { COMMON_SETTINGS, resolveSettings, type Setting, type Settings } from "../settings.ts";
+import { resolveSettings, type Settings } from "../settings.ts";
 import { chaosEndUs, WORKLOAD_START_US, workloadEndUs } from "../timeline.ts";
 import { scaledChaosUs, sizeIn, sizesOf, withWeightedSizes } from "./sizes.ts";
 import { bulksUs, quietPeriodOf } from "./workload-shape.ts";
+import { behavioursOf, settingFor } from "../../sim/behaviours.ts";
+import { CHANCES } from "../../nemesis/draw/fitted/chances.ts";
+import type { Fitting } from "../../nemesis/draw/fitted/fitted.ts";
+import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
+import { drawLongerChaos, flexibleChaos } from "./longer-chaos.ts";
+import { PER_MILLION_IN_PERCENT, SHARES, withShares } from "./shares.ts";
 
 /** True for a scenario with `timing: "auto"` that has not been through `learnTiming`. */
 export function needsProfile({ faults }: Pick<Scenario, "faults">): boolean {
@@ -19,20 +23,28 @@ export function drawsFromProfile({ settings, plan, aim }: RunInput): boolean {
   return plan === undefined || settings?.["chaosUs"] === undefined || aim !== undefined;
 }
 
-/** The setting `chaosUs`, unless the scenario has declared a range that a run must keep to. */
-function flexibleChaos({ settings }: Scenario): Extract<Setting, { readonly kind: "integer" }> | null {
-  const usual: Setting = settings?.["chaosUs"] ?? COMMON_SETTINGS.chaosUs;
-  return usual.kind === "integer" && (usual.isExtensible || usual === COMMON_SETTINGS.chaosUs) ? usual : null;
+/** `settings` may be those that an input fixes, where a correction is on unless it is switched off. */
+function hasShares({ faults }: Scenario, settings: RunInput["settings"] = {}): boolean {
+  const corrections = Object.keys(settingFor("sharesEvents"));
+  return faults.hasShares === true && corrections.every((name) => String(settings[name]) !== "false");
 }
 
-/** The seed's chaos phase, if a condition extends it or else if it has a long run. */
-export function longerChaos(scenario: Scenario, seed: string): { extendedUs?: number; longUs?: number } {
-  const { faults, plan } = scenario;
-  const usual = flexibleChaos(scenario);
-  if (usual === null) return {};
-  const extendedUs = usual.isExtensible && drawExtension(new Random(seed, "extension"), usual.max, faults);
-  const longUs = faults.storms && plan === undefined && drawLongRun(new Random(seed, "long-run"), usual.max, faults);
-  return extendedUs ? { extendedUs } : longUs ? { longUs } : {};
+/** The seed's longer chaos phase, if it has one. */
+export function longerChaos(scenario: Scenario, seed: string, settings: Settings): ReturnType<typeof drawLongerChaos> {
+  const { profile } = scenario.faults;
+  if (profile === undefined || !hasShares(scenario, settings)) return drawLongerChaos(scenario, seed, CHANCES);
+  return isOn(settings, "hasBulk") ? {} : drawLongerChaos(scenario, seed, withShares(scenario, profile).longChances);
+}
+
+function weighted(scenario: Scenario, profile: Profile, input: RunInput): Scenario {
+  return hasShares(scenario, input.settings)
+    ? withShares(scenario, profile).scenario
+    : withWeightedSizes(scenario, profile);
+}
+
+/** A composition puts the name of a part before that of its setting. */
+function isOn(settings: Settings, wanted: string): boolean {
+  return Object.entries(settings).some(([name, value]) => value === true && name.split(/\W/).at(-1) === wanted);
 }
 
 /** The settings with `isLoad`, each at the value that `choose` returns for its name and its highest value. */
@@ -62,23 +74,24 @@ export function largestSizes(scenario: Scenario): { readonly [name: string]: num
 export function fittedSettings(scenario: Scenario, input: RunInput, hasPlan: boolean): Settings {
   const { profile } = scenario.faults;
   const isFitted = profile !== undefined && drawsFromProfile(input);
-  const weighted = isFitted ? withWeightedSizes(scenario, profile, meanLoad(scenario, profile.loadMax)) : scenario;
+  const drawing = isFitted ? weighted(scenario, profile, input) : scenario;
   const sizes = hasPlan && largestSizes(scenario);
   const resolve = (implied: object): Settings =>
-    resolveSettings(weighted, input.seed, { ...sizes, ...implied, ...input.settings }, hasPlan ? "plan" : "nothing");
+    resolveSettings(drawing, input.seed, { ...sizes, ...implied, ...input.settings }, hasPlan ? "plan" : "nothing");
   const loads = affordableLoads(scenario, input);
   const usual = resolve(loads);
   const { size, isSmall } = sizeIn(scenario, usual);
-  const { longUs, extendedUs: longerUs = longUs } = isSmall ? {} : longerChaos(scenario, input.seed);
+  const { longUs, extendedUs: longerUs = longUs } = isSmall ? {} : longerChaos(scenario, input.seed, usual);
   const isScaled = isFitted && flexibleChaos(scenario) !== null;
   const chaosUs = longerUs ?? (isScaled ? scaledChaosUs(profile, usual.chaosUs, size) : usual.chaosUs);
   const changes = { ...(isSmall && loadsOf(scenario, () => 1)), ...(chaosUs !== usual.chaosUs && { chaosUs }) };
   return Object.keys(changes).length === 0 ? usual : resolve({ ...loads, ...changes });
 }
 
-function meanLoad({ settings = {} }: Scenario, loadMax = 1): number {
-  const loads = Object.values(settings).flatMap((it) => (it.kind === "choice" && it.isLoad ? it.of : []));
-  return loads.reduce<number>((sum, load) => sum + Math.min(loadMax, Number(load)) / loads.length, 0) || 1;
+function lateRetriesOf(scenario: Scenario, seed: string, settings: Settings): Pick<Fitting, "lateRetries"> {
+  if (!behavioursOf(settings).delaysRetries) return {};
+  const perMillion = hasShares(scenario, settings) ? SHARES.lateMessagesAlone * PER_MILLION_IN_PERCENT : 0;
+  return { lateRetries: new Random(seed, "late-retries").chance(perMillion) ? "alone" : "added" };
 }
 
 /** The seed's own workload counts, so that a given one does not change the plan. */
@@ -101,14 +114,16 @@ export function fittingOf(
     : Math.max(sharedEndUs, workloadEndUs(workload, profile.operationUs));
   const harmedMax = lastingHarmMax?.(settings) ?? 0;
   const harm = { mayHarm: harmedMax > 0, ...(storms === true && { harmedMax }) };
-  const isExtended = longerChaos(scenario, seed).extendedUs === settings.chaosUs;
-  // A composition puts the name of a part before that of its setting.
-  const hasJobKills = Object.entries(settings).some(([name, value]) => /\bhasJobKills$/.test(name) && value === true);
+  const isExtended = longerChaos(scenario, seed, settings).extendedUs === settings.chaosUs;
   const ofWorkload = {
-    hasJobKills,
+    hasJobKills: isOn(settings, "hasJobKills"),
     bulksUs: bulksUs(workload, WORKLOAD_START_US),
     quiet: quietPeriodOf(workload, WORKLOAD_START_US, settings.chaosUs),
   };
-  const ofRun = { isExtended, keepsMinorityDown: settings.healing === "core" };
+  const ofRun = {
+    isExtended,
+    keepsMinorityDown: settings.healing === "core",
+    ...lateRetriesOf(scenario, seed, settings),
+  };
   return { fitting: { profile, busyUntilUs, clientTargets, ...harm, conditions, ...ofRun, ...ofWorkload } };
 }

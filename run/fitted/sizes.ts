@@ -38,18 +38,31 @@ export function scaledChaosUs({ startUs, hosts }: Profile, usualUs: number, size
 }
 
 /**
- * Repeats the smaller values of each size, so that every entry of `of` gets about the same number of events in a
- * campaign. `load` is the mean load of the largest size; the others have none.
+ * Predicts the events of a run, as a multiple of those of a usual one. `load` multiplies its operations, and `stretch`
+ * its chaos phase.
  */
-export function withWeightedSizes(scenario: Scenario, profile: Profile, load: number): Scenario {
+export function costOf(profile: Profile, size: number, load: number, stretch: number = 1): number {
   const { chaosUs, operationsPerMille = 1_000 } = profile;
-  const costOf = (size: number, factor: number): number => {
-    const idle = (scaledChaosUs(profile, chaosUs.max, size) + OVERHEAD.us) / (chaosUs.max + OVERHEAD.us);
-    const busy = (size * factor) / USUAL_SIZE;
-    return OVERHEAD.share + (operationsPerMille * busy + (1_000 - operationsPerMille) * idle) / 1_000;
-  };
+  const idle = (stretch * scaledChaosUs(profile, chaosUs.max, size) + OVERHEAD.us) / (chaosUs.max + OVERHEAD.us);
+  const busy = (size * load) / USUAL_SIZE;
+  return OVERHEAD.share + (operationsPerMille * busy + (1_000 - operationsPerMille) * idle) / 1_000;
+}
+
+/** That of the largest size. The others have no load. */
+export function meanLoad({ settings = {} }: Scenario, loadMax: number = 1): number {
+  const loads = Object.values(settings).flatMap((it) => (it.kind === "choice" && it.isLoad ? it.of : []));
+  return loads.reduce<number>((sum, load) => sum + Math.min(loadMax, Number(load)) / loads.length, 0) || 1;
+}
+
+/**
+ * Repeats the smaller values of each size, so that every entry of `of` gets about the same number of events. This is for
+ * a scenario's own `isSize` and for baselines of 0.8.0. An edition has the table of shares.ts instead.
+ */
+export function withWeightedSizes(scenario: Scenario, profile: Profile): Scenario {
+  const load = meanLoad(scenario, profile.loadMax);
   const weighted = sizesOf(scenario).map(({ name, setting, largest }) => {
-    const times = (size: number): number => (size === largest ? 1 : costOf(largest, load) / costOf(size, 1));
+    const times = (size: number): number =>
+      size === largest ? 1 : costOf(profile, largest, load) / costOf(profile, size, 1);
     const of = setting.of.flatMap((size) => Array(Math.round(WEIGHT_OF_LARGEST * times(Number(size)))).fill(size));
     return [name, { ...setting, of }];
   });

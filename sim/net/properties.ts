@@ -83,7 +83,13 @@ export type RuleProperties = {
   /** Delays a packet by a uniform 1 to `delayUsMax`. */
   readonly reorder?: Odds & { readonly delayUsMax: number };
   /** Adds a delay to each packet, or only to messages of a type, to a share of them, or to the first few. */
-  readonly delay?: Latency & { readonly odds?: Odds; readonly type?: string; readonly messagesMax?: number };
+  readonly delay?: Latency & {
+    readonly odds?: Odds;
+    readonly type?: string;
+    readonly messagesMax?: number;
+    /** Only datagrams are delayed, each with its identical retries, and at most until this time. */
+    readonly withRetriesUntilUs?: number;
+  };
   readonly slow?: SlowLink;
 };
 
@@ -124,6 +130,7 @@ export function checkRuleProperties(props: RuleProperties, where: string): void 
   }
   if (props.delay !== undefined) checkLatency(props.delay, `${where}.delay`);
   if (props.delay?.odds !== undefined) checkOdds(props.delay.odds, `${where}.delay.odds`);
+  assertInteger(props.delay?.withRetriesUntilUs ?? 0, 0, Number.MAX_SAFE_INTEGER, `${where}.delay.withRetriesUntilUs`);
   assertInteger(props.delay?.messagesMax ?? 1, 1, Number.MAX_SAFE_INTEGER, `${where}.delay.messagesMax`);
   const slow = props.slow;
   if (slow?.bytesPerSecond !== undefined) assertInteger(slow.bytesPerSecond, 1, 2e12, `${where}.slow.bytesPerSecond`);

@@ -45,6 +45,8 @@ export type Rule = {
   readonly delay: CompiledLatency | null;
   readonly delayOdds: CompiledOdds | null;
   delaysLeft?: number | undefined;
+  /** Until when a delayed datagram and its retries wait, by its link and its bytes. */
+  releasesUs?: Map<string, number>;
 };
 
 /** What holds on one link now: its own properties and all rules on it. Shared by links that have the same. */

@@ -15,8 +15,8 @@ import { drawLatencyUs, type LatencyPurposes } from "./latency.ts";
 import { addToFlight, copyPacket, credit, type Link, type Packet, removeFromFlight } from "./link.ts";
 import type { NetHost } from "./net-host.ts";
 import { type CompiledOdds, type Effective, hits, type Rule } from "./rule.ts";
-import type { Segment } from "./segment.ts";
 import type { Topology } from "./topology.ts";
+import { delayUsBy } from "./delays.ts";
 
 /** A hold keeps at most this many packets on one link; beyond it they are dropped. */
 export const HELD_PACKETS_MAX = 16_384;
@@ -51,7 +51,6 @@ const DROP_CODE: { readonly [reason in DropReason]: number } = {
 
 const LATENCY: LatencyPurposes = { usual: PURPOSE.netLatency, tail: PURPOSE.netLatencyTail };
 const COPY_LATENCY: LatencyPurposes = { usual: PURPOSE.netDuplicateLatency, tail: PURPOSE.netDuplicateTail };
-const DELAY: LatencyPurposes = { usual: PURPOSE.netDelay, tail: PURPOSE.netDelayTail };
 
 type RateName = "loss" | "duplicate" | "corrupt" | "reorder";
 
@@ -329,17 +328,9 @@ export class Wire {
   }
 
   #delayUs(packet: Packet, effective: Effective): number {
-    const kernel = this.#kernel;
-    const { consumer, number } = packet.flow;
     let sumUs = 0;
     for (const rule of effective.rules) {
-      if (rule.delay === null || rule.delaysLeft === 0 || !hasType(packet, rule.props.delay?.type)) continue;
-      if (rule.delayOdds !== null) {
-        const outcome = kernel.outcome(consumer, packet.ordinal, PURPOSE.netDelayOdds);
-        if (!hits(rule.delayOdds, outcome, number)) continue;
-      }
-      if (rule.delaysLeft !== undefined) rule.delaysLeft--;
-      const delayUs = drawLatencyUs(kernel, rule.delay, consumer, packet.ordinal, DELAY);
+      const delayUs = delayUsBy(this.#kernel, rule, packet);
       if (delayUs > 0) credit(packet, rule.fault);
       sumUs += delayUs;
     }
@@ -376,11 +367,6 @@ export class Wire {
 }
 
 /** Types are those of message triggers. */
-function hasType({ sender, payload, snapshot }: Packet, type: string | undefined): boolean {
-  if (type === undefined) return true;
-  if (sender === null) return type === "stream" && (payload as Segment).kind === "data";
-  return type === (snapshot?.type ?? sender.codec.typeOf(payload));
-}
 
 function transmitUs(sizeBytes: number, bytesPerSecond: number): number {
   return Math.ceil((sizeBytes * 1_000_000) / bytesPerSecond);

@@ -28,7 +28,7 @@ export type Condition = (typeof CONDITIONS)[number];
 
 export type Conditioning = {
   readonly conditions?: readonly Condition[];
-  /** Whether the chaos phase has the length that `drawExtension` has drawn. */
+  /** Whether the chaos phase has the length of an extended run. */
   readonly isExtended?: boolean;
   /** When the workload invokes hundreds of operations at once, in ascending order. */
   readonly bulksUs?: readonly number[];
@@ -41,6 +41,7 @@ export type Conditioning = {
 };
 type Learned = Conditioning & { readonly profile?: Profile };
 
+export const LONG_RUN_TIMES = { min: 3, max: 6 } as const;
 const LONG_RUN_US_MAX = 600_000_000;
 /** From a local disk under load to a network volume that is failing. */
 const STORAGE_US = { min: 2_000, max: 500_000 };
@@ -94,22 +95,21 @@ export function drawExtended(random: Random, stage: Stage): Fault[] {
   return refusals.length === 0 ? aimed : [...refusals, ...draw("silent-connections")];
 }
 
-/** For a few seeds, a chaos phase that includes the first run of a rare timer, or a long outage, if it is affordable. */
-export function drawExtension(random: Random, usualUs: number, { profile, conditions = [] }: Learned): number | null {
+/** The affordable chaos phases that include the first run of a rare timer, or a long outage. */
+export function extensionsUs(usualUs: number, { profile, conditions = [] }: Learned): number[] {
   const hosts = Object.values(profile?.hosts ?? {});
   const periods = conditions.includes("periodic-work") ? hosts.flatMap((host) => host.periods ?? []) : [];
   const hasConnections = hosts.some((host) => host.hasConnections);
-  const lengthsUs = [
+  return [
     ...new Set(periods.map(({ firstUs }) => firstUs + TAIL_US.max)),
     ...(conditions.includes("refused-connections") && hasConnections ? [OUTAGE_US_MAX + TAIL_US.max] : []),
   ].filter((us) => us > usualUs + TAIL_US.max && us <= (profile?.chaosUsMax ?? 0));
-  return lengthsUs.length > 0 && random.chance(CHANCES.extendedRun) ? random.pick(lengthsUs) : null;
 }
 
 /** The same for a grace period that a program only compares with its clock. No profile shows it, so this is a guess. */
-export function drawLongRun(random: Random, usualUs: number, { profile }: Learned): number | null {
-  const chaosUs = Math.min(usualUs * random.between(3, 6), profile?.chaosUsMax ?? LONG_RUN_US_MAX, LONG_RUN_US_MAX);
-  return chaosUs >= 2 * usualUs && random.chance(CHANCES.longRun) ? chaosUs : null;
+export function longRunUs(usualUs: number, times: number, { profile }: Learned): number | null {
+  const chaosUs = Math.min(usualUs * times, profile?.chaosUsMax ?? LONG_RUN_US_MAX, LONG_RUN_US_MAX);
+  return chaosUs >= 2 * usualUs ? chaosUs : null;
 }
 
 function hostsWhere({ nodes, clients }: Stage, isFit: (host: string) => boolean): string[] {

@@ -35,6 +35,8 @@ export type Fitting = Conditioning & {
   readonly mayHarm: boolean;
   /** On how many hosts the pattern "permanent-damage" may cause it. Default: 0. */
   readonly harmedMax?: number;
+  /** Whether "late-messages" delays datagrams with their retries, and whether the run then has no other faults. */
+  readonly lateRetries?: "added" | "alone";
 };
 
 type FittedStage = Stage & { readonly isMesh: boolean };

@@ -3,9 +3,10 @@ import { BUSIEST } from "../../execute/busiest.ts";
 import type { Fault } from "../../plan.ts";
 import { interrupt, interruptionsOf } from "../chains.ts";
 import type { Pattern } from "../patterns.ts";
-import { beats, HALF, hostsFor, type Layer, pickPoint, pointsOf, THIRD } from "../storms/rounds.ts";
+import { beats, HALF, hostsFor, type Layer, pickPoint, pointsOf, THIRD, throughout } from "../storms/rounds.ts";
 import { OUTAGE_US_MAX } from "./conditions.ts";
 import { profileOf } from "./hosts.ts";
+import { timeoutsOf } from "./profile.ts";
 
 /** The faults of this layer last until healing, which then keeps their hosts down, as far as they are a minority. */
 export const MINORITY_LAYER = "minority-failover";
@@ -13,15 +14,54 @@ export const MINORITY_LAYER = "minority-failover";
 const WINDOWS = { min: 4, max: 16 };
 /** Messages are picked in this share of the phase, so that even the last can be late. */
 const PICKING_SHARE = 0.7;
+/** The type of a connection's data. */
+const STREAM = "stream";
+/** A run delays one in so many of the types. */
+const ONE_TYPE_IN = { min: 3, max: 12 };
+/** The share of a type's datagrams that are late, per million. */
+const LATE_RATE = { min: 200_000, max: 600_000 };
 
 /**
- * In each of several windows, the first message of one type is late by anything from a timeout to the rest of the phase.
- * All others pass, so the system moves on meanwhile. In some runs its retries are late too, and with them a whole call.
+ * Throughout the run, some datagrams of a few types are late together with their retries, while all others pass. Every
+ * type has the same chance, however many hosts send it and however often.
+ */
+export const lateWithRetries: Layer = (random, stage) => {
+  const hosts = hostsFor(stage, "delay").filter((host) => profileOf(stage, host).hasDatagrams);
+  if (hosts.length === 0 || stage.lateRetries === undefined) return [];
+  const known = pointsOf(stage, hosts).flatMap(({ on, name }) => (on === "message" && name !== STREAM ? name : []));
+  // Null stands for any type, and so reaches those that the profile lacks.
+  const types = random.shuffle([...new Set(known), null]);
+  const count = Math.ceil(types.length / random.logarithmic(ONE_TYPE_IN.min, ONE_TYPE_IN.max));
+  const time = throughout(stage);
+  const longestUs = Math.min(OUTAGE_US_MAX, Math.ceil(time.forUs / 4));
+  const shortestUs = Math.min(...timeoutsOf(stage.profile.hosts), stage.beatUs, longestUs);
+  return types.slice(0, count).map((type) => {
+    const rate = random.logarithmic(LATE_RATE.min, LATE_RATE.max);
+    const which = type === null ? { perMillion: Math.ceil(rate / types.length) } : { type, perMillion: rate };
+    const meanUs = random.logarithmic(shortestUs, longestUs);
+    return {
+      kind: "delay",
+      shape: "exponential",
+      meanUs,
+      includesRetries: true,
+      hosts,
+      direction: "in",
+      ...which,
+      ...time,
+    };
+  });
+};
+
+/**
+ * For connections, and for the datagrams of 0.8.0. In each of several windows, the first message of one type is late by
+ * anything from a timeout to the rest of the phase. All others pass, so the system moves on meanwhile. In some runs, all
+ * messages of that type in a short window are late.
  */
 export const lateMessages: Layer = (random, stage) => {
   const { startUs, endUs } = stage;
   const receivers = hostsFor(stage, "delay");
-  const points = pointsOf(stage, receivers).filter(({ on }) => on === "message");
+  const isLeft = (type: string): boolean => type === STREAM || stage.lateRetries === undefined;
+  const points = pointsOf(stage, receivers).filter(({ on, name }) => on === "message" && isLeft(name));
   // A rare type is met only if all windows wait for it.
   const focus = random.chance(HALF) ? pickPoint(random, points) : null;
   const isWholeCall = random.chance(THIRD);

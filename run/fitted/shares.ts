@@ -1,0 +1,88 @@
+/**
+ * How a campaign with an edition divides its events among the classes of runs. Runs differ tenfold in cost, so the chance
+ * of a class is its share divided by its cost, which the profile predicts. The seed still decides the class of its run.
+ */
+import { CHANCES } from "../../nemesis/draw/fitted/chances.ts";
+import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
+import type { Scenario } from "../scenario.ts";
+import type { Setting } from "../settings.ts";
+import { type LongChances, meanLongerChaos } from "./longer-chaos.ts";
+import { costOf, meanLoad, sizesOf } from "./sizes.ts";
+
+/** In percent of a campaign's events. A class that a test cannot have leaves its share to the others. */
+export const SHARES = {
+  // A run belongs to one of these four.
+  small: 55,
+  full: 20,
+  long: 15,
+  bulk: 10,
+  // These are drawn independently of the size, so their shares are also their chances.
+  withoutFaults: 5,
+  lateMessagesAlone: 10,
+} as const;
+
+export const PER_MILLION_IN_PERCENT = 10_000;
+/** A smaller size is drawn only if it costs at most this much of a full run. */
+const SMALL_COST_MAX = 0.5;
+/** How finely the chances of sizes are divided. */
+const SIZE_SLOTS = 200;
+
+export type Shared = {
+  /** Its settings have the chances that follow from the shares. */
+  readonly scenario: Scenario;
+  /** For a run of the full size without a bulk. */
+  readonly longChances: LongChances;
+};
+
+/** Proportional to the numbers of runs. `sizes` counts long runs with the largest size, and no bulks. */
+type Weights = { readonly sizes: Map<number, number>; readonly full: number; readonly bulk: number } & LongChances;
+
+export function withShares(scenario: Scenario, profile: Profile): Shared {
+  const settings: { [name: string]: Setting } = { ...scenario.settings };
+  let longChances: LongChances = CHANCES;
+  for (const { name, setting } of sizesOf(scenario)) {
+    // A composition puts the name of a part before that of its setting.
+    const bulkName = name.replace(/runSize$/, "hasBulk");
+    const bulk = settings[bulkName];
+    const bulkSize = bulk?.kind === "boolean" ? bulk.size : undefined;
+    const weights = weightsOf(scenario, profile, [...new Set(setting.of.map(Number))], bulkSize);
+    const total = sumOf([...weights.sizes.values()]);
+    const of = [...weights.sizes].flatMap(([size, weight]) =>
+      Array(Math.ceil((SIZE_SLOTS * weight) / total)).fill(size),
+    );
+    settings[name] = { ...setting, of };
+    if (bulk?.kind === "boolean" && bulkSize !== undefined)
+      settings[bulkName] = { ...bulk, truePerMillion: chanceOf(weights.bulk, total) };
+    longChances = {
+      extendedRun: chanceOf(weights.extendedRun, weights.full + weights.longRun),
+      longRun: chanceOf(weights.longRun, weights.full),
+    };
+  }
+  return { scenario: { ...scenario, settings }, longChances };
+}
+
+function weightsOf(scenario: Scenario, profile: Profile, sizes: number[], bulkSize: number | undefined): Weights {
+  const largest = Math.max(...sizes);
+  const load = meanLoad(scenario, profile.loadMax);
+  const fullCost = costOf(profile, largest, load);
+  const smaller = sizes.filter((size) => size < largest && costOf(profile, size, 1) <= SMALL_COST_MAX * fullCost);
+  const full = (SHARES.full + (smaller.length === 0 ? SHARES.small : 0)) / fullCost;
+  const stretches = meanLongerChaos(scenario);
+  const longShare = SHARES.long / Object.keys(stretches).length;
+  const longWeight = (stretch: number | undefined): number =>
+    stretch === undefined ? 0 : longShare / costOf(profile, largest, load, stretch);
+  const extendedRun = longWeight(stretches.extendedRun);
+  const longRun = longWeight(stretches.longRun);
+  const bulk = bulkSize === undefined ? 0 : SHARES.bulk / costOf(profile, largest, bulkSize / largest);
+  const ofSizes = new Map(smaller.map((size) => [size, SHARES.small / smaller.length / costOf(profile, size, 1)]));
+  ofSizes.set(largest, full + extendedRun + longRun);
+  return { sizes: ofSizes, full, extendedRun, longRun, bulk };
+}
+
+function chanceOf(weight: number, others: number): number {
+  return Math.round((1_000_000 * weight) / (weight + others));
+}
+
+function sumOf(values: readonly number[]): number {
+  return values.reduce((sum, value) => sum + value, 0);
+}

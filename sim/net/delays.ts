@@ -1,0 +1,40 @@
+/** The delay that one rule adds to a packet. */
+import { type Kernel, PURPOSE } from "../kernel.ts";
+import { drawLatencyUs, type LatencyPurposes } from "./latency.ts";
+import type { Packet } from "./link.ts";
+import { hits, type Rule } from "./rule.ts";
+import type { Segment } from "./segment.ts";
+
+const DELAY: LatencyPurposes = { usual: PURPOSE.netDelay, tail: PURPOSE.netDelayTail };
+const ONE_BYTE_EACH = new TextDecoder("latin1");
+
+export function delayUsBy(kernel: Kernel, rule: Rule, packet: Packet): number {
+  const { delay } = rule.props;
+  if (delay === undefined || !hasType(packet, delay.type)) return 0;
+  if (delay.withRetriesUntilUs === undefined) return drawDelayUs(kernel, rule, packet);
+  const { flow, sender, snapshot, payload } = packet;
+  if (sender === null) return 0;
+  // A retry would overtake the late message and make it harmless. Once both have been released, further copies pass.
+  const bytes = snapshot?.bytes() ?? sender.codec.encode(payload);
+  const key = `${flow.link.key} ${ONE_BYTE_EACH.decode(bytes)}`;
+  rule.releasesUs ??= new Map();
+  const drawnUs = rule.releasesUs.has(key) ? 0 : drawDelayUs(kernel, rule, packet);
+  if (drawnUs > 0) rule.releasesUs.set(key, Math.min(kernel.nowUs + drawnUs, delay.withRetriesUntilUs));
+  return Math.max(0, (rule.releasesUs.get(key) ?? 0) - kernel.nowUs);
+}
+
+function drawDelayUs(kernel: Kernel, rule: Rule, { flow, ordinal }: Packet): number {
+  if (rule.delay === null || rule.delaysLeft === 0) return 0;
+  if (rule.delayOdds !== null) {
+    const outcome = kernel.outcome(flow.consumer, ordinal, PURPOSE.netDelayOdds);
+    if (!hits(rule.delayOdds, outcome, flow.number)) return 0;
+  }
+  if (rule.delaysLeft !== undefined) rule.delaysLeft--;
+  return drawLatencyUs(kernel, rule.delay, flow.consumer, ordinal, DELAY);
+}
+
+function hasType({ sender, payload, snapshot }: Packet, type: string | undefined): boolean {
+  if (type === undefined) return true;
+  if (sender === null) return type === "stream" && (payload as Segment).kind === "data";
+  return type === (snapshot?.type ?? sender.codec.typeOf(payload));
+}
