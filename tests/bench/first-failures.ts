@@ -5,7 +5,6 @@
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
-import * as os from "node:os";
 import * as path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
@@ -14,14 +13,12 @@ import { UsageError } from "../../runtime/errors.ts";
 import { builtPackage } from "./built.ts";
 import { SYSTEMS } from "./explanations/subjects.ts";
 import { median, treeMs } from "./measure.ts";
+import { FOLDERS, type Project, projectWith } from "./planted.ts";
 
 type Bug = { readonly id: string; readonly file: string };
-type Project = { readonly folder: string; readonly main: string };
 type Wish = { readonly base: string; readonly seconds: number; readonly shrinks: boolean };
 /** `seconds` is the limit if the bug was not found. */
 type Search = { isFound: boolean; seconds: number; runs: number; shrinkSeconds?: number; operations?: number };
-
-const FOLDERS = ["protocols", "systems"];
 
 export async function benchFirstFailures(args: string[]): Promise<void> {
   const text = (value: string) => ({ type: "string", default: value }) as const;
@@ -41,7 +38,7 @@ export async function benchFirstFailures(args: string[]): Promise<void> {
     integerOf("--seconds", values.seconds, 1),
     integerOf("--shrinkings", values.shrinkings, 0),
   ];
-  const projects = [projectWith(values.against, false), projectWith(values.package || builtPackage(), true)];
+  const projects = [projectWith(values.against), projectWith(values.package || builtPackage())];
 
   console.log("| bug | other: seconds (runs) | this | other: shrinking (operations left) | this |");
   const rows: Search[][] = [];
@@ -77,19 +74,6 @@ function bugsByHash(base: string): Bug[] {
   });
   const hashOf = ({ id }: Bug): string => createHash("sha256").update(`${base} ${id}`).digest("hex");
   return all.sort((x, y) => (hashOf(x) < hashOf(y) ? -1 : 1));
-}
-
-/** The scenarios have `stress`, which every release knows. The edition includes it. */
-function projectWith(installed: string, hasEdition: boolean): Project {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-bench-"));
-  process.once("exit", () => fs.rmSync(folder, { recursive: true, force: true }));
-  fs.writeFileSync(path.join(folder, "package.json"), '{ "type": "module" }');
-  fs.mkdirSync(path.join(folder, "node_modules"));
-  fs.symlinkSync(path.resolve(installed), path.join(folder, "node_modules/seedbed"));
-  for (const name of FOLDERS) fs.cpSync(new URL(name, import.meta.url), path.join(folder, name), { recursive: true });
-  for (const file of hasEdition ? new Set(bugsByHash("").map((bug) => path.join(folder, bug.file))) : [])
-    fs.writeFileSync(file, fs.readFileSync(file, "utf8").replace("stress: true", 'edition: "0.8"'));
-  return { folder, main: path.resolve(installed, "dist/cli/main.js") };
 }
 
 async function search({ folder, main }: Project, { id, file }: Bug, { base, seconds, shrinks }: Wish): Promise<Search> {
