@@ -22,8 +22,8 @@ export async function toy(workload: string, [from, to]: Edit = ["", ""]): Promis
   return (await loadUserFile(path.join(folder, scenario)))["toy"] as Scenario;
 }
 
-/** Most runs are small, and a few of the bugs need a rare fault. The search ends at the first failure. */
-export const SEEDS_MAX = 160;
+/** A bug that shows in a share p of the runs needs 5/p seeds, so this allows 1%. The search ends at the first failure. */
+export const SEEDS_MAX = 500;
 
 const REPEATS: Edit = ["if (!replies.has(id)) ", ""];
 const FORGETS: Edit = ["// For a server that keeps its data on disk: ", ""];
