@@ -9,6 +9,13 @@ export type Slack = {
   readonly hasSlack?: boolean;
 };
 
+export type AddedObligations = {
+  /** Also checks the obligations that 0.9.0 added. Without it, an older repro fails exactly as it was recorded. */
+  readonly hasAddedObligations?: boolean;
+};
+
+export type RuleSet = Slack & AddedObligations;
+
 /** The functions that only pass on what a rule has found. A bundler may number their names. */
 const REPORTER = /[ .#](designRule|report|violate|violationAt|fail|equal|same|notBefore|pace|replies|duties)\d*[ \]]/;
 

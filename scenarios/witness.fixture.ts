@@ -6,7 +6,7 @@ import { pathToFileURL } from "node:url";
 import { importNatively } from "../tests/setup/strip-types.mjs";
 
 export type Verdict = {
-  /** The names of what broke, in the order in which it did; empty when the invariant held. */
+  /** The names of what broke, in order; empty when the invariant held. That of a design rule begins with "design: ". */
   readonly violated: readonly string[];
   /** One sentence of what happened. */
   readonly told: string;

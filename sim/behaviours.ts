@@ -137,6 +137,7 @@ const CORRECTIONS = {
       delaysRetries: 'The condition "late-messages" delays a datagram together with its retries.',
       // Built-in scenarios.
       warnsOfDesign: "A departure from a design rule is a warning, unless the input asks for the rules.",
+      addsObligations: "The core's monitors have obligations for the bugs that only design rules used to find.",
       outlastsBounds: "The core's plans abandon transfers for good, and have partial cuts that outlast every bound.",
       hasSimilarNames: "The balancer's odd entries include agents whose names resemble that of a node.",
       checksExchanges: "Both streams of an exchange that no fault or limit has touched must pass the proxy whole.",

@@ -32,6 +32,11 @@ test("every catalogued bug has a directed case", () => {
   expect(Object.keys(CASES)).toEqual(BUGS.map(({ id }) => id));
 });
 
+test("every catalogued bug fails its case without design rules, unless it only wastes", () => {
+  const ofDesign = BUGS.filter(({ id }) => CASES[id]!.breaks.every((name) => name.startsWith("design: ")));
+  expect(ofDesign.map(({ id }) => id)).toEqual(BUGS.filter(({ isWaste }) => isWaste).map(({ id }) => id));
+});
+
 for (const bug of BUGS) {
   test(`${bug.id}, ${bug.title}: holds on the sources, breaks on the mutant`, async () => {
     const { witness, breaks } = CASES[bug.id]!;

@@ -5,7 +5,7 @@ const LIMITS = { failuresMax: 1, backoffUs: 1e6, decayUs: 1e7, connectTimeoutUs:
 
 /** Each word is one client: its backend, and "!" if that refuses, "~" if it is slow, or "+" if the client stays. */
 function violationsOf(backends, clients, listsAgain = false) {
-  const monitor = new ProxyChoiceMonitor(LIMITS);
+  const monitor = new ProxyChoiceMonitor({ ...LIMITS, hasAddedObligations: true });
   const usual = { weight: 1, isReachable: true, connections: 0, isBreakerOpen: false };
   const list = backends.map((own, i) => ({ ...usual, backend: "abcde"[i], ...own }));
   let atUs = 0;

@@ -2,14 +2,14 @@
  * Checks which backend a TCP proxy chooses, by the rules of docs/systems/balancer.md. The load, the latency and the
  * circuit breaker of each backend are derived from the events at the proxy's sockets.
  */
-import { addViolation, designRule } from "../design-rule.ts";
+import { type AddedObligations, addViolation, designRule } from "../design-rule.ts";
 import type { HostRecords, Listeners, Monitor, Violation } from "../monitor.ts";
 import { CLASS_NAMES } from "./candidates.ts";
 import { countMax } from "./load.ts";
 import type { ListedBackend, ProxyRecord, ProxyRecords, Side } from "./proxy-record.ts";
 import { VIOLATIONS_MAX } from "./violation.ts";
 
-type Limits = {
+type Limits = AddedObligations & {
   readonly [name in "failuresMax" | "backoffUs" | "decayUs" | "connectTimeoutUs" | "wholeScanMax"]: number;
 } & { readonly tuning?: Tuning };
 /** The proxy's tunable values. Default: those in older repros. */
@@ -122,7 +122,8 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
 
   /** An idle backend must get its probe before a worse one is used. The bound allows a backoff that doubles. */
   #starved(chosen: Candidate, all: readonly Candidate[], atUs: number): Broken | null {
-    const { failuresMax, backoffUs } = this.#limits;
+    const { failuresMax, backoffUs, hasAddedObligations } = this.#limits;
+    if (!hasAddedObligations) return null;
     for (const { backend, rank, stats } of all) {
       if (rank >= chosen.rank || stats.open > 0 || stats.failures < failuresMax) continue;
       const restedUs = atUs - stats.lastUs;

@@ -6,7 +6,7 @@ import { ProxyMonitor } from "../../checkers/balancer/proxy-monitor.ts";
 import { ExchangeLog } from "../../checkers/balancer/exchanges.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { validVerdict } from "../../run/checks.ts";
-import { listenTo, type MonitorWatch, watchMonitors } from "../../run/monitors.ts";
+import { listenTo, type MonitorWatch, ruleSetOf, watchMonitors } from "../../run/monitors.ts";
 import { linkOf } from "../../run/environment.ts";
 import {
   type PlannedOperation,
@@ -83,8 +83,9 @@ export const balancerTcp: Scenario = scenario({
     }),
   },
   watch: (control, { nodes, settings }, options) => {
-    const monitor = new ProxyMonitor(settings);
-    const { monitors } = watchMonitors(control, nodes, options, [monitor, choiceMonitor(optionsOf(settings), options)]);
+    const ruleSet = ruleSetOf(control, options);
+    const monitor = new ProxyMonitor({ ...settings, ...ruleSet });
+    const { monitors } = watchMonitors(control, nodes, options, [monitor, choiceMonitor(optionsOf(settings), ruleSet)]);
     const hasExchanges = options.hasMonitors && behavioursOf(settings).checksExchanges;
     return {
       monitors: [...monitors, ...(hasExchanges ? wholeStreams(control, nodes, settings.idleUs) : [])],

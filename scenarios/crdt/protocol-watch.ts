@@ -7,7 +7,7 @@ import type { Probe } from "../../checkers/crdt/protocol/step.ts";
 import type { CrdtSpec } from "../../checkers/crdt/record.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Listeners, Monitor } from "../../checkers/monitor.ts";
-import { hasSlack, listenTo, watchMonitors } from "../../run/monitors.ts";
+import { hasSlack, listenTo, ruleSetOf, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
@@ -40,7 +40,8 @@ export function withProtocolMonitor(
   const buckets = new Map<string, number>();
   const protocol = new ProtocolMonitor({
     ...replication,
-    ...(hasSlack(options) && { hasSlack: true, tuning: tuningOf(replication) }),
+    ...ruleSetOf(control, options),
+    ...(hasSlack(options) && { tuning: tuningOf(replication) }),
     bucketOf: (key) => buckets.get(key) ?? buckets.set(key, bucketOf(key)).get(key)!,
   });
   if (control.world.isCopying)

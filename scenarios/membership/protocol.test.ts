@@ -65,7 +65,7 @@ async function record(detector: string): Promise<Recording> {
 /** The first violation, as "rule: message". */
 function judge({ options, nodes }: Recording, entries: readonly Entry[], hasSlack = true): string | null {
   let clockUs = 0;
-  const monitor = protocolMonitor(options, () => clockUs, hasSlack);
+  const monitor = protocolMonitor(options, () => clockUs, { hasSlack, hasAddedObligations: hasSlack });
   const listens = monitor.listens as { [kind: string]: (record: unknown, moment: Moment) => void };
   for (const node of nodes) monitor.up(node, 1);
   for (const entry of entries) {

@@ -1,4 +1,5 @@
 /** The protocol monitor for a cluster with the given options. */
+import type { RuleSet } from "../../checkers/design-rule.ts";
 import { ProtocolMonitor } from "../../checkers/membership/protocol/monitor.ts";
 import type { PingLimits } from "../../checkers/membership/protocol/ping.ts";
 import { protocolRules } from "../../checkers/membership/protocol/rules.ts";
@@ -8,7 +9,7 @@ import type { MembershipOptions } from "../../systems/membership/options.ts";
 export function protocolMonitor(
   options: MembershipOptions,
   clockUs: (host: string) => number,
-  hasSlack = false,
+  ruleSet: RuleSet = {},
 ): ProtocolMonitor {
   const detector =
     options.detector.kind === "swim"
@@ -17,7 +18,7 @@ export function protocolMonitor(
           ...options.detector,
           ping: { ...options.detector.ping, timeoutUs: timeouts(options.detector.ping.patience) },
         };
-  return new ProtocolMonitor({ clockUs, hasSlack, attach: protocolRules({ ...options, detector }) });
+  return new ProtocolMonitor({ clockUs, ...ruleSet, attach: protocolRules({ ...options, detector }) });
 }
 
 /** The documented formula of the ping timeout, with the logarithm found by repeated multiplication. */

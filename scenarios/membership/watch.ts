@@ -16,7 +16,7 @@ import type { MembershipOptions } from "../../systems/membership/options.ts";
 import { outlasted } from "../floors.ts";
 import { watchAcquaintance } from "./acquaintance.ts";
 import { protocolMonitor } from "./protocol.ts";
-import { hasSlack, listenTo, type MonitorWatch, watchMonitors } from "../../run/monitors.ts";
+import { hasSlack, listenTo, type MonitorWatch, ruleSetOf, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
 
 /**
@@ -90,7 +90,7 @@ class MembershipWatch {
       subscribers: () => this.#subscribers(),
     });
     const clockUs = (host: string): number => control.host(host).clock.monotonicUs(control.nowUs);
-    this.#protocol = protocolMonitor(options.membership, clockUs, hasSlack(options));
+    this.#protocol = protocolMonitor(options.membership, clockUs, ruleSetOf(control, options));
     const monitors: Monitor<ProtocolRecords>[] = [
       this.#view,
       this.#half,

@@ -1,4 +1,5 @@
 /** Watches a Raft group from inside: monitors, who leads, and the numbers that floors are stated in. */
+import type { RuleSet } from "../../checkers/design-rule.ts";
 import type { Monitor } from "../../checkers/monitor.ts";
 import { RaftCountsMonitor } from "../../checkers/raft/counts-monitor.ts";
 import { RaftDistrustMonitor } from "../../checkers/raft/distrust-monitor.ts";
@@ -7,7 +8,7 @@ import { RaftMonitor } from "../../checkers/raft/monitor.ts";
 import type { RaftDurableLog, RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
 import { RaftTurnsMonitor } from "../../checkers/raft/turns/monitor.ts";
 import { RaftWireMonitor } from "../../checkers/raft/wire-monitor.ts";
-import { hasSlack, listenTo, watchMonitors } from "../../run/monitors.ts";
+import { listenTo, ruleSetOf, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { HostDisk } from "../../sim/disk/host-disk.ts";
@@ -46,7 +47,7 @@ export function watchRaft(
     control,
     context.nodes,
     options,
-    options.hasMonitors ? monitorsOf(control, context, founders, hasSlack(options)) : [],
+    options.hasMonitors ? monitorsOf(control, context, founders, ruleSetOf(control, options)) : [],
   );
   const seen = new Map<string, LastState>();
   const counts = follow(control, seen);
@@ -95,7 +96,7 @@ function monitorsOf(
   control: Control,
   { nodes, settings }: RaftContext,
   founders: number | null,
-  hasSlack: boolean,
+  ruleSet: RuleSet,
 ): Monitor<RaftRecords>[] {
   // Damage that a node can detect never excuses it for coming back with less than it had.
   const group = { voters: founders ?? nodes.length, isForgiven: (host: string) => control.quarantined.has(host) };
@@ -108,7 +109,7 @@ function monitorsOf(
       : [new RaftMonitor(group)]),
     new RaftDistrustMonitor(),
     ...(settings.hasInputChecks
-      ? [new RaftTurnsMonitor({ hasSlack }), new RaftWireMonitor(), new RaftFilesMonitor(diskOf)]
+      ? [new RaftTurnsMonitor(ruleSet), new RaftWireMonitor(), new RaftFilesMonitor(diskOf)]
       : []),
   ];
 }

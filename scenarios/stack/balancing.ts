@@ -3,7 +3,7 @@
  * balancer publishes it as a backend, with the weight 0 unless it leads, and proxies to the backends of all nodes.
  */
 import { ProxyMonitor } from "../../checkers/balancer/proxy-monitor.ts";
-import { listenTo, watchMonitors } from "../../run/monitors.ts";
+import { listenTo, ruleSetOf, watchMonitors } from "../../run/monitors.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
@@ -92,12 +92,13 @@ export function withBalancerMonitors(
     }
     return null;
   };
-  const proxy = new ProxyMonitor(PROXY);
+  const ruleSet = ruleSetOf(control, options);
+  const proxy = new ProxyMonitor({ ...PROXY, ...ruleSet });
   return {
     ...watch,
     monitors: [
       ...(watch.monitors ?? []),
-      ...watchMonitors(control, nodes, options, [proxy, choiceMonitor(PROXY, options)]).monitors,
+      ...watchMonitors(control, nodes, options, [proxy, choiceMonitor(PROXY, ruleSet)]).monitors,
     ],
     silently: [...(watch.silently ?? []), { name: "balancer-directory", withinUs: options.healUs, pending }],
     eventually: [

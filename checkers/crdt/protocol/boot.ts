@@ -1,5 +1,5 @@
 /** What the rules of all modes know about one boot of a replica, and how they report. */
-import { designRule, type Slack } from "../../design-rule.ts";
+import { designRule, type RuleSet } from "../../design-rule.ts";
 import { type Counts, isSame, textOf } from "./counts.ts";
 import { type Effects, type Header, type Input, type Probe, type Sent, type Status, seenOf } from "./step.ts";
 
@@ -23,7 +23,7 @@ export type Property =
   /** Observations and reports of copies agree with what happened. */
   | "crdt-status";
 
-export type ProtocolOptions = Slack & {
+export type ProtocolOptions = RuleSet & {
   /** Default: the values in older repros. */
   readonly tuning?: Tuning;
   readonly nodes: readonly string[];

@@ -62,9 +62,9 @@ export class Trimming {
     const why = obstacle ?? `only ${stable} is stable`;
     const what = `trimmed its history up to time ${turn.after.trimmedAt}, though ${why}`;
     // Until all peers have named the same boots, one of them may still accept an older update from an ended boot.
-    if (boot.peers.every((peer) => isSame(this.#reports.get(peer)?.boots ?? NONE, boots)))
-      boot.violate("crdt-releases", what);
-    else boot.breach("crdt-releases", what);
+    const isUnsafe = boot.peers.some((peer) => !isSame(this.#reports.get(peer)?.boots ?? NONE, boots));
+    if (isUnsafe && boot.options.hasAddedObligations) boot.breach("crdt-releases", what);
+    else boot.violate("crdt-releases", what);
   }
 
   #timeOf(actor: string, sequence: number): number {

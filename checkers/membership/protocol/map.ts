@@ -10,7 +10,7 @@ import { covers, equalClocks, joined, shown } from "./values.ts";
 
 export type MapLimits = Numbers<"pendingMax" | "rejectBytes"> & { readonly topic: string };
 
-type Offer = KeyClock & { readonly from: string | null; readonly name: string };
+type Offer = KeyClock & { readonly name: string };
 
 /** A request that awaits its answer. `clock` is set once it has a result, and `id` once it was multicast. */
 type Open = { readonly request: ServiceWire; readonly refusals: readonly string[]; clock?: KvClock; id?: string };
@@ -40,17 +40,17 @@ export function mapRules(node: NodeModel, limits: MapLimits, values: MapValues):
   };
   const mayOverflow = (): boolean => unsynced + currentOffers().length >= limits.pendingMax;
 
-  const offer = ({ key, clock }: KeyClock, from: string | null): void => {
+  const offer = ({ key, clock }: KeyClock): void => {
     if (unsynced >= limits.pendingMax) return;
     const isOwed = !mayOverflow() && !covers(node.held.get(key), clock);
     const name = isOwed ? `${key} at ${JSON.stringify(clock)}` : "";
     if (isOwed) merge.owe(0, name);
-    offers.push({ key, clock, from, name });
+    offers.push({ key, clock, name });
     offeredUs = node.nowUs;
   };
-  node.on("delivered", ({ entry }) => entry !== undefined && offer(entry, null));
-  node.onReceived("entropy", (message, peer) => {
-    if (message.type === "entry") offer(message, peer);
+  node.on("delivered", ({ entry }) => entry !== undefined && offer(entry));
+  node.onReceived("entropy", (message) => {
+    if (message.type === "entry") offer(message);
   });
 
   /** The reason for which the operation must be refused, apart from overload. */
@@ -107,10 +107,6 @@ export function mapRules(node: NodeModel, limits: MapLimits, values: MapValues):
     const causes = ofKey.filter((one) => !covers(before, one.clock) && equalClocks(joined(before, one.clock), clock));
     if (causes.length === 0) rules.fail(`changed ${key} from ${shown(before)} to ${shown(clock)} without a cause`);
     for (const one of ofKey) if (covers(clock, one.clock)) merge.settle(one.name);
-    node.emit(
-      "news",
-      causes.map(({ from }) => from),
-    );
   });
 
   node.on("durable", () => {

@@ -95,10 +95,10 @@ function ownRecordRules(node: NodeModel, limits: MemberLimits): void {
     const isNewEpoch = before === undefined || lostTo !== null;
     const version = isNewEpoch ? { clock: 1 } : { epoch: before.epoch, clock: before.clock + 1 };
     rules.equal(after, { ...version, activeView: node.active }, "made a wrong record of itself");
-    if (lostTo !== null && after.epoch <= lostTo)
-      (after.epoch < lostTo ? obligations : rules).fail(
-        `made a record in epoch ${after.epoch}, which peers with its lost epoch ${lostTo} refuse`,
-      );
+    if (lostTo !== null && after.epoch < lostTo && node.hasAddedObligations)
+      obligations.fail(`made a record in epoch ${after.epoch}, which peers with its lost epoch ${lostTo} refuse`);
+    else if (lostTo !== null && after.epoch <= lostTo)
+      rules.fail(`made a record in epoch ${after.epoch}, though epoch ${lostTo} is taken`);
     if (before === undefined) refreshedUs = node.nowUs;
     else if (!isNewEpoch && matches(before.activeView, after.activeView)) {
       rules.pace(refreshedUs, Math.floor((limits.refreshUs * 9) / 10), "repeated its record");

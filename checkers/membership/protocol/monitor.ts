@@ -2,7 +2,7 @@
  * Holds each node to its protocol, given only what reached that node: every input has its effect within a bound, and
  * every output has a cause. The rules are local, so they also hold during faults. Most are design rules.
  */
-import { addViolation, type Slack } from "../../design-rule.ts";
+import { addViolation, type RuleSet } from "../../design-rule.ts";
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../../monitor.ts";
 import { objectsOf } from "../objects.ts";
 import type { MembershipRecords } from "../record.ts";
@@ -13,7 +13,7 @@ import { without } from "./values.ts";
 
 export type ProtocolRecords = MembershipRecords & { readonly "membership.boundary": BoundaryRecord };
 
-export type ProtocolParts = Slack & {
+export type ProtocolParts = RuleSet & {
   /** Reads a host's monotonic clock. */
   readonly clockUs: (host: string) => number;
   /** Attaches the rules to a node that boots. `isHarmed` tells whether its disk was ever wiped or damaged. */
@@ -147,6 +147,7 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
     });
     node.agenda.isCalm = this.#isCalm;
     if (this.#parts.hasSlack) node.agenda.slack = 2;
+    node.hasAddedObligations = this.#parts.hasAddedObligations === true;
     this.#nodes.set(host, node);
     this.#hosts.add(host);
     this.#parts.attach(node, () => this.#harmed.has(host));

@@ -26,8 +26,6 @@ export type NodeEvents = Omit<BoundaryEvents, "received" | "handled" | "sent"> &
   readonly multicast: MulticastRecord;
   readonly taken: KeyClock & { readonly before: KvClock | undefined };
   readonly durable: KeyClock;
-  /** A remote value was news. The senders that may have brought it; null stands for the multicast. */
-  readonly news: readonly (string | null)[];
   readonly resumed: { readonly pausedAtUs: number };
 };
 
@@ -47,6 +45,7 @@ export class NodeModel {
   readonly self: string;
   readonly incarnation: number;
   readonly agenda: Agenda = new Agenda();
+  hasAddedObligations = false;
   /** When the last pause ended. */
   awakeUs: number = Number.NEGATIVE_INFINITY;
   active: Names = [];

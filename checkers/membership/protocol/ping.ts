@@ -68,6 +68,7 @@ export function pingRules(node: NodeModel, limits: PingLimits): void {
           ? "without an unanswered ping"
           : `after ${waitedUs} us, but the timeout is ${probe.waitUs} us`;
     const isOwnPause = node.nowUs === node.awakeUs && waitedUs > (probe?.waitUs ?? 0);
-    (isOwnPause ? node.obligations("membership-suspicion") : suspicions).fail(`declared ${peer} dead ${why}`);
+    const broken = isOwnPause && node.hasAddedObligations ? node.obligations("membership-suspicion") : suspicions;
+    broken.fail(`declared ${peer} dead ${why}`);
   });
 }

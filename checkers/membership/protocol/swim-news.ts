@@ -113,7 +113,7 @@ export function swimNewsRules(node: NodeModel, limits: NewsLimits): (peer: strin
     }
   });
 
-  demandAccusations(node, held);
+  if (node.hasAddedObligations) demandAccusations(node, held);
   return (peer) => held.get(peer);
 }
 

@@ -75,8 +75,8 @@ function play(changes = {}, hasSlack = false) {
   return violationsOf(SCRIPT, changes, hasSlack).map(({ property, message }) => `${property}: ${message}`);
 }
 
-function violationsOf(script, changes, hasSlack) {
-  const { listens, violations } = new RaftTurnsMonitor({ hasSlack });
+function violationsOf(script, changes, hasSlack, hasAddedObligations = hasSlack) {
+  const { listens, violations } = new RaftTurnsMonitor({ hasSlack, hasAddedObligations });
   let after = BOOTED;
   let nowUs = 0;
   for (const [name, line] of Object.entries(script)) {
@@ -208,6 +208,7 @@ test.each([
     "still refuses commands",
     { follow: { afterUs: 1_100_000, input: { kind: "propose", bytes: 0, index: 0 }, after: {} } },
   ],
-])("an obligation says: %s", (words, changes) => {
+])("an obligation that repros of 0.8.0 lack says: %s", (words, changes) => {
   expect(violationsOf(SCRIPT, changes, true).find(({ designRule }) => !designRule)?.message).toContain(words);
+  expect(violationsOf(SCRIPT, changes, true, false).filter(({ designRule }) => !designRule)).toEqual([]);
 });

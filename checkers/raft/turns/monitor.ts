@@ -5,7 +5,7 @@
  * These rules are local. They use one node's inputs and its own clock, so they hold under every fault. Most are design
  * rules; the obligations call `breach`.
  */
-import { addViolation, designRule, type Slack } from "../../design-rule.ts";
+import { addViolation, designRule, type RuleSet } from "../../design-rule.ts";
 import type { Listeners, Moment, Monitor, Violation } from "../../monitor.ts";
 import { objectsOf } from "../objects.ts";
 import type { RaftRecords, RaftStateRecord, RaftStepRecord, RaftTurnRecord } from "../record.ts";
@@ -42,11 +42,11 @@ export class RaftTurnsMonitor implements Monitor<RaftRecords> {
   readonly violations: Violation[] = [];
   readonly #nodes: Map<string, NodeRules> = new Map();
   readonly #resumedUs: Map<string, number> = new Map();
-  readonly #hasSlack: boolean;
+  readonly #ruleSet: Required<RuleSet>;
   #judged = 0;
 
-  constructor({ hasSlack = false }: Slack = {}) {
-    this.#hasSlack = hasSlack;
+  constructor({ hasSlack = false, hasAddedObligations = false }: RuleSet = {}) {
+    this.#ruleSet = { hasSlack, hasAddedObligations };
   }
 
   judged(): number {
@@ -75,7 +75,7 @@ export class RaftTurnsMonitor implements Monitor<RaftRecords> {
       if (this.violations.length === 0) add(property, what, { differences, designRule: designRule() });
     };
     const rest = { before: record.after, options: input.options, message: null, steps: [], terms: [], report };
-    const boot = { ...record, ...rest, isResuming: false, hasSlack: this.#hasSlack, breach: add };
+    const boot = { ...record, ...rest, isResuming: false, ...this.#ruleSet, breach: add };
     this.#nodes.set(host, new NodeRules(boot));
   }
 }
@@ -140,7 +140,7 @@ class NodeRules {
   }
 
   onTurn({ node, nowUs, input, sent, after }: RaftTurnRecord, isResuming: boolean): void {
-    const { after: before, options, hasSlack, report, breach } = this.#last;
+    const { after: before, options, hasSlack, hasAddedObligations, report, breach } = this.#last;
     const isMessage = "from" in input;
     const message = isMessage && input.to === node && input.kind !== "repair-request" ? input : null;
     const steps = this.#steps;
@@ -158,6 +158,7 @@ class NodeRules {
       terms,
       isResuming,
       hasSlack,
+      hasAddedObligations,
       report,
       breach,
     };
@@ -168,7 +169,7 @@ class NodeRules {
     }
     this.#last = turn;
     this.#steps = [];
-    if (hasSlack) this.#duties.judgeVoter(turn);
+    if (hasAddedObligations) this.#duties.judgeVoter(turn);
     this.#elections.judge(turn, this.#following.isInstalling);
     this.#following.judge(turn);
     this.#reader.judge(turn);
@@ -196,7 +197,7 @@ class NodeRules {
     if (leading === null) judgeRequestOfFollower(turn, this.#debts);
     else if (after.term === before.term) {
       leading.leadership.judge(turn);
-      if (turn.hasSlack) this.#duties.judgeLeader(turn, leading.leadership);
+      if (turn.hasAddedObligations) this.#duties.judgeLeader(turn, leading.leadership);
       leading.requests.judge(turn);
       leading.confirmations.judge(turn);
     }

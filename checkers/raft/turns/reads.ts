@@ -178,7 +178,7 @@ export class ConfirmationRules {
     this.#waiting = this.#waiting.filter((each) => each !== read);
     if (read !== undefined && read.round < this.#answeredRound(turn)) this.#answer(turn, read, read.index);
     else
-      (read === undefined ? turn.report : turn.breach)(
+      (read !== undefined && turn.hasAddedObligations ? turn.breach : turn.report)(
         "raft.reads",
         `confirmed read ${context} of node ${from} before a quorum had answered a later round`,
       );

@@ -26,6 +26,7 @@ export type Turn = RaftTurnRecord & {
   /** The process has just resumed from a pause or a blocking call, so its timers may be overdue. */
   readonly isResuming: boolean;
   readonly hasSlack: boolean;
+  readonly hasAddedObligations: boolean;
   /** Reports a departure from the design. `what` continues a sentence that begins with the host's name. */
   readonly report: (property: TurnProperty, what: string, differences?: readonly Difference[]) => void;
   /** Reports a broken obligation. Its rule may rely only on inputs and outputs, as it goes on after a departure. */

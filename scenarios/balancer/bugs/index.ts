@@ -136,9 +136,8 @@ export const BUGS: readonly Bug[] = [
     title: "Idle connections are scanned in the order of opening, not of last use",
     source: "invented",
     mechanism:
-      "The scan stops at the first active connection. Newer idle connections stay in the table until the older one ends.",
+      "The scan stops at the first active connection. Newer idle connections stay in the table until the older one ends, and a full table refuses clients.",
     invariant: "an idle connection is dropped after its timeout, regardless of other connections",
-    isWaste: true,
     scenario: "balancer",
     checks: ["balancer-idle"],
     difficulty: "easy",

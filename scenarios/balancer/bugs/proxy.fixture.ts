@@ -25,7 +25,7 @@ export async function playProxy(root: string, exchange: Partial<Exchange>): Prom
   );
   return withNodeEngine({}, async (engine) => {
     const control = new Control({ seed: "witness", engine });
-    const monitor = new ProxyMonitor(LIMITS);
+    const monitor = new ProxyMonitor({ ...LIMITS, hasAddedObligations: true });
     listenTo(control, monitor.listens, ["proxy"]);
     let outcome = "did not end";
     const proxy = (host: Host): void => {
