@@ -30,6 +30,13 @@ test("a drawn feature yields to a fixed setting that it cannot have or would not
   expect(drawn(balancer, { pollUs: "100000" }).some((it) => it.isProxy)).toBe(false);
 });
 
+test("a variant of a feature overrides only the requirement that contradicts it", () => {
+  for (const settings of drawn(kv, { changesWithOutsiders: "true" }))
+    expect(settings).toMatchObject({ hasMembershipChanges: true, healing: "core", nodes: 5, hasRepair: false });
+  expect(drawn(kv, { hasFixes09: "false" }).some((it) => it.hasMembershipChanges && it.healing === "core")).toBe(false);
+  expect(drawn(kv, { healing: "all" }).some((it) => it.changesWithOutsiders)).toBe(false);
+});
+
 test("a given plan switches off the features that are not fixed", () => {
   const plan = { format: 1, faults: [{ kind: "clock-rho", hosts: ["n1"], driftPpm: 9_000, atUs: 700_000, forUs: 9 }] };
   for (const seed of SEEDS.slice(0, 10)) {

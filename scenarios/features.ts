@@ -5,7 +5,7 @@ import { CORE_STORMS } from "../run/definition/storm-settings.ts";
 import { linkOf } from "../run/environment.ts";
 import { type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
 import { COMMON_SETTINGS, type Setting, type Settings, type SettingsSpec } from "../run/settings.ts";
-import { behavioursOf } from "../sim/behaviours.ts";
+import { behavioursOf, requiring } from "../sim/behaviours.ts";
 
 export type Feature = Extract<Setting, { readonly kind: "boolean" }>;
 
@@ -15,6 +15,27 @@ export const CORE_DISK_POINTS: readonly string[] = ["sync", "sync-done", "write"
 /** A setting that is on in this share of the runs that allow it (run/definition/features.ts). */
 export function feature(truePerMillion: number, about: string, requires: Feature["requires"] = {}): Feature {
   return { kind: "boolean", truePerMillion, inOlderRepros: false, requires, about };
+}
+
+/** For a scenario that has `healing: core` only with the feature of `outsiders`. */
+export const HEALING_ALL = {
+  kind: "choice",
+  of: ["all"],
+  others: ["core"],
+  about: "all nodes are healed, unless hasOutsiders is set",
+} as const;
+
+export function outsiders(perMillion: number, requires: Feature["requires"] = {}): Feature {
+  const about = "a minority stays down after healing, and the others must converge without it";
+  return feature(perMillion, about, { ...requires, ...requiring("outlastsBounds"), healing: ["core"] });
+}
+
+/** Adds a variant of the feature `of`, which by itself heals all nodes. */
+export function withOutsiders(main: Scenario, variant: { name: string; of: string; perMillion: number }): Scenario {
+  const { name, of, perMillion } = variant;
+  const { requires } = main.settings![of] as Feature;
+  const setting = { ...outsiders(perMillion, { ...requires, [of]: [true] }), about: `${of}, but with healing: core` };
+  return scenario({ ...main, settings: { [name]: setting, ...main.settings } });
 }
 
 /** The same settings, for a scenario whose campaigns need not draw each of their values. */

@@ -2,8 +2,12 @@
 import { expect, test } from "vitest";
 import { execute } from "../run/execute.ts";
 import { resolveInput } from "../run/resolve.ts";
+import { chaosEndUs } from "../run/timeline.ts";
+import { crdtDocument } from "./crdt/document.ts";
 import { crdtSets } from "./crdt/sets.ts";
 import { kv } from "./kv/kv.ts";
+import { membership } from "./membership/membership.ts";
+import { stack } from "./stack/stack.ts";
 
 function inputsOf(scenario, settings, isWanted) {
   const inputs = Array.from({ length: 30 }, (_, seed) => resolveInput(scenario, { seed: `${seed}`, settings }));
@@ -11,6 +15,7 @@ function inputsOf(scenario, settings, isWanted) {
 }
 
 const isAbandoning = ({ layer }) => layer === "abandoned-transfer";
+const isAtHandover = ({ when }) => when?.name === "timeout-now";
 const isDeafening = ({ hosts, direction }) => hosts?.[0] === "almost-quorum" && direction === "in";
 
 test("the replica that crashed in a transfer stays down, and the others converge", async () => {
@@ -38,7 +43,42 @@ test.each([
   expect.fail("no run outlasted the bound");
 });
 
-test("seeds of 0.8.0 draw neither chain", () => {
-  const isLasting = (fault) => isAbandoning(fault) || fault.hosts?.includes("almost-quorum");
+test.each([
+  ["hasOutsiders", crdtDocument],
+  ["changesWithOutsiders", kv],
+  ["servesWithOutsiders", membership],
+  ["crdt.hasOutsiders", stack],
+])("with %s, the survivors converge alone", async (name, scenario) => {
+  let hosts = [];
+  const watch = (control, ...rest) => {
+    hosts = control.hosts;
+    return scenario.watch(control, ...rest);
+  };
+  const settings = { [name]: true, nodes: scenario === kv ? 5 : 3 };
+  const { result } = await execute({ ...scenario, watch }, { seed: "1", settings, plan: { format: 1, faults: [] } });
+  expect(result.verdict).toBe("held");
+  expect(hosts.filter(({ isHeldDown }) => isHeldDown)).toHaveLength(1);
+});
+
+test("a leader outlives a handover whose successor is interrupted", async () => {
+  const settings = { transferEveryUs: 150_000, storm: "none", nodes: 3 };
+  for (const input of inputsOf(kv, settings, isAtHandover)) {
+    const { result } = await execute(kv, input);
+    expect(result.verdict).toBe("held");
+    if (result.input.plan.faults.find(isAtHandover).struck && result.marks["raft.transfer-aborted"]) return;
+  }
+  expect.fail("no handover failed");
+});
+
+test("only new seeds wipe a replica just before healing", () => {
+  const settings = { chaosUs: 1_000_000 };
+  const endUs = chaosEndUs(resolveInput(crdtSets, { seed: "1", settings }).settings);
+  const isLast = ({ kind, atUs }) => kind === "wipe" && atUs >= endUs - 20_000;
+  expect(inputsOf(crdtSets, settings, isLast).length).toBeGreaterThan(0);
+  expect(inputsOf(crdtSets, { ...settings, hasFixes09: false }, isLast)).toEqual([]);
+});
+
+test("seeds of 0.8.0 draw none of these chains", () => {
+  const isLasting = (fault) => isAbandoning(fault) || isAtHandover(fault) || fault.hosts?.includes("almost-quorum");
   for (const scenario of [kv, crdtSets]) expect(inputsOf(scenario, { hasFixes09: false }, isLasting)).toEqual([]);
 });

@@ -51,6 +51,10 @@ export type FaultChains = {
     readonly states?: readonly string[];
     readonly side?: string;
   };
+  /** Messages that pass a role to their receiver, which is then interrupted. Comes in addition to a chain. */
+  readonly handovers?: readonly string[];
+  /** The share of plans in which a node loses its disk just before healing, so that no later write can repair it. */
+  readonly lastWipePerMillion?: number;
   /** The share of plans with a failover chain, and of the other plans with another chain. Default: 400,000. */
   readonly perMillion?: number;
 };

@@ -1,12 +1,16 @@
-/** Two chains whose last fault a system cannot wait out. A fault that ends soon repairs what a liveness bug has left. */
+/** Faults that a system cannot wait out. A fault that ends soon repairs what a liveness bug has left. */
 import type { Random } from "../../sim/random.ts";
 import { leaderOr } from "../kinds/draw-targets.ts";
 import type { Fault, When } from "../plan.ts";
-import { type Chain, drawOutage, type FaultChains, interruptionsOf } from "./chains.ts";
+import { type Chain, drawOutage, type FaultChains, interrupt, interruptionsOf } from "./chains.ts";
 import type { Stage } from "./stage.ts";
 
 /** Healing prefers to keep down the host that a fault of this layer has hit. */
 export const ABANDONED_LAYER = "abandoned-transfer";
+
+const HANDOVER_PER_MILLION = 600_000;
+const SUCCESSOR_AWAY_US = { min: 200_000, max: 1_000_000 };
+const WIPED_US_MAX = 20_000;
 
 /** A node falls behind. Mostly the peer that brings it up to date crashes, so that another one must take over. */
 export function drawAbandoned(random: Random, { abandoned }: FaultChains, stage: Stage): Chain | null {
@@ -60,4 +64,26 @@ export function drawOutlastingCut(random: Random, { longCuts }: FaultChains, sta
   // Those who still hear the deaf side have no reason to act, so only its own timeouts end that situation.
   const shape = random.chance(600_000) ? deafSide : other;
   return { faults: [{ kind: "partition", ...shape, ...time, forUs }], calmFromUs: atUs };
+}
+
+/** The sender must go on without its successor, which may still act on the message much later. */
+export function drawFailedHandover(random: Random, stage: Stage): Fault[] {
+  const { handovers = [] } = stage.episodes ?? {};
+  const kinds = interruptionsOf(stage);
+  if (handovers.length === 0 || kinds.length === 0 || !random.chance(HANDOVER_PER_MILLION)) return [];
+  const when: When = {
+    on: "message",
+    name: random.pick(handovers),
+    count: random.pick([1, 1, 2]),
+    afterUs: stage.startUs,
+  };
+  const forUs = random.between(SUCCESSOR_AWAY_US.min, SUCCESSOR_AWAY_US.max);
+  return [interrupt(random.pick(kinds), "trigger", { when, forUs })];
+}
+
+/** The node misses nearly nothing, so its peers must notice by themselves that it has lost what it had. */
+export function drawLastWipe(random: Random, { episodes, nodes, kinds, startUs, endUs }: Stage): Fault[] {
+  if (!kinds.includes("wipe") || endUs <= startUs || !random.chance(episodes?.lastWipePerMillion ?? 0)) return [];
+  const forUs = Math.min(endUs - startUs, random.between(1, WIPED_US_MAX));
+  return [{ kind: "wipe", hosts: [random.pick(nodes)], atUs: endUs - forUs, forUs }];
 }

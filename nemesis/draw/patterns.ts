@@ -21,7 +21,7 @@ import { CONDITION_DRAWS, type Condition, drawExtended, isConditionOn } from "./
 import { lateMessages, lateWithRetries, minorityFailover } from "./fitted/late.ts";
 import { drawFitted, drawLastingHarm, longAbsence } from "./fitted/fitted.ts";
 import { isMesh } from "./fitted/hosts.ts";
-import { drawAbandoned, drawOutlastingCut } from "./lasting-chains.ts";
+import { drawAbandoned, drawFailedHandover, drawLastWipe, drawOutlastingCut } from "./lasting-chains.ts";
 import { jobKills } from "./job-kills.ts";
 import { drawRollout } from "./rollout.ts";
 import { type Stage, whileBusy } from "./stage.ts";
@@ -83,6 +83,8 @@ export const PATTERNS: readonly Pattern[] = [
     stream: null,
   },
   { name: "late-copies", needs: (it) => !it.isCalm, draw: drawLateCopies, isKept: true, stream: "episode/late-copies" },
+  { name: "failed-handover", needs: (it) => !it.isCalm, draw: drawFailedHandover, isKept: true },
+  { name: "last-wipe", needs: (it) => !it.isCalm, draw: drawLastWipe, isKept: true },
 
   // `faults.clientKinds`, which "fitted" covers by itself.
   { name: "client-swarm", needs: (it) => !it.isLearned, draw: onClients(drawSwarm), stream: "clients" },

@@ -20,6 +20,8 @@ const episodesSchema = z.strictObject({
   lateCopiesUs: durationUs.optional(),
   damage: z.array(z.enum(["disk-rot", "wipe"])).optional(),
   abandoned: z.strictObject({ transfers: names.min(1), perMillion, hasLateJoiners: z.boolean().optional() }).optional(),
+  handovers: names.optional(),
+  lastWipePerMillion: perMillion.optional(),
   longCuts: z
     .strictObject({ boundUs: durationUs, perMillion, states: names.optional(), side: names.element.optional() })
     .optional(),

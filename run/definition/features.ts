@@ -7,6 +7,8 @@ import type { SettingsSpec, SettingValue } from "../settings.ts";
 /** What a run is given besides settings. A stored input is taken as it is, because shrinking lowers its settings. */
 export type Given = "nothing" | "plan" | "stored input";
 
+type Requirement = readonly [setting: string, values: readonly SettingValue[]];
+
 /**
  * Changes drawn `settings` so that each feature that stays on has what it requires. Fixed features go first, then the
  * others in the order of `spec`. Returns why fixed settings contradict each other, or null.
@@ -23,8 +25,14 @@ export function fitFeatures(
     )
     .sort(([x], [y]) => Number(isFixed(y)) - Number(isFixed(x)));
   const settled = new Set(Object.keys(spec).filter(isFixed));
-  for (const [name, requires] of features) {
+  const fitted: Requirement[][] = [];
+  for (const [name, own] of features) {
     if (settings[name] !== true) continue;
+    // A variant of this feature is one that requires it. Where the two contradict each other, the variant decides.
+    const ofVariants = fitted
+      .filter((earlier) => earlier.some(([other, [first]]) => other === name && first === true))
+      .flat();
+    const requires = own.filter((requirement) => !ofVariants.some((other) => contradicts(requirement, other)));
     const unmet = requires.filter(([other, values]) => !values.includes(settings[other]!));
     const conflicts = unmet.filter(([other]) => settled.has(other));
     // A plan may name a host that the feature leaves idle, or a fault that it does not survive.
@@ -38,6 +46,11 @@ export function fitFeatures(
     for (const [other, [first]] of unmet) if (first !== undefined && !settled.has(other)) settings[other] = first;
     for (const [other, values] of requires) if (values.length > 0) settled.add(other);
     settled.add(name);
+    fitted.push(requires);
   }
   return null;
+}
+
+function contradicts([name, values]: Requirement, [otherName, others]: Requirement): boolean {
+  return name === otherName && others.length > 0 && !others.some((value) => values.includes(value));
 }

@@ -187,7 +187,8 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
 }
 
 /** A replica recovers by rewriting its files and catching up. Transfers are whole states and comparisons of trees. */
-function episodesOf({ isKeyed }: StoreKind, { mode, healing }: CrdtContext["settings"]): FaultChains {
+function episodesOf({ isKeyed }: StoreKind, settings: CrdtContext["settings"]): FaultChains {
+  const { mode, healing } = settings;
   const transfers = isKeyed ? ["nodes", "bucket", "want", "objects"] : ["part", "want"];
   const updates = isKeyed ? "objects" : mode === "deltas" ? "delta" : "operations";
   const recovery = { disk: ["write", "sync", "rename"], message: [...transfers, updates] };
@@ -196,7 +197,8 @@ function episodesOf({ isKeyed }: StoreKind, { mode, healing }: CrdtContext["sett
     perMillion: 700_000,
     hasLateJoiners: true,
   };
-  return { recovery, transfers, ...(healing !== "all" && { abandoned }) };
+  if (healing !== "all") return { recovery, transfers, abandoned };
+  return { recovery, transfers, ...(behavioursOf(settings).wipesLast && { lastWipePerMillion: 200_000 }) };
 }
 
 function storeOptions(name: string, { nodes, settings }: CrdtContext): Omit<StoreOptions, "trimming"> {

@@ -1,6 +1,7 @@
 /** Each node edits a document, journals its events and relays them. One field lists the updates, to check the rest. */
 import { CORE_STORMS } from "../../run/definition/storm-settings.ts";
 import { listenTo, watchMonitors } from "../../run/monitors.ts";
+import { running } from "../../run/outsiders.ts";
 import { type Client, type Scenario, scenario } from "../../run/scenario.ts";
 import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Codec, Host, HostRandom } from "../../sim/host.ts";
@@ -8,7 +9,7 @@ import { Random } from "../../sim/random.ts";
 import * as crdt from "../../systems/crdt/index.ts";
 import { Journal } from "../../systems/kit/journal.ts";
 import { openLarge } from "../../systems/kit/large-datagrams.ts";
-import { CORE_DISK_POINTS, feature } from "../features.ts";
+import { CORE_DISK_POINTS, feature, HEALING_ALL, outsiders } from "../features.ts";
 import { floorsOf } from "../floors.ts";
 import { AwkwardListeners } from "./document-listeners.ts";
 import { documentOrders } from "./document-orders.ts";
@@ -37,7 +38,8 @@ export const crdtDocument: Scenario = scenario({
   acceptedGaps: ["operations: edit-badly", "errors: edit-badly"],
   settings: {
     storm: CORE_STORMS,
-    healing: { kind: "choice", of: ["all"], about: "all nodes are healed, because all must converge" },
+    healing: HEALING_ALL,
+    hasOutsiders: outsiders(300_000),
     logBytesMax: { kind: "choice", of: [0, 500, 65_536], about: "bytes of recent updates that are kept" },
     hasAwkwardListeners: feature(400_000, "listeners throw, edit, receive and replace each other"),
     choiceSeed: { kind: "integer", min: 0, max: 999_999, about: "decides edits and listeners' acts" },
@@ -59,19 +61,23 @@ export const crdtDocument: Scenario = scenario({
     kinds: ["partition", "loss", "duplicate", "reorder", "corrupt", "pause", "kill", "power-loss"],
     storms: true,
     points: { disk: CORE_DISK_POINTS },
+    episodes: ({ hasOutsiders }) =>
+      hasOutsiders ? { abandoned: { transfers: ["changes"], perMillion: 700_000 } } : {},
   },
   watch: (control, { nodes, settings }, options) => {
-    const [views, stored] = [new Map<string, () => string>(), new Set<number>()];
+    const views = new Map<string, () => string>();
+    const stored: { readonly id: number; readonly host: string }[] = [];
     listenTo<Records>(control, {
       "document.view": (view, { host }) => void views.set(host, view),
-      "document.stored": (id) => void stored.add(id),
+      "document.stored": (id, { host }) => void stored.push({ id, host }),
       "host.down": (host) => void views.delete(host),
     });
     const pending = (): string | null => {
-      const [first, ...others] = nodes.map((node) => views.get(node)?.());
+      const survivors = running(control, nodes);
+      const [first, ...others] = survivors.map((node) => views.get(node)?.());
       if (first === undefined || others.some((view) => view !== first)) return "the nodes have different documents";
-      const lost = [...stored].find((id) => !first.includes(`"id":${id},`));
-      return lost === undefined ? null : `the acknowledged update ${lost} is lost`;
+      const lost = stored.find(({ id, host }) => survivors.includes(host) && !first.includes(`"id":${id},`));
+      return lost === undefined ? null : `the acknowledged update ${lost.id} is lost`;
     };
     const eventually = [{ name: "crdt-converged", withinUs: 5_000_000, pending }];
     const monitors = behavioursOf(settings).checksPromises ? [documentOrders(createReceiver)] : [];

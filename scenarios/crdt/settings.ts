@@ -1,7 +1,6 @@
 /** The settings that all scenarios of replicated data types have; each family adds its own. */
 import type { ScenarioContext } from "../../run/scenario.ts";
-import { requiring } from "../../sim/behaviours.ts";
-import { type Feature, feature } from "../features.ts";
+import { type Feature, HEALING_ALL, outsiders } from "../features.ts";
 import { PACE_SETTING } from "../pace.ts";
 
 /** Small limits drawn at random make rare paths common: dropped deltas, whole states, snapshots. */
@@ -115,12 +114,7 @@ const OWN_SETTINGS = {
   },
   isWatchedClosely: { kind: "boolean", truePerMillion: 200_000, about: "monitors compare states at every step" },
   timeoutUs: { kind: "integer", min: 150_000, max: 600_000, about: "client timeout for an operation" },
-  healing: {
-    kind: "choice",
-    of: ["all"],
-    others: ["core"],
-    about: "all replicas are healed, unless hasOutsiders is set",
-  },
+  healing: HEALING_ALL as typeof HEALING_ALL,
 } as const;
 
 type CrdtSettings = typeof OWN_SETTINGS & {
@@ -141,12 +135,7 @@ export function crdtSettings(types: readonly string[]): CrdtSettings {
   return {
     ...OWN_SETTINGS,
     pace: PACE_SETTING,
-    hasOutsiders: feature(300_000, "a minority stays down after healing, and the others must converge without it", {
-      ...requiring("outlastsBounds"),
-      healing: ["core"],
-      nodes: [3, 4, 5, 6],
-      copies: [1, 0],
-    }),
+    hasOutsiders: outsiders(300_000, { nodes: [3, 4, 5, 6], copies: [1, 0] }),
     type: { kind: "choice", of: types, isCovered: true, about: "the CRDT type under test" },
   };
 }

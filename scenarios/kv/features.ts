@@ -27,7 +27,6 @@ export const KV_FEATURES: { readonly [name in keyof KvFeatures]-?: Feature } = {
       nodes: [5, 4, 6, 7],
       hasPreVote: [true],
       hasCheckQuorum: [true],
-      // A majority of the hosts may not be a majority of the group.
       healing: ["all"],
     },
   ),
@@ -101,6 +100,9 @@ function watchGroup(control: Control, context: KvContext, options: WatchOptions,
   return {
     ...watch,
     counts,
+    // A majority of the hosts may not be one of the group. But it always has three voters, so it can spare one host.
+    replicas: context.nodes.slice(0, founders),
+    canRecover: (core) => !core.some((host) => control.host(host).disk.hasLastingHarm || control.quarantined.has(host)),
     silently: [...(watch.silently ?? []), settles],
     eventually: [...(watch.eventually ?? []), settles],
   };

@@ -1,6 +1,6 @@
 /** The KV store on Raft under every kind of fault, and under each family alone. */
 import { FAULT_KINDS, kindsOfFamily } from "../../nemesis/kinds/registry.ts";
-import { withStorms } from "../features.ts";
+import { withOutsiders, withStorms } from "../features.ts";
 import { withOldClocks } from "../untidy.ts";
 import { kvScenario } from "./base.ts";
 import { DATA_FEATURES, KV_FEATURES } from "./features.ts";
@@ -22,7 +22,11 @@ const underAllFaults = kvScenario({
   hasLastingChains: true,
 });
 
-export const kv: Scenario = withStorms(withOldClocks(underAllFaults));
+export const kv: Scenario = withStorms(
+  withOldClocks(
+    withOutsiders(underAllFaults, { name: "changesWithOutsiders", of: "hasMembershipChanges", perMillion: 60_000 }),
+  ),
+);
 
 export const kvPartitions: Scenario = withStorms(
   kvScenario({

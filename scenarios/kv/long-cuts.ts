@@ -29,13 +29,15 @@ const OPTIONAL = ["hasPreVote", "hasLeaseReads", "hasRepair", "hasFollowerReads"
 
 export function kvLastingChains(settings: KvContext["settings"], isChanging: boolean): FaultChains {
   const states = [...(isChanging ? ["joint", "learner"] : []), ...(settings.transferEveryUs > 0 ? ["transfer"] : [])];
-  return lastingChains(settings, [settings.transport === "datagrams" ? "snapshot-chunk" : "stream"], {
+  const chains = lastingChains(settings, [settings.transport === "datagrams" ? "snapshot-chunk" : "stream"], {
     // A leader may notice the silence only at its second check.
     boundUs: (PATIENCE_TIMEOUTS + 2) * raftOptions(settings).electionTimeoutUsMax,
     side: ALMOST_QUORUM,
     states,
     ...(isChanging && { perMillion: 500_000 }),
   });
+  const hasHandovers = settings.transferEveryUs > 0 && settings.transport === "datagrams";
+  return hasHandovers && behavioursOf(settings).failsHandovers ? { ...chains, handovers: ["timeout-now"] } : chains;
 }
 
 export function withLongCuts(watch: Watch, control: Control, { settings }: KvContext, options: WatchOptions): Watch {

@@ -4,20 +4,18 @@
  */
 import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
 import type { Scenario } from "../../run/scenario.ts";
+import { type Feature, HEALING_ALL, outsiders } from "../features.ts";
 import { listed } from "./index.ts";
 import { kvScenario } from "./base.ts";
 import { FREQUENT_INPUT_CHECKS, type KvSettingsOverride } from "./settings.ts";
 
-const SETTINGS: KvSettingsOverride = {
+const SETTINGS: KvSettingsOverride & { readonly hasOutsiders: Feature } = {
   ...FREQUENT_INPUT_CHECKS,
   nodes: { kind: "choice", of: [5, 6, 7], about: "hosts; three form the initial group, and an operator adds others" },
   hasPreVote: { kind: "choice", of: [true], about: "a removed member cannot raise the term" },
   hasCheckQuorum: { kind: "choice", of: [true], about: "a member with a live leader ignores a removed member" },
-  healing: {
-    kind: "choice",
-    of: ["all"],
-    about: "all hosts are healed, because a majority of hosts may not be a majority of the group",
-  },
+  healing: HEALING_ALL,
+  hasOutsiders: outsiders(300_000),
   transferEveryUs: {
     kind: "choice",
     of: [0, 0, 0, 300_000],

@@ -1,10 +1,10 @@
 /** The scenarios of membership; see membership-base.ts. */
 import { FAULT_KINDS, kindsOfFamily } from "../../nemesis/kinds/registry.ts";
 import type { Random } from "../../sim/random.ts";
-import { feature, withOtherProgram, withStorms } from "../features.ts";
+import { feature, withOtherProgram, withOutsiders, withStorms } from "../features.ts";
 import { withOldClocks } from "../untidy.ts";
 import { membershipScenario } from "./base.ts";
-import { membershipServed } from "./served.ts";
+import { servedPart } from "./served.ts";
 import type { Scenario, ScenarioContext } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 
@@ -38,11 +38,13 @@ const withAllFeatures = withOtherProgram(
       healing: ["all"],
     }),
     prefix: "served",
-    other: membershipServed,
+    other: servedPart,
   },
 );
 
-export const membership: Scenario = withStorms(withOldClocks(withAllFeatures));
+export const membership: Scenario = withStorms(
+  withOldClocks(withOutsiders(withAllFeatures, { name: "servesWithOutsiders", of: "isServed", perMillion: 30_000 })),
+);
 
 /** Halves that are apart for long enough to forget each other as neighbours must find each other again. */
 export const membershipPartitions: Scenario = membershipScenario({

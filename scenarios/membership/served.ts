@@ -4,6 +4,7 @@
  */
 import type { Sentences } from "../../run/definition/sentences.ts";
 import { listenTo } from "../../run/monitors.ts";
+import { running } from "../../run/outsiders.ts";
 import { type Client, type Scenario, type ScenarioContext, scenario, type Watch } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { DatagramSocket, Host } from "../../sim/host.ts";
@@ -14,7 +15,7 @@ import { onSinglePort } from "../../systems/kit/single-port.ts";
 import type { KvUpdate, KvValue } from "../../systems/membership/membership.ts";
 import { startMembership } from "../../systems/membership/node.ts";
 import { productionOptions } from "../../systems/membership/production.ts";
-import { CORE_DISK_POINTS } from "../features.ts";
+import { CORE_DISK_POINTS, HEALING_ALL, outsiders } from "../features.ts";
 import { floorsOf } from "../floors.ts";
 import { listed } from "./index.ts";
 
@@ -22,7 +23,7 @@ const SETTINGS = {
   nodes: { kind: "choice", of: [2, 3, 3], about: "nodes" },
   clients: { kind: "choice", of: [2], about: "client processes" },
   chaosUs: { kind: "integer", min: 6_000_000, max: 12_000_000, about: "length of the chaos phase, in microseconds" },
-  healing: { kind: "choice", of: ["all"], about: "all nodes run after the chaos phase" },
+  healing: HEALING_ALL,
   store: { kind: "choice", of: ["map", "documents"], about: "membership's replicated map, or the CRDT store" },
 } as const;
 
@@ -43,7 +44,8 @@ const KEYS = ["a", "b", "c", "d", "e", "f"];
 const PEER_PORT = 7100;
 const CLIENT_PORT = 7180;
 
-export const membershipServed: Scenario = scenario({
+/** As a part of `membership`, which draws the outsiders itself. */
+export const servedPart: Scenario = scenario({
   ...listed("membership-served"),
   checksLeaks: { files: 1, sockets: 3, timers: 16 },
   sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).membershipSentences(),
@@ -67,12 +69,21 @@ export const membershipServed: Scenario = scenario({
     points: { disk: CORE_DISK_POINTS, message: ["envelope"], mark: ["pieces.repeated"] },
     // Long enough for SWIM to declare a node dead.
     timing: () => ({ timeoutsUs: [3_000_000] }),
-    episodes: () => ({ recovery: { message: ["envelope"] }, transfers: ["envelope"] }),
+    episodes: ({ healing }) => ({
+      recovery: { message: ["envelope"] },
+      transfers: ["envelope"],
+      ...(healing !== "all" && { abandoned: { transfers: ["envelope"], perMillion: 500_000 } }),
+    }),
   },
   watch,
   checks: [],
   limits: { livenessUsMax: 60_000_000 },
   floors: floorsOf(8),
+});
+
+export const membershipServed: Scenario = scenario({
+  ...servedPart,
+  settings: { ...servedPart.settings, hasOutsiders: outsiders(300_000, { nodes: [3] }) },
 });
 
 function memberOf({ id, bytes }: Addition): string {
@@ -125,25 +136,28 @@ function client(host: Host, { nodes }: Context): Client {
 
 function watch(control: Control, { nodes }: Context): Watch {
   const stores = new Map<string, Store>();
-  const acknowledged = new Map<number, { readonly key: string; readonly member: string }>();
+  const acknowledged = new Map<number, { readonly key: string; readonly member: string; readonly host: string }>();
   listenTo<Records>(
     control,
     {
       "served.store": (store, { host }) => void stores.set(host, store),
-      "served.acknowledged": (added) => void acknowledged.set(added.id, { key: added.key, member: memberOf(added) }),
+      "served.acknowledged": (added, { host }) =>
+        void acknowledged.set(added.id, { key: added.key, member: memberOf(added), host }),
       "host.down": (host) => void stores.delete(host),
     },
     nodes,
   );
   const pending = (): string | null => {
-    if (stores.size < nodes.length) return "a node has not started";
+    const survivors = running(control, nodes);
+    if (stores.size < survivors.length) return "a node has not started";
     for (const key of KEYS) {
-      const sets = nodes.map((node) => stores.get(node)!.read(key)?.sets.get("set") ?? []);
+      const sets = survivors.map((node) => stores.get(node)!.read(key)?.sets.get("set") ?? []);
       const all = sets.flat();
       const short = sets.findIndex((set) => all.some((member) => !set.includes(member)));
-      if (short >= 0) return `${nodes[short]} lacks a member of ${key} that another node has`;
+      if (short >= 0) return `${survivors[short]} lacks a member of ${key} that another node has`;
       for (const [id, added] of acknowledged)
-        if (added.key === key && !all.includes(added.member)) return `addition ${id} to ${key} is on no node`;
+        if (added.key === key && survivors.includes(added.host) && !all.includes(added.member))
+          return `addition ${id} to ${key} is on no node`;
     }
     return null;
   };

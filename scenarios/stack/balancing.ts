@@ -4,6 +4,7 @@
  */
 import { ProxyMonitor } from "../../checkers/balancer/proxy-monitor.ts";
 import { listenTo, ruleSetOf, watchMonitors } from "../../run/monitors.ts";
+import { running } from "../../run/outsiders.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
@@ -84,7 +85,7 @@ export function withBalancerMonitors(
   );
   const pending = (): string | null => {
     const expected = listing([...leads].map(([host, isLeader]) => ({ host, weight: Number(isLeader()) })));
-    for (const node of nodes) {
+    for (const node of running(control, nodes)) {
       const backends = directories.get(node)?.backendsOf(SERVICE);
       if (backends === undefined) return `the balancer of ${node} has not started`;
       const found = listing(backends.filter(({ isReachable }) => isReachable));

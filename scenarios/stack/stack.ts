@@ -9,7 +9,7 @@ import { behavioursOf } from "../../sim/behaviours.ts";
 import type { MembershipOptions } from "../../systems/membership/options.ts";
 import { productionOptions } from "../../systems/membership/production.ts";
 import { crdtSets } from "../crdt/sets.ts";
-import { feature, withoutCovering } from "../features.ts";
+import { withoutCovering } from "../features.ts";
 import { kvScenario } from "../kv/base.ts";
 import { KV_FEATURES } from "../kv/features.ts";
 import { FREQUENT_INPUT_CHECKS } from "../kv/settings.ts";
@@ -87,7 +87,6 @@ export const stack: Scenario = compose({
     storm: CORE_STORMS,
     "kv.thinkUsMax": { kind: "integer", min: 40_000, max: 200_000, about: "maximum think time of a client" },
     "kv.electionTimeoutUsMin": { kind: "integer", min: 120_000, max: 200_000, about: "minimum election timeout" },
-    "crdt.hasOutsiders": feature(0, "a minority of the machines stays down after healing", { healing: ["core"] }),
     "crdt.roundUs": {
       kind: "integer",
       min: 60_000,
