@@ -55,6 +55,7 @@ const DELETED_KINDS: readonly string[] = [
   "balancer-publisher: balancer.publish-exact",
   "balancer-traffic: balancer.choice-history",
   "membership-protocol: membership-entropy",
+  "membership-protocol: membership-overlay",
 ];
 
 export function isOfDeletedRule(kind: string): boolean {

@@ -91,19 +91,6 @@ type Case = [string, RegExp, Edit, RegExp];
 
 const CASES: { readonly [detector: string]: Case[] } = {
   ping: [
-    [
-      "an unanswered join",
-      sent("join-success"),
-      omit,
-      /^membership-overlay: .*did not send .*join-success.*\/overlay\.ts:\d+\)$/,
-    ],
-    ["a second shuffle", sent("shuffle"), repeat, /^membership-overlay: .*started a shuffle after 0 us/],
-    [
-      "a neighbour dropped without a verdict",
-      /^membership.down .*"ping"/,
-      omit,
-      /^membership-overlay: .*reason for dropping/,
-    ],
     ["unsaved views", /"saving"/, replace(/"names":\[/, '"names":["n9",'), /^membership-view-file: .*wrong views/],
     ["an unanswered ping", sent("pong"), omit, /^membership-probes: .*did not send .*pong/],
     ["an ignored pong", /"answered"/, omit, /^membership-probes: .*ignored answer/],

@@ -4,16 +4,14 @@ import { MapValues } from "./map-values.ts";
 import { type MemberLimits, memberRules } from "./members.ts";
 import type { ProtocolParts } from "./monitor.ts";
 import { type MulticastLimits, multicastRules } from "./multicast.ts";
-import { overlayRules } from "./overlay.ts";
 import { type PingLimits, pingRules } from "./ping.ts";
-import type { OverlayLimits } from "./requests.ts";
 import { type ProbeLimits, type RouteLimits, routeRules } from "./routes.ts";
 import { subscriptionRules } from "./subscriptions.ts";
 import { type SwimLimits, swimRules } from "./swim.ts";
-import { type ViewDisk, viewFileRules } from "./view-file.ts";
+import { type ViewDisk, type ViewFileLimits, viewFileRules } from "./view-file.ts";
 
 export type ProtocolLimits = {
-  readonly overlay: OverlayLimits;
+  readonly overlay: ViewFileLimits;
   readonly detector:
     | { readonly kind: "ping"; readonly ping: PingLimits }
     | { readonly kind: "swim"; readonly swim: SwimLimits };
@@ -32,7 +30,6 @@ export function protocolRules(limits: ProtocolLimits): ProtocolParts["attach"] {
   return (node, isHarmed) => {
     const disk = disks.get(node.self) ?? { contents: [[]], isHarmed };
     disks.set(node.self, disk);
-    overlayRules(node, limits.overlay);
     viewFileRules(node, limits.overlay, disk);
     if (limits.detector.kind === "ping") pingRules(node, limits.detector.ping);
     else swimRules(node, limits.detector.swim);

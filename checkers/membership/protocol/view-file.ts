@@ -1,13 +1,14 @@
 /** The views are saved soon after each change, and the next boot starts from what was saved. */
-import type { Names } from "./boundary.ts";
+import type { Names, Numbers } from "./boundary.ts";
 import type { NodeModel } from "./node.ts";
-import type { OverlayLimits } from "./requests.ts";
 import { matches, shown, without } from "./values.ts";
+
+export type ViewFileLimits = Numbers<"passiveViewMax" | "saveUs"> & { readonly contacts: Names };
 
 /** What outlasts the boots of one host. `contents` are the last saved names and those of all later attempts. */
 export type ViewDisk = { contents: Names[]; readonly isHarmed: () => boolean };
 
-export function viewFileRules(node: NodeModel, limits: OverlayLimits, disk: ViewDisk): void {
+export function viewFileRules(node: NodeModel, limits: ViewFileLimits, disk: ViewDisk): void {
   const rules = node.rules("membership-view-file");
   const save = rules.duties(() => "start to save its views");
   const end = rules.duties(() => "finish saving its views");
