@@ -140,7 +140,7 @@ const CORRECTIONS = {
       addsObligations: "The core's monitors have obligations for the bugs that only design rules used to find.",
       outlastsBounds: "The core's plans abandon transfers for good, and have partial cuts that outlast every bound.",
       failsHandovers: "The plans of the KV store interrupt the node to which a leader hands over.",
-      wipesLast: "In some plans of the CRDT stores, a replica loses its disk just before healing.",
+      wipesLast: "In some plans of the CRDT stores and of membership, a node loses its disk just before healing.",
       hasSimilarNames: "The balancer's odd entries include agents whose names resemble that of a node.",
       checksExchanges: "Both streams of an exchange that no fault or limit has touched must pass the proxy whole.",
       // Workloads.

@@ -5,6 +5,7 @@ import type { Layer } from "./protocol/boundary.ts";
 type Subjects = readonly [layers: readonly Layer[], ...state: string[]];
 
 const SUBJECTS: { readonly [property: string]: Subjects } = {
+  "membership-overlay": [["overlay"], "neighbours", "candidates"],
   "membership-view-file": [[], "view file", "neighbours", "candidates"],
   "membership-probes": [["ping", "swim"], "neighbours"],
   "membership-suspicion": [["ping", "swim"], "neighbours"],

@@ -36,7 +36,7 @@ import {
 } from "../../run/scenario.ts";
 import type { NoSettings, Settings, SettingsSpec } from "../../run/settings.ts";
 import { unite } from "../../run/compose/faults.ts";
-import { CORE_DISK_POINTS } from "../features.ts";
+import { CORE_DISK_POINTS, lastWipe } from "../features.ts";
 import { floorsOf } from "../floors.ts";
 import { BUILT_IN } from "../listed.ts";
 import { withAnyOrder } from "./any-order.ts";
@@ -197,8 +197,7 @@ function episodesOf({ isKeyed }: StoreKind, settings: CrdtContext["settings"]): 
     perMillion: 700_000,
     hasLateJoiners: true,
   };
-  if (healing !== "all") return { recovery, transfers, abandoned };
-  return { recovery, transfers, ...(behavioursOf(settings).wipesLast && { lastWipePerMillion: 200_000 }) };
+  return { recovery, transfers, ...lastWipe(settings), ...(healing !== "all" && { abandoned }) };
 }
 
 function storeOptions(name: string, { nodes, settings }: CrdtContext): Omit<StoreOptions, "trimming"> {

@@ -35,7 +35,7 @@ import { listenReentrantly } from "./reentrant-listeners.ts";
 import { MEMBERSHIP_SETTINGS, type MembershipContext, type MembershipSettingsOverride } from "./settings.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import type { Setting } from "../../run/settings.ts";
-import { CORE_DISK_POINTS, lastingChains } from "../features.ts";
+import { CORE_DISK_POINTS, lastingChains, lastWipe } from "../features.ts";
 import { floorsOf } from "../floors.ts";
 import { BUILT_IN } from "../listed.ts";
 
@@ -122,6 +122,7 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
       },
       episodes: (settings) => ({
         ...(variant.hasLastingChains && lastingChains(settings, TRANSFERS, { boundUs: CUT_US })),
+        ...(variant.hasLastingChains && lastWipe(settings)),
         recovery: {
           disk: ["sync", "rename"],
           message: ["join-success", "neighbour-accept", "gm-digest", "kv-page", "kv-entry"],

@@ -7,22 +7,6 @@ import type { KvClock } from "../record.ts";
 export type Names = readonly string[];
 export type Numbers<Name extends string> = { readonly [name in Name]: number };
 
-export type OverlayWire =
-  | { readonly kind: "join" | "neighbour-accept"; readonly ref: number }
-  | { readonly kind: "join-success" | "neighbour-deny"; readonly ref: number; readonly passive: Names }
-  | { readonly kind: "join-deny"; readonly ref: number; readonly active: Names }
-  | { readonly kind: "forward-join"; readonly node: string; readonly ttl: number; readonly seen: Names }
-  | { readonly kind: "neighbour"; readonly ref: number; readonly isHigh: boolean }
-  | { readonly kind: "disconnect" }
-  | {
-      readonly kind: "shuffle";
-      readonly node: string;
-      readonly ttl: number;
-      readonly active: Names;
-      readonly passive: Names;
-    }
-  | { readonly kind: "shuffle-reply"; readonly combined: Names };
-
 export type News = {
   readonly node: string;
   readonly condition: "alive" | "suspect" | "dead";
@@ -98,7 +82,7 @@ export type ServiceWire = { readonly id: number; readonly command: string } & (
 
 /** The messages of each layer. A node runs either `ping` or `swim`. */
 export type Wires = {
-  readonly overlay: OverlayWire;
+  readonly overlay: { readonly kind: string };
   readonly ping: PingWire;
   readonly swim: SwimWire;
   readonly gm: GmWire;

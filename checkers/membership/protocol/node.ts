@@ -193,13 +193,9 @@ export class Rules {
     if (passedUs < gapUs - SLACK_US) this.fail(`${what} after ${passedUs} us; the minimum is ${gapUs} us`);
   }
 
-  /** Requires that the step sent exactly the expected messages, of those that `counts` selects. */
-  replies(
-    step: Step,
-    expected: readonly Expected[],
-    counts = (sent: Datagram): boolean => sent.layer === step.layer,
-  ): void {
-    const left = step.sent.filter(counts);
+  /** Requires that the step sent exactly the expected messages in its layer. */
+  replies(step: Step, expected: readonly Expected[]): void {
+    const left = step.sent.filter(({ layer }) => layer === step.layer);
     const cause = (): string => `${shown(step.message)} from ${step.peer}`;
     for (const { to, message } of expected) {
       const isTarget = (peer: string): boolean => (typeof to === "string" ? to === peer : to.includes(peer));

@@ -27,7 +27,7 @@ function parentsOf({ records, hasSlack }: NodeModel, root: string, given?: Branc
   return parents;
 }
 
-export function reachOf(node: NodeModel): string[] {
+function reachOf(node: NodeModel): string[] {
   return sorted(parentsOf(node, node.self).keys());
 }
 
