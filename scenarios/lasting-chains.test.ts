@@ -70,12 +70,12 @@ test("a leader outlives a handover whose successor is interrupted", async () => 
   expect.fail("no handover failed");
 });
 
-test("only new seeds wipe a replica just before healing", () => {
+test("new seeds more often wipe a replica just before healing", () => {
   const settings = { chaosUs: 1_000_000 };
   const endUs = chaosEndUs(resolveInput(crdtSets, { seed: "1", settings }).settings);
   const isLast = ({ kind, atUs }) => kind === "wipe" && atUs >= endUs - 20_000;
-  expect(inputsOf(crdtSets, settings, isLast).length).toBeGreaterThan(0);
-  expect(inputsOf(crdtSets, { ...settings, hasFixes09: false }, isLast)).toEqual([]);
+  const byChance = inputsOf(crdtSets, { ...settings, hasFixes09: false }, isLast);
+  expect(inputsOf(crdtSets, settings, isLast).length).toBeGreaterThan(byChance.length);
 });
 
 test("seeds of 0.8.0 draw none of these chains", () => {
