@@ -279,7 +279,9 @@ export const SURFACES: readonly Surface[] = [
     (type): Surface => ({
       label: `crypto.${type}.`,
       find: prototypeOf("node:crypto", type),
-      forbidden: [["generateKeys", "it draws from a generator without a seed: call setPrivateKey with a fixed key."]],
+      forbidden: [
+        ["generateKeys", "it draws from a generator without a seed: call setPrivateKey, or use an X25519 key pair."],
+      ],
       harmless: [
         [
           "constructor computeSecret setPrivateKey setPublicKey getPrivateKey getPublicKey getPrime getGenerator verifyError",
