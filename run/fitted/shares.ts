@@ -24,6 +24,8 @@ export const SHARES = {
 export const PER_MILLION_IN_PERCENT = 10_000;
 /** A smaller size is drawn only if it costs at most this much of a full run. */
 const SMALL_COST_MAX = 0.5;
+/** Fewer than one seed in a hundred may draw a bulk, so a usual campaign would have none without this run. */
+const BULK_RUN = 45;
 /** How finely the chances of sizes are divided. */
 const SIZE_SLOTS = 200;
 
@@ -52,7 +54,11 @@ export function withShares(scenario: Scenario, profile: Profile): Shared {
     );
     settings[name] = { ...setting, of };
     if (bulk?.kind === "boolean" && bulkSize !== undefined)
-      settings[bulkName] = { ...bulk, truePerMillion: chanceOf(weights.bulk, total) };
+      settings[bulkName] = {
+        ...bulk,
+        inRuns: { ...bulk.inRuns, [BULK_RUN]: true },
+        truePerMillion: chanceOf(weights.bulk, total),
+      };
     longChances = {
       extendedRun: chanceOf(weights.extendedRun, weights.full + weights.longRun),
       longRun: chanceOf(weights.longRun, weights.full),
