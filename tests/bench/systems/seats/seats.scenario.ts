@@ -1,6 +1,6 @@
 /** Seat reservations, tested against a plain model. */
 import { workload } from "seedbed/workloads";
-import { connect, database, front, HOLD_US, SEATS } from "./seats.js";
+import { connect, database, front, HOLD_US, SEATS } from "./seats.ts";
 
 type Hold = { seats: string[]; end: unknown };
 
