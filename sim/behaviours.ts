@@ -150,6 +150,7 @@ const CORRECTIONS = {
       excusesByFacts: "A prompt error is a response, each function has its own start, and `mayWait` covers all phases.",
       countsEarlyErrors: "With an edition, an error before the first fault fails a run.",
       killsDuringJobs: "Some runs of `queue` kill workers in the middle of a job.",
+      reservesCacheReads: "A small run of a cache has reads with which to reach its floor after a long outage.",
       shortensOvertime: "The overtime ends early if a participant's start keeps throwing.",
       hasEdition09: 'The edition "0.9" has its own checks and draws. Otherwise it runs as "0.8" does.',
     },

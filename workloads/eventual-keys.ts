@@ -6,10 +6,11 @@ import type { Client, Floors, Scenario } from "../run/scenario.ts";
 import { type Parts, stepsOf } from "./assemble.ts";
 import { TIMEOUT_US } from "./definition.ts";
 import type { KeyValueDefinition, KeyValueFunctions } from "./models.ts";
-import { loadOf, sized } from "./load.ts";
+import { loadOf, sized, withReserve } from "./load.ts";
 import { OwnWrites, type Read, type Write } from "./own-writes.ts";
 import { type Participant, toJson } from "./participant.ts";
 import { type Poll, type Problem, polled, some } from "./polling.ts";
+import { behavioursOf } from "../sim/behaviours.ts";
 
 type Event = { readonly key: string; readonly value: string; readonly stage: "begun" | "done" | "refused" };
 
@@ -58,7 +59,11 @@ export function eventualKeys(
     invoker: (participant) => invoker(participant, readsOwn),
     scenario: {
       title: `all participants ${readsOwn ? "read their own writes, and " : ""}eventually read the latest value of each key`,
-      operations: readsOwn ? withLaterReads : operations,
+      operations: (random, context) => {
+        const planned = (readsOwn ? withLaterReads : operations)(random, context);
+        const mayAllFail = sized(context, KEYS) < KEYS && behavioursOf(context.settings).reservesCacheReads;
+        return mayAllFail ? withReserve(planned, context, () => ({ f: "read", key: "k0", value: null })) : planned;
+      },
       // Every participant has read these keys by then, so a cache that gets no invalidations any more shows.
       livenessOperations: (process) => {
         const write = { f: "write", key: `k${process}`, value: `last${process + 1}` };

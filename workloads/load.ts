@@ -149,14 +149,24 @@ function volleys(
  */
 export function spreadWithReserve(usualCount: number, draw: Draw): Scenario["operations"] {
   return (random, context) => {
-    const planned = [...spread(usualCount, draw)(random, context)];
+    const planned = spread(usualCount, draw)(random, context);
     const mayAllFail = (context.settings["storm"] ?? "none") !== "none" || sized(context, usualCount) < usualCount;
     if (!mayAllFail || context.settings["hasBulk"] === true) return planned;
-    const shared = planned[0]!.isShared === true && { isShared: true }; // `spread` is never empty
-    const plannedUs = planned.reduce((sum, { process, afterUs }) => sum + (shared || process === 0 ? afterUs : 0), 0);
-    const leftUs = Math.max(0, chaosEndUs(context.settings) - WORKLOAD_START_US - plannedUs);
-    for (let left = Math.ceil(leftUs / RESERVE.gapUs) + RESERVE.count; left > 0; left--)
-      planned.push({ process: 0, afterUs: RESERVE.gapUs, ...shared, ...draw(random, planned.length + 1) });
-    return planned;
+    return withReserve(planned, context, (id) => draw(random, id));
   };
+}
+
+/** Appends operations until well after the chaos phase. */
+export function withReserve(
+  usual: readonly PlannedOperation[],
+  { settings }: ScenarioContext,
+  draw: (id: number) => Step,
+): PlannedOperation[] {
+  const planned = [...usual];
+  const shared = planned[0]?.isShared === true && { isShared: true };
+  const plannedUs = planned.reduce((sum, { process, afterUs }) => sum + (shared || process === 0 ? afterUs : 0), 0);
+  const leftUs = Math.max(0, chaosEndUs(settings) - WORKLOAD_START_US - plannedUs);
+  for (let left = Math.ceil(leftUs / RESERVE.gapUs) + RESERVE.count; left > 0; left--)
+    planned.push({ process: 0, afterUs: RESERVE.gapUs, ...shared, ...draw(planned.length + 1) });
+  return planned;
 }

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { learnTiming, run } from "../run/execute.ts";
 import { resolveInput } from "../run/resolve.ts";
 import { rpc } from "../systems/kit/rpc.ts";
-import { counter, election, lock, set, workload } from "./index.ts";
+import { counter, election, keyValue, lock, set, workload } from "./index.ts";
 
 const api = rpc(7000, ["add", "get"]);
 const model = { initial: () => ({ n: 0 }), add: (state, k) => (state.n += k), get: (state) => state.n };
@@ -70,6 +70,20 @@ test("a small run of a workload that only observes keeps the reads that its floo
   const inputs = await inputsOf(observed, 8);
   expect(inputs.every(({ runSize }) => runSize < 100)).toBe(true);
   expect(sum(inputs) / 8 / 3).toBeGreaterThan(5);
+});
+
+test("a small run of a cache reaches its floor after an outage of the whole chaos phase", async () => {
+  const store = rpc(7000, ["read", "write"]);
+  const server = (host) => {
+    const values = new Map();
+    store.serve(host, { read: (key) => values.get(key), write: (key, value) => void values.set(key, value) });
+  };
+  const participant = (host) => store.client(host, "n1");
+  const cache = keyValue({ edition: "0.9", guarantee: "eventual", server, participant });
+  const plan = { format: 1, faults: [{ kind: "loss", perMillion: 1_000_000, atUs: 0, forUs: 40_000_000 }] };
+  const input = { seed: "1", plan, settings: { runSize: 5, chaosUs: 30_000_000 } };
+  expect((await run(cache, input)).verdict).toBe("held");
+  expect((await run(cache, { ...input, settings: { ...input.settings, hasFixes09: false } })).verdict).toBe("unknown");
 });
 
 test("calls sets the size of every run", async () => {

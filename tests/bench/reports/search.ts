@@ -38,7 +38,8 @@ const SEEDS = 5_000;
 export async function search(report: Report, options: SearchOptions): Promise<Search> {
   const { main, folder, base, budgetSeconds, runsMax } = options;
   const flags = ["--workers", "1", "--no-shrink", "--seeds", `${SEEDS}`, "--base", base, "--out", "out", "--quiet"];
-  const child = spawn(process.execPath, [main, "campaign", SCENARIO, ...flags], {
+  // The budget is processor time, so a busy machine must not end a run.
+  const child = spawn(process.execPath, [main, "campaign", SCENARIO, ...flags, "--run-timeout", "10m"], {
     cwd: folder,
     env: { ...plainEnv(), SEEDBED_POSTGRES_BIN: process.env["SEEDBED_POSTGRES_BIN"] ?? "" },
     stdio: ["ignore", "ignore", "pipe"],
