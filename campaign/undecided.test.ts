@@ -13,7 +13,7 @@ async function followed(scenario, settings) {
 
 test("a violation that a long history hides is proved with fewer calls, and replays", async () => {
   const scenario = totals({ wrongFromUs: 8_000_000, lostEach: 8, limits: { checkerStepsMax: 300_000 } });
-  const { first, last } = await followed(scenario, { runSize: 100 });
+  const { first, last } = await followed(scenario, { runSize: 100, chaosUs: 12_000_000 });
   expect(first.result.verdict).toBe("unknown");
   expect(first.verdicts[0].verdict.unexplained.call.output).toBe(-1);
   expect(last.result).toMatchObject({ verdict: "failed", seed: "1" });
