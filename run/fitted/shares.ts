@@ -25,7 +25,7 @@ export const PER_MILLION_IN_PERCENT = 10_000;
 /** A smaller size is drawn only if it costs at most this much of a full run. */
 const SMALL_COST_MAX = 0.5;
 /** Fewer than one seed in a hundred may draw a bulk, so a usual campaign would have none without this run. */
-const BULK_RUN = 45;
+const BULK_RUN = 30;
 /** How finely the chances of sizes are divided. */
 const SIZE_SLOTS = 200;
 
