@@ -130,14 +130,16 @@ test("a pipe gets no colour and no redrawn line; NO_COLOR wins over FORCE_COLOR"
 test.runIf(process.versions.node.startsWith("20.")).each([
   [99, "--no-shrink", false],
   [100, "--no-shrink", true],
-  [199, "--bail", false],
-  [200, "--bail", true],
+  [200, "--bail", false],
+  // By the counted clock, these take just over two minutes.
+  [2_410, "--bail", true],
 ])("with %i runs and %s, a runner is tuned for a long life: %s", async (seeds, flag, isLongLived) => {
   const file = path.join(temporaryFolder(), "flags");
   const scenarios = path.join(import.meta.dirname, "flags.scenarios.ts");
   const words = ["campaign", scenarios, "--seeds", `1..${seeds}`, "--workers", "1", flag];
-  const { stdout } = await seedbed(words, { env: { FLAGS_FILE: file } });
-  expect(stdout).toContain(`held: ${seeds} runs`);
+  const clock = new URL("counted-clock.mjs", import.meta.url);
+  const { stdout } = await seedbed(words, { env: { FLAGS_FILE: file, NODE_OPTIONS: `--import=${clock}` } });
+  expect(stdout).toContain(`held: ${seeds.toLocaleString("en-US")} runs`);
   const runners = fs.readFileSync(file, "utf8").match(/.*inlined.*/g);
   const areTuned = runners.map((flags) => flags.includes(tierFlags(process.versions.node, true).join(" ")));
   expect([areTuned[0], areTuned.includes(true)]).toEqual([isLongLived && flag !== "--bail", isLongLived]);
