@@ -1,3 +1,4 @@
+/** What a scenario's profile adds to the settings and the plan that resolve.ts draws. */
 import type { GenerateOptions } from "../../nemesis/index.ts";
 import { Random } from "../../sim/random.ts";
 import type { RunInput } from "../result.ts";

@@ -33,6 +33,7 @@ function drawDelayUs(kernel: Kernel, rule: Rule, { flow, ordinal }: Packet): num
   return drawLatencyUs(kernel, rule.delay, flow.consumer, ordinal, DELAY);
 }
 
+/** Types are those of message triggers. */
 function hasType({ sender, payload, snapshot }: Packet, type: string | undefined): boolean {
   if (type === undefined) return true;
   if (sender === null) return type === "stream" && (payload as Segment).kind === "data";

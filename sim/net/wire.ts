@@ -366,8 +366,6 @@ export class Wire {
   }
 }
 
-/** Types are those of message triggers. */
-
 function transmitUs(sizeBytes: number, bytesPerSecond: number): number {
   return Math.ceil((sizeBytes * 1_000_000) / bytesPerSecond);
 }
