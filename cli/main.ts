@@ -12,6 +12,8 @@ import { jsonErrorPrinter } from "./json-error.ts";
 
 const words = process.argv.slice(2);
 const printJsonError = jsonErrorPrinter(words);
+/** While a scenario file is loading, `process.exit` is replaced by a function that throws. */
+const exit = process.exit.bind(process);
 let isOutputLost = false;
 
 function printError(text: string): void {
@@ -49,7 +51,7 @@ function watchOutput(): void {
 function watchSignals(): void {
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     process.on(signal, () => {
-      if (process.listenerCount(signal) === 1) process.exit(EXIT.interrupted);
+      if (process.listenerCount(signal) === 1) exit(EXIT.interrupted);
     });
   }
 }
@@ -78,7 +80,7 @@ function watchStrays(): void {
         `${message}${place}: thrown outside of any run. A scenario file must not start anything at its top level.`,
       );
     }
-    process.exit();
+    exit();
   };
   process.on("uncaughtException", onStray).on("unhandledRejection", onStray);
 }
