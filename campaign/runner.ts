@@ -93,14 +93,15 @@ async function runJob(job: Job): Promise<void> {
     const cpu = process.cpuUsage();
     const { id: _id, scenario: _ref, input, ...options } = job;
     const first = await execute(scenario, input, options);
-    if (job.isCheckedBriefly && first.verdicts.some(({ verdict }) => verdict.kind === "unknown"))
-      return send({ type: "postponed", id: job.id });
+    const needsFullCheck = job.isCheckedBriefly === true && hasUndecidedCheck(scenario, first);
+    // A failure is reported at once. That includes a hang, after which this process must be replaced.
+    if (needsFullCheck && first.result.verdict !== "failed") return send({ type: "postponed", id: job.id });
     const executeNear: Parameters<typeof followUp>[2] = (near, own) => {
       // Each has a time limit of its own.
       startClock();
       return execute(scenario, near, { ...options, isCheckedBriefly: false, ...own });
     };
-    let outcome = first;
+    let outcome = needsFullCheck ? await executeNear(input, {}) : first;
     if (input.workload === undefined || job.isDrawn)
       for (const follow of [followErrors, followUp]) outcome = await follow(scenario, outcome, executeNear);
     isSpoiled ||= hasHung(outcome.result);
@@ -137,6 +138,12 @@ async function runJob(job: Job): Promise<void> {
     const { name, message, stack } = error instanceof Error ? error : new Error(String(error));
     send({ type: "error", id: job.id, name, message, stack: stack ?? "" });
   }
+}
+
+/** More steps cannot decide any other verdict, such as that of a run which reached its limit of events. */
+function hasUndecidedCheck({ checks }: Scenario, { verdicts }: RunOutcome): boolean {
+  const undecided = verdicts.filter(({ verdict }) => verdict.kind === "unknown" && !verdict.isThin);
+  return undecided.some(({ name }) => checks.some((check) => check.name === name));
 }
 
 async function scenarioOf(job: Job): Promise<Scenario> {
