@@ -82,9 +82,12 @@ export async function shrink(
     const isLate = smallest.details.result.virtualUs > chaosEndUs(smallest.input.settings);
     const isWhole: boolean = isLikely || (isBrief && isLate);
     const wholes = isWhole ? await candidates.runWhole(inputs) : [];
-    const mayFail = isWhole ? wholes.map((result) => result && true) : await candidates.mayFail(inputs, smallest);
+    const mayFail: readonly (boolean | undefined)[] = isWhole
+      ? wholes.map((result) => result && true)
+      : await candidates.mayFail(inputs, smallest);
     for (const [i, attempt] of ahead.entries()) {
-      const found = mayFail[i] === true ? await candidates.confirm(attempt.input, smallest, wholes[i]) : null;
+      const found: Failing | null | undefined =
+        mayFail[i] === true ? await candidates.confirm(attempt.input, smallest, wholes[i]) : null;
       if (mayFail[i] === undefined || found === undefined) return conclude(false);
       attempts++;
       isLikely = found !== null;
