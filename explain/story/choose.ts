@@ -80,9 +80,7 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
   const rare = relevant
     .filter((line) => changed.has(line))
     .sort((x, y) => shapes.get(x.shape)!.length - shapes.get(y.shape)!.length);
-  const losses = relevant
-    .filter(({ loses }) => loses)
-    .sort((x, y) => Number(answerers.has(y.host)) - Number(answerers.has(x.host)));
+  const losses = relevant.filter(({ loses }) => loses);
   const troubles = relevant.filter(({ isTrouble }) => isTrouble);
   const others = relevant.filter(({ sort, isTrouble }) => sort !== "connection" || isTrouble);
 
@@ -100,6 +98,8 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
   const isEffect = (line: Line): boolean =>
     causesOf(line).some((cause) => chosen.has(cause) && cause.host !== line.host);
   const nearby = (): Line[] => nearestFirst(others, chosen);
+  const met = new Set(named.flatMap(({ sentence }) => sentence?.about.filter((name) => !changes.has(name)) ?? []));
+  const ofMet = lines.filter((line) => !isNamed(line) && line.sentence?.about.some((name) => met.has(name))).reverse();
   if (run.isAnalysed) return [[{ max: 3, lines: nearby }], [{ max: Infinity, lines: () => named }]];
   return [
     [{ max: Infinity, lines: () => run.focus.calls.flatMap((call) => linesOfCall(call, run)) }],
@@ -119,7 +119,10 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
       { max: 3, lines: () => nearestFirst(troubles, chosen) },
       { max: Infinity, lines: () => [...chosen].flatMap(causesOf) },
     ],
-    [{ max: Infinity, lines: nearby }],
+    [
+      { max: 1, lines: () => ofMet },
+      { max: Infinity, lines: nearby },
+    ],
     [{ max: Infinity, lines: () => lines.filter(isNamed).reverse() }],
   ];
 }
