@@ -288,8 +288,16 @@ test("the starter's scenario is a test of vitest, which fails with a small failu
   const [, file] = /replay: npx seedbed replay (\S+)/.exec(said)!;
   expect(said).toContain("register.test.ts:4:1");
   await root.expect(`seedbed replay ${path.join("tested", file!)}`, 1);
-  // An explanation has up to 15 lines, by the seed; the rest is always the same.
-  expect(said.split("\n").length).toBeLessThanOrEqual(29 + 15);
+  // However many steps an explanation has, it shares 13 lines with the other kinds, and keeps its violation.
+  const lines = said.split("\n");
+  const explanation = /^linearizable fails.*?(?=\n\n)/ms.exec(said)![0].split("\n");
+  const failure = [...explanation, ...lines.filter((line) => line.startsWith("other kinds: "))];
+  expect(failure.length).toBeLessThanOrEqual(13);
+  expect(explanation.join("\n")).toContain("<- violation");
+  // Vitest puts a heading above a warning, and an empty line below it. The rest is always the same.
+  const warnings = lines.filter((line) => line.startsWith("untested: "));
+  expect(warnings.length).toBeLessThanOrEqual(1);
+  expect(lines.length - failure.length - 3 * warnings.length).toBeLessThanOrEqual(30);
 }, 600_000);
 
 test("the stories hold, and every command is truthful about the one that fails", async () => {
