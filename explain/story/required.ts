@@ -35,6 +35,16 @@ export type Basis = {
   readonly isEnough: boolean;
 };
 
+type Draft = Pick<Basis, "focus" | "isEnough"> & {
+  readonly all: readonly Line[];
+  readonly before: readonly Line[];
+  /** Each with its mark or with "". */
+  readonly required: Map<Line, string>;
+  /** The line of a violation that is known only by its time. */
+  readonly timed: Line | undefined;
+  readonly isNarrated: boolean;
+};
+
 export const FIRST_WRONG = "first wrong step";
 
 /** A first wrong step may have no effect before a second one. */
@@ -68,9 +78,7 @@ export function requiredIn(
   const focus = { ...stated, values: [...new Set([...stated.values, ...objects])] };
 
   const required = new Map<Line, string>();
-  const add = (lines: readonly (Line | undefined)[], mark = ""): void => {
-    for (const line of lines) if (line) required.set(line, [required.get(line), mark].filter(Boolean).join(", "));
-  };
+  const add = adderTo(required);
   if (last !== undefined)
     add([rejected ?? violationLine(trace, end!, evidence.sentence !== undefined, focus)], "violation");
   // An overlap becomes a violation only after its tolerance, so the step is the one with which it began.
@@ -109,6 +117,21 @@ export function requiredIn(
   for (const { line, mark } of findings || (isNarrated && !hasLoss) ? [] : fileLinesOf(recording, strikes, focus))
     add([files.find(({ at }) => Math.ceil(at) === Math.ceil(line.at)) ?? line], mark);
 
+  return withDeciding({ all, before, required, focus, timed, isNarrated, isEnough: flaws.length > 0 }, failure, causal);
+}
+
+function adderTo(required: Map<Line, string>): (lines: readonly (Line | undefined)[], mark?: string) => void {
+  return (lines, mark = "") => {
+    for (const line of lines) if (line) required.set(line, [required.get(line), mark].filter(Boolean).join(", "));
+  };
+}
+
+/** Adds the steps that follow from the violation by rule. */
+function withDeciding(draft: Draft, failure: Failure, causal: CausalTrace): Basis {
+  const { all, before, required, focus, timed, isNarrated, isEnough } = draft;
+  const { recording, evidence, end, findings } = failure;
+  const { trace } = causal;
+  const add = adderTo(required);
   // Sentences take the place of all messages but these.
   const traffic = isNarrated ? [...before, ...messageLines(recording, focus)] : before;
   const violating = end ?? trace.findIndex(({ event }) => event === timed?.event);
@@ -116,7 +139,7 @@ export function requiredIn(
   const wrong = focus.calls.find(({ to }) => to === end);
   const replies = wrong && repliesTo(wrong, traffic);
   // Wrong sentences and the findings of a service have their own account of the values and the files.
-  const isAnalysed = flaws.length > 0 || findings !== undefined;
+  const isAnalysed = isEnough || findings !== undefined;
   const trails = isAnalysed ? [] : trailsOf(before, focus, causal);
   add(trails.flatMap(({ steps }) => steps));
   const known = [...new Set([...before, ...required.keys()])];
@@ -146,7 +169,7 @@ export function requiredIn(
   const kept = new Set(required.keys());
   add(replies?.late ?? [], "arrives after the call returned");
   const endings = trails.flatMap(({ ending }) => ending ?? []);
-  return { lines, required: kept, marks: required, endings, focus, isEnough: flaws.length > 0 };
+  return { lines, required: kept, marks: required, endings, focus, isEnough };
 }
 
 /** The lines up to the violation, without those that a fault or a finding says already. */
