@@ -36,7 +36,6 @@ export function storedLines({ journal = [], fileChanges = [] }: Recording, value
       ...appended,
       words: () => appended.words() + fate,
       data: appended.data + fate,
-      doneAt: fate === "" ? journal[next]!.at : Infinity,
       isTrouble: fate !== "",
       origin,
     };

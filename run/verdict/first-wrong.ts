@@ -60,7 +60,7 @@ export function firstWrong(
   }
 }
 
-export function endOfProof(history: readonly HistoryEvent[], evidence: Evidence): FirstWrong | null {
+function endOfProof(history: readonly HistoryEvent[], evidence: Evidence): FirstWrong | null {
   const last = history.findLast((event) => endsAnyOf(evidence, event));
   return last === undefined ? null : { entry: last.index, evidence };
 }

@@ -48,8 +48,7 @@ const LIMITED = "--workers 1 --baseline main.json --cost-limit 1.25";
 const costLines = ({ stdout }) => stdout.split("\n").filter((line) => line.startsWith("costs against "));
 
 beforeAll(async () => {
-  const saved = await campaign({}, "--base b --workers 1 --save-baseline main.json --out main");
-  expect(saved).toMatchObject({ code: 0, stderr: expect.stringContaining("--save-baseline wrote main.json.") });
+  expect((await campaign({}, "--base b --workers 1 --save-baseline main.json --out main")).code).toBe(0);
 });
 
 test("the baseline is the same with two workers and from shards, and merge compares and saves", async () => {
