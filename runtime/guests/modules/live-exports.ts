@@ -24,7 +24,12 @@ function watch(exports: Internal, name: string): (() => void)[] | undefined {
   if (found?.set !== undefined) return listenersOf.get(found.set);
   if (!found?.writable || !found.configurable || typeof found.value === "function") return undefined;
   const listeners: (() => void)[] = [];
-  const set = (value: unknown): void => {
+  const set = function (this: object, value: unknown): void {
+    // An object that inherits from the exports gets its own property, as it would without this setter.
+    if (Object.prototype.isPrototypeOf.call(exports, this)) {
+      Object.defineProperty(this, name, { value, writable: true, enumerable: true, configurable: true });
+      return;
+    }
     found.value = value;
     for (const listener of listeners) listener();
   };
