@@ -38,6 +38,13 @@ export type Invalid = {
 export type Evidence = {
   /** What was violated, in a few words: "linearizability", "lost update". */
   readonly property: string;
+  /**
+   * "safety": something wrong happened. "liveness": something never did. A run fills it in: "liveness" for a deadline,
+   * and for a monitor's verdict that names no moment; otherwise "safety".
+   */
+  readonly sort?: "safety" | "liveness";
+  /** The index of the history's entry that shows the violation. By default, the first with which the check fails. */
+  readonly entry?: number;
   /** The explanation in at most ten lines. Failure signatures derive from the first, so keep its wording stable. */
   readonly lines: readonly string[];
   /** The line from which a check's signature derives instead, so that the first of `lines` can be more specific. */
@@ -108,6 +115,11 @@ export function withComparison(given: Evidence, { about, differences, kinds }: C
   if (about.length === 0) return evidence;
   const [first = evidence.property, ...rest] = evidence.lines;
   return { ...evidence, lines: [first, ...differences.map(({ text }) => text), ...rest], about, differences };
+}
+
+/** Gives an invalid verdict these fields, unless it has them. */
+export function withDefaults(verdict: Verdict, defaults: Partial<Evidence>): Verdict {
+  return verdict.kind === "invalid" ? { ...verdict, evidence: { ...defaults, ...verdict.evidence } } : verdict;
 }
 
 /** The lines of the evidence other than those of its differences. */

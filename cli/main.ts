@@ -8,11 +8,22 @@ import { fileURLToPath } from "node:url";
 import { EXIT, UsageError } from "../runtime/errors.ts";
 import { maskArguments, printable } from "../runtime/printable.ts";
 import { printVersion } from "../runtime/commit.ts";
+import { jsonErrorPrinter } from "./json-error.ts";
 
+const words = process.argv.slice(2);
+const printJsonError = jsonErrorPrinter(words);
+/** While a scenario file is loading, `process.exit` is replaced by a function that throws. */
+const exit = process.exit.bind(process);
 let isOutputLost = false;
 
 function printError(text: string): void {
   process.stderr.write(printable(maskArguments(text, process.argv)));
+}
+
+function tellUsageError(message: string): void {
+  printError(`seedbed: ${message}\n`);
+  printJsonError(message);
+  process.exitCode = EXIT.usage;
 }
 
 /**
@@ -40,7 +51,7 @@ function watchOutput(): void {
 function watchSignals(): void {
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     process.on(signal, () => {
-      if (process.listenerCount(signal) === 1) process.exit(EXIT.interrupted);
+      if (process.listenerCount(signal) === 1) exit(EXIT.interrupted);
     });
   }
 }
@@ -65,12 +76,11 @@ function watchStrays(): void {
     else {
       const message = error instanceof Error ? error.message : String(error);
       const place = frames[0] === undefined ? "" : ` (${frames[0].trim()})`;
-      printError(
-        `seedbed: ${message}${place}: thrown outside of any run. A scenario file must not start anything at its top level.\n`,
+      tellUsageError(
+        `${message}${place}: thrown outside of any run. A scenario file must not start anything at its top level.`,
       );
-      process.exitCode = EXIT.usage;
     }
-    process.exit();
+    exit();
   };
   process.on("uncaughtException", onStray).on("unhandledRejection", onStray);
 }
@@ -88,14 +98,14 @@ function syntaxErrorOf(error: unknown): string | null {
 function tell(thrown: unknown): void {
   const syntax = syntaxErrorOf(thrown);
   const error = syntax === null ? thrown : new UsageError(`syntax error in ${syntax}`);
-  if (error instanceof UsageError) {
-    printError(`seedbed: ${error.message}\n`);
-    process.exitCode = EXIT.usage;
+  const isStartError = error instanceof Error && error.name === "StartError";
+  if (error instanceof UsageError || (isStartError && (error as NodeJS.ErrnoException).code === "options")) {
+    tellUsageError((error as Error).message);
     return;
   }
-  if (error instanceof Error && error.name === "StartError") {
+  if (isStartError) {
     printError(`seedbed: ${error.message}\n`);
-    process.exitCode = (error as NodeJS.ErrnoException).code === "options" ? EXIT.usage : EXIT.cannotStart;
+    process.exitCode = EXIT.cannotStart;
     return;
   }
   process.exitCode = EXIT.internal;
@@ -116,7 +126,6 @@ function tell(thrown: unknown): void {
   );
 }
 
-const words = process.argv.slice(2);
 /** The production host handles a server's signals and uncaught errors. */
 const isServing = words.find((word) => !word.startsWith("-")) === "serve";
 watchOutput();

@@ -1,6 +1,6 @@
 /** Explains a failing run: reruns it under other schedules in worker processes, and records it and its contrasts here. */
 import { explain, type Explanation } from "./reruns/explain.ts";
-import { kindsIn, type Recording, record } from "./reruns/recording.ts";
+import { kindsIn, type Recording, record, SITE_EVENTS_MAX } from "./reruns/recording.ts";
 import { inputWithout, type Suspect, suspectsOf } from "./reruns/without.ts";
 import { failingIn as failingLike } from "../campaign/shrink/candidates.ts";
 import type { ControlFinding } from "../campaign/failures/control-findings.ts";
@@ -47,8 +47,6 @@ export type AskOptions = {
   readonly onTraced?: (outcome: RunOutcome, without?: Suspect) => void;
 };
 
-/** Message contents make a run several times slower, so longer runs are explained without them, and have source lines only for their end. */
-const CONTENTS_EVENTS_MAX = 20_000;
 const CONTRASTS_MAX = 6;
 /** No further run without a fault begins once they have had this many events. */
 const CONTRAST_EVENTS_MAX = 80_000;
@@ -89,11 +87,7 @@ export async function explainIn(
       new Set(sitesFrom === undefined ? [] : storing),
     );
   onProgress?.(`explaining: recording the state changes in ${counted(events, "event")}`);
-  const recording = await recorded(
-    input,
-    { isTracingContents: events <= CONTENTS_EVENTS_MAX },
-    events - CONTENTS_EVENTS_MAX,
-  );
+  const recording = await recorded(input, { isTracingContents: true }, events - SITE_EVENTS_MAX);
   const failing = failingIn(recording.outcome);
   if (failing === null) throw new Error(`${scenario.name} did not fail when it was run again: it is not deterministic`);
   onTraced?.(recording.outcome);

@@ -216,7 +216,7 @@ function verdictOf(
     // If the run went on, no later fault or step can be the cause.
     const atUs = (finding === undefined ? first.timeUs : designRule ? finding.timeUs : undefined) ?? timeUs;
     const added = { ...(atUs < timeUs && { timeUs: atUs }), ...(designRule && { designRule }) };
-    return { ...verdict, evidence: { ...verdict.evidence, ...added } };
+    return { ...verdict, evidence: { ...verdict.evidence, ...added, ...(finding && { sort: "safety" }) } };
   }
   const [departure] = monitor.violations;
   if (departure?.designRule !== undefined)

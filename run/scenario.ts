@@ -177,7 +177,10 @@ export type Watch = {
   readonly sometimes?: (run: RunEnd) => { readonly [name: string]: boolean };
   /** Returns internal data for checks that the history alone cannot decide. Called once, at the end. */
   readonly witness?: () => unknown;
-  /** Maps observations to abstract states, for guided search (docs/simulation/nemesis.md). */
+  /**
+   * For `--strategy coverage` and `--until`: maps each kind of observation to traits of its node, such as its role.
+   * Strings and Booleans count by value, and a number only as the highest among the nodes or not.
+   */
   readonly states?: StateReaders;
   /** Set by `application` in a run of episodes, which ends with its workload. Called once, at the end. */
   readonly episodes?: () => EpisodeReport;

@@ -66,6 +66,7 @@ function save(own: BaselineFile, file: string, onNotice: Context["onNotice"]): v
     source.failureKinds.filter((each) => each.scenario === name),
   );
   withStoreError(file, () => writeWhole(file, formatBaselineFile({ ...own, failureKinds, scenarios })));
+  onNotice(`--save-baseline wrote ${file}.`);
   const kept = [...sources.keys()].filter((name) => sources.get(name) !== own);
   if (kept.length > 0) onNotice(`${file} keeps its earlier costs of ${kept.join(", ")}.`);
 }

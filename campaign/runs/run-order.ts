@@ -12,7 +12,7 @@ export type OrderParts = {
   readonly search: Pick<CorpusSearch, "rounds" | "mayWait" | "roundRuns">;
   readonly timeLimit: TimeLimit;
   readonly isStopped: () => boolean;
-  /** So many runs wait to be executed again that the plan must pause. */
+  /** Whether new runs must pause, because too many finished ones are waiting for their second execution. */
   readonly isBacklogged: () => boolean;
   /** The scenarios that need another seed. None while any result is outstanding. */
   readonly withoutFault: () => readonly string[];

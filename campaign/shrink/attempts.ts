@@ -29,11 +29,8 @@ export type Then = (failing: Failing) => Attempt | null;
 /** Makes one part of a failing run smaller. */
 export type Pass = (failing: Failing, then: Then) => Attempt | null;
 
-/**
- * How many other schedules are worth a try for a step from one input to a smaller one. `needed`: how many the last step
- * of the pass took that succeeded; null before there is one.
- */
-export type Patience = (input: WholeInput, from: WholeInput, needed: number | null) => number;
+/** How many other schedules are worth a try for a step from one input to a smaller one. */
+type Patience = (input: WholeInput, from: WholeInput) => number;
 
 const NEIGHBOURS = 3;
 const NEIGHBOURS_MAX = 200;
@@ -47,7 +44,7 @@ const inProportion: Patience = (input, from) => {
   return Math.max(NEIGHBOURS, Math.round(Math.min(NEIGHBOURS_MAX, partsOf(from)) * share ** 3));
 };
 
-export function partsOf({ plan, workload }: WholeInput): number {
+function partsOf({ plan, workload }: WholeInput): number {
   return plan.faults.length + workload.length;
 }
 
@@ -68,21 +65,21 @@ export function stubbornly(pass: Pass, patience: Patience = inProportion): Pass 
       rest = then(left);
       return rest;
     });
-    const insist = (attempt: Attempt | null, now: Failing, needed: number | null): Attempt | null => {
+    const insist = (attempt: Attempt | null, now: Failing): Attempt | null => {
       if (attempt === null || attempt === rest) return attempt;
-      const count = patience(attempt.input, now.input, needed);
+      const count = patience(attempt.input, now.input);
       const tryOne = (neighbour: number): Attempt => ({
         part: attempt.part,
         isRetry: neighbour > 0,
         input: neighbour === 0 ? attempt.input : neighbourOf(attempt.input, neighbour, now),
         next: (found) => {
-          if (found !== null) return insist(attempt.next(found), found, neighbour);
-          return neighbour >= count ? insist(attempt.next(null), now, needed) : tryOne(neighbour + 1);
+          if (found !== null) return insist(attempt.next(found), found);
+          return neighbour >= count ? insist(attempt.next(null), now) : tryOne(neighbour + 1);
         },
       });
       return tryOne(0);
     };
-    return insist(first, failing, null);
+    return insist(first, failing);
   };
 }
 

@@ -90,9 +90,14 @@ export class Candidates {
     return results.map((result) => result && (failingIn(result, this.#kept) !== null || isLike(result)));
   }
 
+  /** The results for `confirm`; undefined where the search was ended before. */
+  runWhole(inputs: readonly WholeInput[]): Promise<readonly (PoolResult | undefined)[]> {
+    return this.#runBriefly(this.#as, inputs);
+  }
+
   /** The whole run of one that may fail; null when it does not fail in the same way, undefined when the search ended. */
-  async confirm(input: WholeInput, smallest: Failing): Promise<Failing | null | undefined> {
-    const [result] = await this.#runBriefly(this.#as, [input]);
+  async confirm(input: WholeInput, smallest: Failing, whole?: PoolResult): Promise<Failing | null | undefined> {
+    const result = whole ?? (await this.runWhole([input]))[0];
     const likely = result && failingIn(suspected(result, smallest), this.#kept);
     const found = likely && (failingIn(result, this.#kept) ?? { ...likely, isUnproved: true as const });
     if (!found || found.details.result.virtualUs <= smallest.details.result.virtualUs * TIMES_MAX) return found;

@@ -4,25 +4,17 @@
  * 1. Everything after the failure, all but the moments before it, and whole rounds and layers of a storm.
  * 2. Timing noise, where the failure allows. Otherwise removing an operation would change every later latency.
  * 3. Faults, duration, operations, clients and nodes, in ever smaller groups. Remaining operations keep their times.
- * 4. The same under other schedules, because a removal can hide a failure merely by shifting its timing.
- * 5. The system's size limits, such as a log's length, so that fewer operations reach them.
- * 6. Single operations and pairs, the durations and rates of the remaining faults, and single messages.
+ * 4. The system's size limits, such as a log's length, so that fewer operations reach them.
+ * 5. Single faults and operations, also under other schedules, because a removal can hide a failure by shifting it.
+ * 6. Pairs of operations, the durations and rates of the remaining faults, and single messages.
+ *
+ * Each round takes faults before operations, because a needless fault misleads a reader more.
  */
 import type { Fault } from "../../nemesis/index.ts";
 import type { WholeInput } from "../../run/resolve.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { SettingValue } from "../../run/settings.ts";
-import {
-  inTurn,
-  type Pass,
-  type Patience,
-  partsOf,
-  removing,
-  replacing,
-  trying,
-  stubbornly,
-  untilNothingChanges,
-} from "./attempts.ts";
+import { inTurn, type Pass, removing, replacing, trying, stubbornly, untilNothingChanges } from "./attempts.ts";
 import { bluntFault } from "./blunt.ts";
 import { ownEpisodes } from "./episodes.ts";
 import { asFirstStep, byEvidence, noFaults, ownKey } from "./evidence.ts";
@@ -160,28 +152,11 @@ const FEW = 4;
 const PIECES_MAX = 64;
 const COARSE_PIECES_MAX = 8;
 
-/** Schedules for the single steps of a run that is nearly small, all steps together: each takes milliseconds by then. */
-const SCHEDULES_OF_SINGLES = 800;
 const MANY = 24;
-
-/**
- * Schedules for a step that takes half of everything away. Of few parts half can hardly go, and where one step was
- * easy, a hard one is not worth as many.
- */
-const MOST = 200;
-const halving: Patience = (_input, from, needed) =>
-  Math.min(MOST, needed === null ? 2 * partsOf(from) : 12 + 4 * needed);
-
-const thorough: Patience = (_, from) =>
-  isSmall(from) ? MANY : Math.min(MOST, Math.max(MANY, Math.floor(SCHEDULES_OF_SINGLES / partsOf(from))));
+const VERY_MANY = 200;
 
 function isSmall({ plan, workload }: WholeInput): boolean {
   return plan.faults.length <= 1 && workload.length <= FEW;
-}
-
-/** Of fewer faults and operations hardly one can go; of more, no single one is worth many runs. */
-function isNearlySmall(input: WholeInput): boolean {
-  return (partsOf(input) >= FEW || !isSmall(input)) && partsOf(input) <= PIECES_MAX;
 }
 
 function where(isWorthIt: (input: WholeInput) => boolean, pass: Pass): Pass {
@@ -195,10 +170,15 @@ const schedules = removing(
   ({ input }, from, to) => ({ ...input, reseeds: input.reseeds.toSpliced(from, to - from) }),
 );
 
-/** An attempt with guests takes up to seconds, so a budget may end long before the passes do. These take most away. */
+/** If an attempt takes seconds, a budget may end long before the passes do. These take most away. */
 const halves = untilNothingChanges(
-  inTurn([where(({ workload }) => workload.length > FEW, fewerOperations(2)), fewerFaults(4)]),
+  inTurn([fewerFaults(4), where(({ workload }) => workload.length > FEW, fewerOperations(2))]),
 );
+
+/** With more events, as after a long deadline, a run of hosts is as slow as one of guests. */
+const SLOW_EVENTS = 10_000;
+const halvesIfSlow: Pass = (failing, then) =>
+  failing.details.result.events > SLOW_EVENTS ? halves(failing, then) : then(failing);
 
 /** With fewer events, attempts are so cheap that their order hardly matters. */
 const QUICK_EVENTS = 2000;
@@ -210,7 +190,8 @@ export function everyPass(scenario: Scenario): Pass {
   const shorter = inTurn([...endings.map((pass) => where(isLong, pass)), calmerStorm]);
   const ofGuests = inTurn([asFirstStep(inTurn([where(isLong, untilFailure), byEvidence])), shorter, halves, ofFaults]);
   const thinner = where(isLong, inTurn([allPlain, fewerOperations(1)]));
-  const ofLong = inTurn([where(isLong, inTurn([untilFailure, noFaults])), shorter, thinner, ofFaults]);
+  const firstCuts = where(isLong, inTurn([untilFailure, noFaults]));
+  const ofLong = inTurn([firstCuts, shorter, thinner, halvesIfSlow, ofFaults]);
   return (failing, then) => {
     const { episodes, events, programs = {} } = failing.details.result;
     const ofHosts = events > QUICK_EVENTS ? ofLong : inTurn([calmerStorm, ofFaults]);
@@ -233,31 +214,19 @@ function passesOfFaults(scenario: Scenario): Pass {
     stubbornly(lately, () => FEW),
     inTurn([simplerFaults("triggers", anchoredFaults), chaos, ...coarse, plainSettings]),
     // Without any operation a run costs next to nothing, and many failures of a protocol need none.
-    where(({ workload }) => workload.length > MOST, stubbornly(fewerOperations(0))),
+    where(({ workload }) => workload.length > VERY_MANY, stubbornly(fewerOperations(0))),
     where(
       ({ workload }) => workload.length > PIECES_MAX,
       inTurn([stubbornly(localDraws), stubbornly(aroundFailure, () => 2 * MANY)]),
     ),
     where(isLarge, bluntFault(scenario)),
-    where(
-      isLarge,
-      stubbornly(localDraws, () => MOST),
-    ),
+    where(isLarge, stubbornly(localDraws)),
     untilNothingChanges(inTurn([chaos, ...coarse, plainSettings])),
     lowerLimits(least),
     inTurn(fine),
     stubbornly(sooner),
-    stubbornly(lately, halving),
-    // Not with the settings: each of them would begin the costly round again.
-    untilNothingChanges(inTurn(coarse.map((pass) => stubbornly(pass)))),
-    where(isLarge, bluntFault(scenario)),
-    inTurn([sooner, chaos, plainSettings]),
-    lowerLimits(least),
+    inTurn([chaos, plainSettings]),
     untilNothingChanges(inTurn([...fine.map((pass) => stubbornly(pass)), pairs])),
-    where(
-      isNearlySmall,
-      untilNothingChanges(inTurn([faults, fewerOperations()].map((pass) => stubbornly(pass, thorough)))),
-    ),
     simplerFaults("harm", milderFaults),
     schedules,
     singleMessages,

@@ -4,6 +4,7 @@
  * Attempts are a sequence (attempts.ts); runners look ahead in it, and what they find is taken in its order. So any
  * number of workers comes to the same result, and a budget only cuts the sequence short.
  */
+import { chaosEndUs } from "../../run/timeline.ts";
 import { hashJson, type InputSize, type ShrinkRecord } from "../failures/repro.ts";
 import type { Signature } from "../failures/signature.ts";
 import type { Attempt, Pass } from "./attempts.ts";
@@ -20,7 +21,7 @@ export type ShrinkLimits = {
   readonly untilMs?: number;
   /** The same for the attempts of the first step. Default: `untilMs`. */
   readonly firstUntilMs?: number;
-  /** Once the run is easy to read, no step is tried under other schedules. Those retries are most of all attempts. */
+  /** Once the run is easy to read, no step is tried under other schedules. Until then, the search ends if it is stuck. */
   readonly isBrief?: boolean;
   /** What is tried, in its order: `everyPass`, but for a comparison. */
   readonly pass: Pass;
@@ -34,6 +35,11 @@ export type Shrunk = { readonly smallest: Failing; readonly record: ShrinkRecord
 
 const READABLE = { operations: 10, faults: 3 };
 
+/** A search is stuck after this many attempts in a row without a gain, and one more for each fault that is left. */
+const STUCK_ATTEMPTS = 40;
+/** Fewer attempts suffice if they took this long. */
+const STUCK_SLOWLY = { attempts: 10, ms: 7500 };
+
 type IsSkipped = (attempt: Attempt) => boolean;
 
 /** Makes `failing` smaller as long as it fails with the signatures `kept`. */
@@ -45,7 +51,7 @@ export async function shrink(
   limits: ShrinkLimits,
 ): Promise<Shrunk> {
   const { attemptsMax = Infinity, untilMs = Infinity, firstUntilMs = untilMs, pass, onProgress } = limits;
-  const { nowMs = () => performance.now(), proofMs = 0 } = limits;
+  const { nowMs = () => performance.now(), proofMs = 0, isBrief = false } = limits;
   const refused = new Set<string>();
   const candidates = new Candidates(laboratory, as, failing, kept);
   const tried: Record<string, { attempts: number; smaller: number }> = {};
@@ -53,6 +59,7 @@ export async function shrink(
   // The last run that was proved to fail, and the smaller ones since.
   let sinceProof = [failing];
   let attempts = 0;
+  let lastGain = { attempts, atMs: nowMs() };
   // Successes come in series, so the attempt after one is run whole at once, instead of twice.
   let isLikely = true;
   const conclude = async (hasEnded: boolean): Promise<Shrunk> => {
@@ -62,7 +69,7 @@ export async function shrink(
     return { smallest: proved, record: { signatures: kept, attempts, isComplete, before, after, tried } };
   };
   const isSkipped: IsSkipped = ({ input, isRetry }) =>
-    (isRetry === true && limits.isBrief === true && isReadable(smallest)) || refused.has(hashJson(input));
+    (isRetry === true && isBrief && isReadable(smallest)) || refused.has(hashJson(input));
   const first = pass(withoutScript(failing), () => null);
   let next = skipped(first, isSkipped);
   const hasTime = ({ isFirstStep }: Attempt): boolean =>
@@ -71,9 +78,16 @@ export async function shrink(
     onProgress?.({ attempts, size: sizeOf(smallest.input) });
     const ahead = lookAhead(next, isLikely ? 1 : Math.min(laboratory.workers, attemptsMax - attempts), isSkipped);
     const inputs = ahead.map(({ input }) => input);
-    const mayFail: readonly (boolean | undefined)[] = isLikely ? [true] : await candidates.mayFail(inputs, smallest);
+    // If the failure comes after the chaos phase, a run that seeks only that failure is hardly shorter than a whole one.
+    const isLate = smallest.details.result.virtualUs > chaosEndUs(smallest.input.settings);
+    const isWhole: boolean = isLikely || (isBrief && isLate);
+    const wholes = isWhole ? await candidates.runWhole(inputs) : [];
+    const mayFail: readonly (boolean | undefined)[] = isWhole
+      ? wholes.map((result) => result && true)
+      : await candidates.mayFail(inputs, smallest);
     for (const [i, attempt] of ahead.entries()) {
-      const found = mayFail[i] === true ? await candidates.confirm(attempt.input, smallest) : null;
+      const found: Failing | null | undefined =
+        mayFail[i] === true ? await candidates.confirm(attempt.input, smallest, wholes[i]) : null;
       if (mayFail[i] === undefined || found === undefined) return conclude(false);
       attempts++;
       isLikely = found !== null;
@@ -83,10 +97,13 @@ export async function shrink(
       else if (attempt.isDetour !== true) {
         count.smaller++;
         smallest = found;
+        lastGain = { attempts, atMs: nowMs() };
         sinceProof = found.isUnproved ? [...sinceProof, found] : [found];
       }
       next = skipped(attempt.next(found && withoutScript(found)), isSkipped);
       if (found !== null) break;
+      const sinceGain = { attempts: attempts - lastGain.attempts, ms: nowMs() - lastGain.atMs };
+      if (isBrief && !next?.isFirstStep && isStuck(smallest, sinceGain)) return conclude(next === null);
     }
   }
   return conclude(next === null);
@@ -102,6 +119,13 @@ async function smallestProved(
     if (proved !== null) return { proved, isLast: back === 1 };
   }
   return { proved: runs[0]!, isLast: runs.length === 1 };
+}
+
+/** A readable run is never stuck: its remaining passes are short, and the last ones simplify its faults. */
+function isStuck(smallest: Failing, { attempts, ms }: { attempts: number; ms: number }): boolean {
+  if (isReadable(smallest)) return false;
+  const faults = smallest.input.plan.faults.length;
+  return attempts >= (ms < STUCK_SLOWLY.ms ? STUCK_ATTEMPTS + faults : Math.max(STUCK_SLOWLY.attempts, faults));
 }
 
 function isReadable({ input: { plan, workload } }: Failing): boolean {

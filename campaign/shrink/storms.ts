@@ -1,11 +1,9 @@
 /** A storm has dozens of faults, and its failure mostly needs one layer and one or two rounds. Other plans pass unchanged. */
 import type { Fault } from "../../nemesis/index.ts";
-import { inTurn, type Pass, removing, trying, stubbornly } from "./attempts.ts";
+import { inTurn, type Pass, removing, trying } from "./attempts.ts";
 import { type Failing, failedUs, withFaults } from "./failing.ts";
 import { anchored } from "./plans.ts";
 
-/** Removing a layer changes the whole schedule, but the other layers get as many tries under a new one. */
-const SCHEDULES = 2;
 /** How many of the last faults are tried alone. */
 const LAST_COUNTS = [1, 2, 4];
 
@@ -40,5 +38,5 @@ const lastRounds = trying("faults", (failing) => {
 
 export const calmerStorm: Pass = (failing, then) =>
   layersOf(failing).some((layer) => layer !== undefined)
-    ? inTurn([lastRounds, stubbornly(fewerLayers, () => SCHEDULES)])(failing, then)
+    ? inTurn([lastRounds, fewerLayers])(failing, then)
     : then(failing);

@@ -8,6 +8,7 @@ import { type EpisodesReport, episodesLeftOut, episodesPlanned } from "./episode
 import { FORMAT_VERSIONS } from "../store/formats.ts";
 import type { FailureKindReport } from "../failures/kinds.ts";
 import { gapsOf } from "./gaps.ts";
+import { withPlanAdvice } from "./never.ts";
 import { nameOf, type PlannedRun, type RunPlan } from "../runs/run-plan.ts";
 import { shownRun } from "../store/run-line.ts";
 import type { Task } from "../workers/executor.ts";
@@ -55,6 +56,7 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   const scenarios = aggregate
     .scenarios(notRun, (name) => episodesPlanned(plan, name))
     .map((each) => withAccount(withoutAdvice(each, plan), conclusion))
+    .map((each) => (conclusion.isPlanGiven ? withPlanAdvice(each) : each))
     .map((each) => ({ ...each, gaps: gapsOf(each, conclusion) }));
   const stopReason = conclusion.stopReason ?? (scenarios.some((each) => each.hasRepeatedError) ? "failures" : null);
   const totals = aggregate.totals(conclusion.wallMs, missing);

@@ -26,6 +26,7 @@ import type { Conclusion } from "./conclude.ts";
 type Account = ScenarioReport & {
   readonly tested: TestedReport;
   readonly scenario: Scenario;
+  readonly isPlanGiven: boolean;
   /** False if the scenario accepts this gap. */
   readonly minds: (kind: GapKind, subject?: string) => boolean;
 };
@@ -58,7 +59,8 @@ export function gapsOf(report: ScenarioReport, conclusion: Conclusion): Gap[] {
   const { tested, failed, unknownRuns } = report;
   // An application has its account of routes.
   if (tested === undefined || scenario === undefined || scenario.service !== undefined) return gaps;
-  const account: Account = { ...report, tested, scenario, minds: (...gap) => !acceptsGap(scenario, ...gap) };
+  const minds: Account["minds"] = (...gap) => !acceptsGap(scenario, ...gap);
+  const account: Account = { ...report, tested, scenario, minds, isPlanGiven: conclusion.isPlanGiven === true };
   const isCut = failed > 0 || unknownRuns.filter(({ isCorpus }) => !isCorpus).length > tested.thinRuns;
   const rules = isCut ? [] : [...RULES.wholeRuns, ...(conclusion.isPlanGiven ? [] : RULES.ownFaults)];
   // Their remarks are advice to the author of a scenario, and a user cannot follow it for a built-in one.
@@ -108,7 +110,7 @@ function workload({ name, runs, tested, scenario, minds, failedWrites }: Account
   ];
 }
 
-function operations({ name, runs, tested, scenario, minds }: Account): Gap[] {
+function operations({ name, runs, tested, scenario, minds, isPlanGiven }: Account): Gap[] {
   // A ready workload declares every write that its options allow, also as a part of a composition.
   const declared = readyOperations(scenario) ? undefined : scenario.floors?.writes;
   const isRead = (f: string): boolean => !f.startsWith(ACTION_ROW) && readTest(scenario)(f);
@@ -133,7 +135,7 @@ function operations({ name, runs, tested, scenario, minds }: Account): Gap[] {
     const ready = readyOperations(scenario) && "run more seeds";
     if (invoked === 0) return never("was invoked by the workload", ready ?? "check operations()");
     if (duringFaults > 0 || invoked < 2 * runs) return [];
-    return never("overlapped a fault", ready ?? "spread it over chaosUs");
+    return never("overlapped a fault", isPlanGiven ? "change the plan's times" : (ready ?? "spread it over chaosUs"));
   });
 }
 

@@ -23,13 +23,24 @@ export function idleMonitors({ name, failed, never = {} }: ScenarioReport): Gap[
   return [{ text, isUnknown: true }];
 }
 
+/** A given plan fixes the faults of every run and keeps features off, so more seeds may help only without it. */
+export function withPlanAdvice(report: ScenarioReport): ScenarioReport {
+  if (report.never === undefined) return report;
+  const leftOut = report.never.leftOut?.map((what) => what.replace("(more seeds", "(without --plan: more seeds"));
+  return { ...report, never: { ...report.never, ...(leftOut && { leftOut }), isPlanGiven: true } };
+}
+
 /** The remarks on what else never happened. They name no scenario, so that a summary prints each once for all. */
 export function neverSentences({ failed, never = {} }: Pick<ScenarioReport, "failed" | "never">): string[] {
   if (failed > 0) return [];
+  const toBreak = `"reset" in ${never.isPlanGiven ? "the plan" : "faults.kinds"} tests reconnection`;
+  const toHit = never.isPlanGiven
+    ? "give one a fault in the plan"
+    : "faults.clientKinds, or a workload's faults.participants";
   return [
     ...(never.channels && !never.monitors ? [silence(never)] : []),
-    ...(never.connectionBroke ? ['no connection broke ("reset" in faults.kinds tests reconnection)'] : []),
-    ...(never.clientWasHit ? ["no client was hit (faults.clientKinds, or a workload's faults.participants)"] : []),
+    ...(never.connectionBroke ? [`no connection broke (${toBreak})`] : []),
+    ...(never.clientWasHit ? [`no client was hit (${toHit})`] : []),
   ];
 }
 

@@ -40,6 +40,8 @@ export type NeverReport = {
   readonly notes?: readonly string[];
   readonly connectionBroke?: true;
   readonly clientWasHit?: true;
+  /** The faults came from `--plan`, so neither the scenario nor more seeds can add any. */
+  readonly isPlanGiven?: true;
   /** What no run has tested of the scenario's `leftOut`. */
   readonly leftOut?: readonly string[];
 };

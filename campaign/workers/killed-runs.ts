@@ -9,7 +9,7 @@ import { shownRun } from "../store/run-line.ts";
 import type { Executor, Task } from "./executor.ts";
 import type { Killed, PoolResult } from "./pool.ts";
 
-/** So many runs wait to be repeated before that is done in the midst of a campaign. */
+/** Killed runs are repeated at the end of a campaign, or earlier once this many are waiting. */
 const WAITING_MAX = 1_000;
 
 type KilledRun = Task & { readonly killed: Killed };

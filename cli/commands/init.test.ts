@@ -33,6 +33,7 @@ test("every file that is written is named, and what to do next", () => {
     wrote .gitignore
     GitHub runs the workflow only if that folder is the top of a repository. For a folder inside of one, run git init before init.
 
+    To test your own system, read this page or give it to a coding agent: skills/seedbed/SKILL.md
     Next: cd FOLDER && npx seedbed campaign register.scenario.ts --seeds 200
     "
   `);
@@ -156,7 +157,7 @@ test.each([
   ["file:vendor/s.tgz", "package-lock.json", "npm ci", "installs Seedbed from vendor/s.tgz. Commit it"],
   ["file:../s.tgz", "package-lock.json", "npm ci", "cannot reach file:../s.tgz"],
   ["git+file:///clone", "package-lock.json", "npm ci --allow-git=root", "cannot reach git+file:///clone"],
-  ["github:owner/seedbed", "package-lock.json", "npm ci --allow-git=root", "wrote .gitignore\n\nNext"],
+  ["github:owner/seedbed", "package-lock.json", "npm ci --allow-git=root", "wrote .gitignore\n\nTo test"],
   ["file:s.tgz", "pnpm-lock.yaml", "npx --yes pnpm install --config.strict-dep-builds=false", "allowBuilds"],
   ["./s.tgz", "yarn.lock", "npx --yes --package @yarnpkg/cli-dist@4 yarn install --immutable", "from s.tgz."],
 ])("with Seedbed from %s and %s, init says what the workflow needs", (seedbed, lock, run, note) => {

@@ -15,7 +15,8 @@ import {
 } from "../starter.ts";
 import { typeScriptStarterOf } from "../model-starter.ts";
 import { shellIn } from "../../runtime/shell.ts";
-import { makeTerminal } from "../terminal.ts";
+import { packageRoot } from "../../runtime/version.ts";
+import { makeTerminal, shortPath } from "../terminal.ts";
 
 export type InitArguments = {
   readonly folder: string;
@@ -76,7 +77,9 @@ export function initCommand(args: InitArguments): number {
   for (const note of workflow.notes) terminal.out(`${note}\n`);
   // The register has cheap runs, and with fewer a campaign would often name a rare setting as untested.
   const next = `npx seedbed campaign ${starter.scenario} --seeds ${starter === REGISTER ? 200 : 50}`;
-  terminal.out(`\nNext: ${folder === process.cwd() ? next : shellIn(args.folder, next)}\n`);
+  const skill = shortPath(path.join(packageRoot(), "skills", "seedbed", "SKILL.md"));
+  terminal.out(`\nTo test your own system, read this page or give it to a coding agent: ${skill}\n`);
+  terminal.out(`Next: ${folder === process.cwd() ? next : shellIn(args.folder, next)}\n`);
   return EXIT.held;
 }
 

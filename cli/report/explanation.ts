@@ -57,7 +57,10 @@ export function debugLine({ story = [] }: Explanation, replay: string, evidence?
   const last =
     own.findLast(({ timeUs }) => timeUs === evidence?.timeUs) ??
     own.findLast(({ timeUs }) => named.some((us) => Math.abs(us - timeUs) <= 500));
-  const violation = steps.some(({ mark }) => mark.includes("violation")) ? "violation" : undefined;
+  // A violation that is known only by its time has no record at which to stop.
+  const isTimed = evidence?.timeUs !== undefined && evidence.designRule === undefined;
+  const marked = steps.find(({ mark }) => mark.includes("violation"));
+  const violation = marked && (isTimed ? marked.event : "violation");
   const event = steps.find(({ mark }) => mark === FIRST_WRONG)?.event ?? violation ?? last?.event;
   return `Debug: ${replay} ${event === undefined ? "--inspect" : `--break-at ${event}`}`;
 }

@@ -3,6 +3,7 @@ import { isHoldOfScript } from "../../nemesis/execute/scripted.ts";
 import type { ChalkInstance } from "chalk";
 import { type Operation, show } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
+import { delayedText } from "../../explain/story/faults.ts";
 import { familyOf, isFaultKind } from "../../nemesis/index.ts";
 import { NOTE } from "../../run/verdict/denials.ts";
 import type { FaultWindow, PropertyResult, RunResult } from "../../run/result.ts";
@@ -169,8 +170,10 @@ function describeFaults(failure: FailedRun, windows: readonly FaultWindow[]): st
       const named = [...(window.hosts ?? []), ...links];
       const isEverywhere = injected[i] !== undefined && isFaultKind(window.kind) && familyOf(window.kind) === "network";
       const scope = isHoldOfScript(injected[i]) ? "by the script" : "all links";
+      const delayed = delayedText(injected[i]);
       return {
         ...window,
+        ...(delayed !== "" && { kind: `delay of ${delayed}` }),
         ...(window.name !== undefined && { kind: `action ${window.name}`, endUs: window.startUs }),
         targets: [named, order].find(({ length }) => length > 0) ?? (isEverywhere ? [scope] : []),
       };

@@ -66,8 +66,9 @@ export function simulate(name: string, scenario: Scenario, options: SimulateOpti
     const out = freshFolder(context.cwd, scenario.name, task);
     const words = ["campaign", file, "--grep", `^${scenario.name}$`, ...flagsOf(options, timeLimitMs), "--out", out];
     const { code, stdout, stderr } = await runTool([...words, "--json"], context);
-    const isReport = stdout.startsWith("{") && code !== EXIT.internal;
-    const report = isReport ? (JSON.parse(stdout) as CampaignDocument) : undefined;
+    const isJson = stdout.startsWith("{") && code !== EXIT.internal;
+    const document = isJson ? (JSON.parse(stdout) as CampaignDocument | { readonly error: unknown }) : undefined;
+    const report = document === undefined || "error" in document ? undefined : document;
     for (const warning of report?.scenarios[0]?.specification?.warnings ?? []) console.warn(printable(warning));
     for (const warning of report === undefined ? [] : warningsOf(report)) console.warn(printable(warning));
     if (code === EXIT.held) return refuse(await otherDigest(scenario, { ...options, file, folder: out }));

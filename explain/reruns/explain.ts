@@ -10,6 +10,8 @@ import type { Plan } from "../../nemesis/index.ts";
 import { type FirstWrong, firstWrong } from "../../run/verdict/first-wrong.ts";
 import { violationUs } from "../../run/verdict/violation-time.ts";
 import type { Scenario } from "../../run/scenario.ts";
+import type { Settings } from "../../run/settings.ts";
+import { chaosEndUs } from "../../run/timeline.ts";
 import { isFate } from "../../sim/fates.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { type Failing, withFaults } from "../../campaign/shrink/failing.ts";
@@ -74,6 +76,9 @@ const TELLING = 0.4;
 /** The search for the deciding event takes the most reruns, and often finds none. */
 const SEARCH_SHARE = 0.4;
 
+/** A run that goes on for longer after its faults is waiting for a deadline. */
+const RECOVERY_US = 2_000_000;
+
 /** Null when the laboratory was stopped before the end. */
 export async function explain(
   laboratory: Laboratory,
@@ -86,8 +91,12 @@ export async function explain(
     fault.struck && fault.struck.timeUs <= (violationUs(details) ?? Infinity) ? fault : { ...fault, isDummy: true },
   );
   const failing = { details, input: withFaults(input, faults) };
+  const quietUs = chaosEndUs(input.settings as Settings) + RECOVERY_US;
+  const { events } = details.result;
+  const waitingEvents = events - (subject.trace.find(({ timeUs }) => timeUs > quietUs)?.event ?? events);
+  const futures = new Futures(laboratory, subject.as, failing, { waitingEvents, ...options });
   try {
-    return await explainBy(new Futures(laboratory, subject.as, failing, options), { ...subject, failing });
+    return await explainBy(futures, { ...subject, failing });
   } catch (error) {
     if (error instanceof Interrupted) return null;
     throw error;

@@ -8,14 +8,21 @@ import { type Change, ChangeRecorder, type Read } from "../../sim/disk/changes.t
 type Caller = { readonly source?: string | undefined; readonly stack?: readonly LibraryCall[] };
 
 /** It comes before the record at `at`. */
-export type FileChange = (Change | Read) &
-  Caller & { readonly at: number; readonly event: number; readonly timeUs: number; readonly host: string };
+type Step = Caller & { readonly at: number; readonly event: number; readonly timeUs: number; readonly host: string };
+
+export type FileChange = (Change | Read) & Step;
+
+/** The beginning of an asynchronous call. `doneAt` is the length of the trace at its end, or infinity. */
+export type FileCall = Step & { readonly name: string; readonly path: string; doneAt: number };
+
+export type FileSteps = { readonly fileChanges?: readonly FileChange[]; readonly fileCalls?: readonly FileCall[] };
 
 /** Bounds the memory. The latest changes are kept. */
 const BYTES_MAX = 64 * 1024 * 1024;
 
 /** The result grows while the run goes on. */
-export function followFiles({ world, hosts }: Control, names: ReadonlySet<string | null>): readonly FileChange[] {
+export function followFiles({ world, hosts }: Control, names: ReadonlySet<string | null>): FileSteps {
+  const fileCalls: FileCall[] = [];
   const changes: FileChange[] = [];
   const callers = new Map<string | undefined, Caller>();
   const locate = (): string => {
@@ -28,13 +35,26 @@ export function followFiles({ world, hosts }: Control, names: ReadonlySet<string
   const sizeOf = (change: Change | Read): number => ("bytes" in change ? (change.bytes?.length ?? 0) : 0);
   let bytes = 0;
   for (const { name: host, disk } of hosts.filter(({ name }) => names.has(name))) {
+    const stepAt = (site: string | undefined): Step => {
+      return {
+        at: world.traceRecords.length,
+        event: world.eventCount,
+        timeUs: world.nowUs,
+        host,
+        ...callers.get(site),
+      };
+    };
+    const onCall = (name: string, path: string): (() => void) => {
+      const call = { ...stepAt(locate()), name, path, doneAt: Infinity };
+      fileCalls.push(call);
+      return () => void (call.doneAt = world.traceRecords.length);
+    };
     const add = (change: Change | Read): void => {
       if (change.verb === "touch" || change.verb === "install") return;
-      const place = { at: world.traceRecords.length, event: world.eventCount, timeUs: world.nowUs, host };
-      changes.push({ ...change, ...place, ...callers.get(change.site) });
+      changes.push({ ...change, ...stepAt(change.site) });
       for (bytes += sizeOf(change); bytes > BYTES_MAX; ) bytes -= sizeOf(changes.shift()!);
     };
-    disk.recordChanges(Object.assign(new ChangeRecorder([], add, locate), { onRead: add }));
+    disk.recordChanges(Object.assign(new ChangeRecorder([], add, locate), { onRead: add, onCall }));
   }
-  return changes;
+  return { fileChanges: changes, fileCalls };
 }

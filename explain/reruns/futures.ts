@@ -23,6 +23,8 @@ export type Effort = {
 export type RerunOptions = {
   /** The budget, in events. */
   readonly costMax?: number;
+  /** The events in which the run only waits for a deadline. */
+  readonly waitingEvents?: number;
   /** `spent`: the share of the budget, from 0 to 1. */
   readonly onRerun?: (reruns: number, spent: number) => void;
 };
@@ -33,6 +35,8 @@ const FUTURES_MIN = 5;
 const QUESTIONS_MIN = 5;
 /** A count and not a time, so that the explanation is the same on every machine and with any number of workers. */
 const COST_MAX = 250_000;
+const WAITING_RERUNS = 16;
+const WAITING_BUDGETS_MAX = 16;
 /** For each question about a failure that all of the first futures have. Few of them show a difference. */
 const CERTAIN_COST_MAX = 12_000;
 /** A failure at the first boot comes after almost no time, so a multiple of that would cut every rerun short. */
@@ -70,10 +74,16 @@ export class Futures {
   #events = 0;
   #isCutShort = false;
 
-  constructor(laboratory: Laboratory, as: RunsAs, failing: Failing, { costMax = COST_MAX, onRerun }: RerunOptions) {
+  constructor(laboratory: Laboratory, as: RunsAs, failing: Failing, options: RerunOptions) {
+    const { costMax = COST_MAX, waitingEvents = 0, onRerun } = options;
     this.#laboratory = laboratory;
     this.#failing = failing;
-    this.#costMax = costMax / factorOf(Object.keys(failing.details.result.programs ?? {}));
+    const { events, programs = {} } = failing.details.result;
+    const usual = costMax / factorOf(Object.keys(programs));
+    // A run that is long only because it waits still gets its first questions.
+    const isShort = waitingEvents > 0 && costOf(1, events - waitingEvents) * FUTURES_MIN * 2 <= usual;
+    const needed = isShort ? costOf(1, events) * WAITING_RERUNS : 0;
+    this.#costMax = Math.max(usual, Math.min(needed, usual * WAITING_BUDGETS_MAX));
     // A rerun that never ends must not take the whole budget.
     const isUnbounded = failing.details.result.properties.some(({ name }) => name === "bounded");
     const bounded = isUnbounded ? as : { ...as, eventsMax: Math.ceil(this.#costMax / FUTURES_MIN) };

@@ -11,7 +11,7 @@ import type { Control } from "../../sim/control.ts";
 import { contentText } from "../../sim/trace.ts";
 import { type TypedRecord, typed } from "../../sim/trace-records.ts";
 import { type Fields, fieldsOf } from "./fields.ts";
-import { type FileChange, followFiles } from "./file-changes.ts";
+import { type FileSteps, followFiles } from "./file-changes.ts";
 import { type Narrator, narratorOf } from "./sentences.ts";
 
 /** One call of `host.observe` or `host.mark`. */
@@ -42,13 +42,12 @@ export type Site = {
 /** A step of `openJournal`. Its `fields` are `verb`, `folder` and `json`. */
 type JournalStep = Report & { readonly fields: Fields };
 
-export type Recording = {
+export type Recording = FileSteps & {
   readonly outcome: RunOutcome;
   readonly reports: readonly Report[];
   readonly sites?: readonly Site[];
   /** For guests. A record of the trace has its index, and a report its `at` minus 0.5. */
   readonly libraryCalls?: ReadonlyMap<number, readonly LibraryCall[]>;
-  readonly fileChanges?: readonly FileChange[];
   /** By the index of its `net.send`, the JSON of a datagram, of which a trace has at most the beginning. */
   readonly contents?: ReadonlyMap<number, string>;
   readonly journal?: readonly JournalStep[];
@@ -62,7 +61,9 @@ export type TracedExecute = (scenario: Scenario) => Promise<RunOutcome>;
 /** Bounds the memory. The latest reports are kept, because they are nearest to the failure. */
 const REPORTS_MAX = 100_000;
 /** A longer datagram loses its middle. */
-const CONTENT_MAX = 8000;
+const CONTENT_MAX = { withSite: 8000, without: 600 } as const;
+/** Each site costs a stack trace. A long run has them for its beginning and its end, between which it mostly waits. */
+export const SITE_EVENTS_MAX = 20_000;
 
 /** The kinds of observation that a traced run made. */
 export function kindsIn({ trace }: RunOutcome): ReadonlySet<string> {
@@ -71,7 +72,7 @@ export function kindsIn({ trace }: RunOutcome): ReadonlySet<string> {
 
 /**
  * `kinds`: the observations to listen to. A run that turns out to make others is executed once more.
- * `sitesFrom`: the first event whose sites are collected, each of which costs a stack trace.
+ * `sitesFrom`: sites are collected from this event on, and then also in the first SITE_EVENTS_MAX events.
  * `storing`: the hosts whose file operations are collected.
  */
 export async function record(
@@ -86,18 +87,18 @@ export async function record(
   const calls = new Map<number, readonly LibraryCall[]>();
   const tapped = { contents: new Map<number, string>(), journal: [] };
   let waiting: Recording["waiting"];
-  let fileChanges: readonly FileChange[] = [];
+  let files: FileSteps = {};
   const narrator = await narratorOf(scenario);
   const watch: Scenario["watch"] = (control, context, options) => {
     if (Number.isFinite(sitesFrom)) waiting = followLibraries();
-    fileChanges = followFiles(control, storing);
+    files = followFiles(control, storing);
     listen(control, kinds, narrator, reports, followSites(control, sitesFrom, sites, calls, tapped));
     return scenario.watch?.(control, context, options) ?? {};
   };
   const outcome = await execute({ ...scenario, watch });
   const all = new Set([...kinds, ...kindsIn(outcome)]);
   if (all.size > kinds.size) return record(execute, scenario, all, sitesFrom, storing);
-  return { outcome, reports, sites, libraryCalls: calls, fileChanges, waiting, ...tapped };
+  return { outcome, reports, sites, libraryCalls: calls, ...files, waiting, ...tapped };
 }
 
 function listen(
@@ -129,8 +130,11 @@ function followSites(
   calls: Map<number, readonly LibraryCall[]>,
   { contents, journal }: { contents: Map<number, string>; journal: JournalStep[] },
 ): (report: Report) => void {
+  const hasSite = (): boolean => world.eventCount >= from || (from < Infinity && world.eventCount < SITE_EVENTS_MAX);
+  const { callSite } = world;
+  Object.assign(world, { callSite: () => (hasSite() ? callSite() : undefined) });
   const add = (report: Report | null, label: string, known?: unknown, stack?: readonly LibraryCall[]): void => {
-    if (world.eventCount < from) return;
+    if (!hasSite()) return;
     const [at, found] = [world.traceRecords.length - (report === null ? 0 : 0.5), stack ?? libraryCalls()];
     if (found.length > 0 && !calls.has(at)) calls.set(at, found);
     const code = known ?? world.callSite();
@@ -145,9 +149,10 @@ function followSites(
     else if (what === "journal") {
       journal.push({ ...place, kind: what, fields: value as Fields, sentences: [] });
       add(journal.at(-1)!, what);
-    } else if (place.event >= from) {
-      const [text, half] = [contentText(value, Infinity), CONTENT_MAX / 2];
-      contents.set(place.at, text.length > CONTENT_MAX ? [text.slice(0, half), text.slice(-half)].join("…") : text);
+    } else {
+      const text = contentText(value, Infinity);
+      const half = (hasSite() ? CONTENT_MAX.withSite : CONTENT_MAX.without) / 2;
+      contents.set(place.at, text.length > 2 * half ? [text.slice(0, half), text.slice(-half)].join("…") : text);
     }
   };
   const trace = world.trace.bind(world);

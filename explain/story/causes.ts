@@ -20,7 +20,7 @@ export function causesAmong(
   const heads = new Map(trace.map(({ event }, at) => [event, at] as const).reverse());
   const members = lines.flatMap((line) => membersOf(line).map((member) => ({ line, member })));
   const arrived = new Map(
-    members.flatMap(({ line, member }) => (member.message?.arrivals ?? []).map((event) => [event, line])),
+    members.flatMap(({ line, member }) => (member.message?.deliveries ?? []).map(({ at }) => [trace[at]?.event, line])),
   );
   const reports = members.filter(
     ({ line }) => line.sort === "sentence" || line.sort === "receipt" || line.changes === line.host,

@@ -76,13 +76,8 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
   const isRead = (line: Line): boolean =>
     !changed.has(line) && line.sort !== "sentence" && (causal.clients.has(line.host) || !hasSeveral(line));
   const elsewhere = named.filter((line) => !isRead(line)).slice(0, 3 * RECENT_MAX);
-  const shapes = groupedBy([...changed], ({ shape }) => shape);
-  const rare = relevant
-    .filter((line) => changed.has(line))
-    .sort((x, y) => shapes.get(x.shape)!.length - shapes.get(y.shape)!.length);
-  const losses = relevant
-    .filter(({ loses }) => loses)
-    .sort((x, y) => Number(answerers.has(y.host)) - Number(answerers.has(x.host)));
+  const rare = rarestFirst(relevant, changed);
+  const losses = relevant.filter(({ loses }) => loses);
   const troubles = relevant.filter(({ isTrouble }) => isTrouble);
   const others = relevant.filter(({ sort, isTrouble }) => sort !== "connection" || isTrouble);
 
@@ -119,7 +114,10 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
       { max: 3, lines: () => nearestFirst(troubles, chosen) },
       { max: Infinity, lines: () => [...chosen].flatMap(causesOf) },
     ],
-    [{ max: Infinity, lines: nearby }],
+    [
+      { max: 1, lines: () => ofMetObjects(run, named) },
+      { max: Infinity, lines: nearby },
+    ],
     [{ max: Infinity, lines: () => lines.filter(isNamed).reverse() }],
   ];
 }
@@ -134,6 +132,19 @@ function linesOfCall({ host, from, to, words }: Call, { lines, causes, causal }:
   const first = sent.reduce((best, line) => (shared(line) > shared(best) ? line : best));
   const last = causes.ofEvent(causal.trace[to]!.event).at(-1) ?? first;
   return last.data === first.data ? [first] : [first, last];
+}
+
+/** The sentences about the objects that those of the violation have met. */
+function ofMetObjects({ lines, changes, isNamed }: Run, named: readonly Line[]): Line[] {
+  const met = new Set(named.flatMap(({ sentence }) => sentence?.about.filter((name) => !changes.has(name)) ?? []));
+  return lines.filter((line) => !isNamed(line) && line.sentence?.about.some((name) => met.has(name))).reverse();
+}
+
+function rarestFirst(lines: readonly Line[], changed: ReadonlySet<Line>): Line[] {
+  const shapes = groupedBy([...changed], ({ shape }) => shape);
+  return lines
+    .filter((line) => changed.has(line))
+    .sort((x, y) => shapes.get(x.shape)!.length - shapes.get(y.shape)!.length);
 }
 
 function latestFirst(lines: readonly Line[]): Line[] {

@@ -200,6 +200,7 @@ export function variantOf(fault: Fault): { readonly remarks: string; readonly la
   const isSilent = fault.kind === "blackhole" && fault.isSilent === true;
   const { on, name = "", delayUs = 0 } = fault.when ?? {};
   const remarks = [
+    delayedText(fault),
     isRefusing && "new connections are refused",
     isSilent && "the connection stays open, and never delivers again",
     fault.kind === "disk-slow" && fault.minUs !== undefined && `each operation takes at least ${ms(fault.minUs)}`,
@@ -208,6 +209,12 @@ export function variantOf(fault: Fault): { readonly remarks: string; readonly la
   ].filter(Boolean);
   const lasts = isSilent ? "forever" : fault.kind === "reset" && !isRefusing ? "instant" : "span";
   return { remarks: remarks.length === 0 ? "" : ` (${remarks.join("; ")})`, lasts };
+}
+
+/** Which messages a delay selects: '"put" messages with their retries'. Empty if it selects none, and for other faults. */
+export function delayedText(fault: Fault | undefined): string {
+  if (fault?.kind !== "delay" || !(fault.type || fault.includesRetries)) return "";
+  return `${fault.type ? `"${fault.type}" messages` : "datagrams"}${fault.includesRetries ? " with their retries" : ""}`;
 }
 
 function effectsText(effects: Trace): string {

@@ -1,5 +1,5 @@
 /** The file operations around a crash that a failure needs, which show where a write was lost. */
-import type { FileChange } from "../reruns/file-changes.ts";
+import type { FileCall, FileChange } from "../reruns/file-changes.ts";
 import { kindsIn, type Recording } from "../reruns/recording.ts";
 import { counted } from "../../runtime/numbers.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
@@ -7,7 +7,7 @@ import { type DataOf, recordsOf } from "../../sim/trace-records.ts";
 import { describeRecord } from "../trace/describe.ts";
 import { isDatabaseServer, lastLossIn, NOT_SYNCED } from "./lost-data.ts";
 import type { Focus } from "./focus.ts";
-import { type Line, lineAt, placeOf } from "./line.ts";
+import { type Line, lineAt, placeOf, shapeOf } from "./line.ts";
 import { listed } from "./words.ts";
 
 type FileLine = { readonly line: Line; readonly mark: string };
@@ -31,10 +31,32 @@ export function storingHosts(outcome: Recording["outcome"]): (string | null)[] {
 }
 
 /** A journal loses no record that it has confirmed, so its records stand for its files. */
-export function isOfJournal(journal: Recording["journal"] = []): (change: FileChange) => boolean {
+export function isOfJournal(journal: Recording["journal"] = []): (change: FileChange | FileCall) => boolean {
   const folders = new Set(journal.map(({ host, fields }) => `${host} ${fields["folder"]}`));
   const hosts = new Set(journal.map(({ host }) => host));
   return ({ host, path }) => (path === "/" ? hosts.has(host) : folders.has(`${host} /${path.split("/")[1]}`));
+}
+
+/** The beginning of each asynchronous file call, and each change that none of the `known` lines shows. */
+export function fileCallLines(
+  { fileCalls = [], fileChanges = [], journal }: Recording,
+  known: readonly Line[],
+): Line[] {
+  const isJournaled = isOfJournal(journal);
+  const places = new Set(known.map(({ at }) => Math.ceil(at)));
+  const changes = withPresentNames(fileChanges).filter(({ verb, at }) => verb !== "read" && !places.has(at));
+  return [
+    ...changes.filter((each) => !isJournaled(each)).map((each) => fileLine(each, textOf(each, []))),
+    ...fileCalls
+      .filter((each) => !isJournaled(each))
+      .map((each) => ({ ...fileLine(each, `begins to ${each.name} ${each.path}`), doneAt: each.doneAt })),
+  ];
+}
+
+function fileLine(step: FileChange | FileCall, text: string): Line {
+  const { host, source, stack = [] } = step;
+  const words = (): string => `${host} ${text}`;
+  return { ...placeOf(step), peers: [], sort: "file", words, data: "", shape: shapeOf(text), source, stack };
 }
 
 function isCrash({ action }: TraceRecord): boolean {
@@ -106,16 +128,10 @@ function linesAround(
   const recovery = between(restart, boots.find((at) => at > restart) ?? trace.length).filter(
     (each) => discards(each) || overwrites(each, before[carrier]),
   );
-  const lines = [...before.filter((each) => chosen.has(each)), ...recovery.slice(0, RECOVERY_MAX)].map((change) => {
-    const { source, stack = [] } = change;
-    const line = {
-      ...lineAt(trace, crash, "file", `${host} ${textOf(change, values)}`),
-      ...placeOf(change),
-      source,
-      stack,
-    };
-    return { line, mark: unsynced.includes(change) ? NOT_SYNCED : "" };
-  });
+  const lines = [...before.filter((each) => chosen.has(each)), ...recovery.slice(0, RECOVERY_MAX)].map((change) => ({
+    line: fileLine(change, textOf(change, values)),
+    mark: unsynced.includes(change) ? NOT_SYNCED : "",
+  }));
   const interrupted = ofCrash.flatMap((record) => {
     const { at, action, data } = record;
     if (action !== "disk.interrupted" || /read|size|list|close/.test(data.operation)) return [];

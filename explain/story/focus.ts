@@ -10,6 +10,8 @@ import { hasName } from "./line.ts";
 export type Focus = {
   /** Keys, values and the objects of sentences, the most exact first. */
   readonly values: readonly string[];
+  /** Those of the `values` that are keys. */
+  readonly keys: readonly string[];
   /** The keys of the other calls, if they have no digits by which to tell them. */
   readonly otherKeys: readonly string[];
   readonly hosts: ReadonlySet<string>;
@@ -54,9 +56,10 @@ export function focusOf(
   const differing = [...actual, ...expected].filter((word) => actual.has(word) !== expected.has(word));
   const missing = differing.filter((word) => names.has(word) && expected.has(word));
   const { key, operations, expectedValues } = proofOf(evidence, trace[end ?? -1]);
+  const ownKeys = key === undefined ? operations.flatMap((each) => each.key ?? []) : [key];
   const stated = [
     ...namesIn([...about, ...differences.map(({ field }) => field)].join("\n")),
-    ...(key === undefined ? operations.flatMap((each) => each.key ?? []) : [key]),
+    ...ownKeys,
     ...namesIn(differing.join(" ")),
     ...expectedValues,
     ...operations.flatMap(valuesOf),
@@ -78,6 +81,7 @@ export function focusOf(
   const keys = recordsOf(trace, "client.invoke").flatMap(({ data }) => keyOf(data.key, data.value) ?? []);
   return {
     values: (values.length > 0 ? values : missing).slice(0, VALUES_MAX),
+    keys: ownKeys,
     hosts,
     missing,
     orderedAt: differences.some((each) => partsOf(each.actual) === partsOf(each.expected)) ? hosts : new Set(),

@@ -3,6 +3,7 @@ import type { Sentence } from "../../run/definition/sentences.ts";
 import type { LibraryCall } from "../../runtime/library-calls.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import type { Report } from "../reruns/recording.ts";
+import type { Message } from "../trace/messages.ts";
 import type { Origin } from "./sources.ts";
 
 export type Line = Place & {
@@ -29,6 +30,8 @@ export type Line = Place & {
   /** For a file operation, which completes after its caller has returned. */
   readonly source?: string | undefined;
   readonly stack?: readonly LibraryCall[] | undefined;
+  /** For a file call or a journal's record: the length of the trace when it was done, or infinity. */
+  readonly doneAt?: number;
   /** The later lines that it stands for: those of its own host, and the same at other hosts. */
   readonly repeats?: Line[];
   readonly echoes?: Line[];
@@ -55,12 +58,19 @@ export type Sending = {
   /** Its beginning, and its shape without its reply and its fate. */
   readonly head: () => string;
   readonly shape: string;
-  /** The events in which it or its reply arrived. */
-  readonly arrivals: readonly number[];
+  /** Its own, and those of its reply. */
+  readonly deliveries: readonly Delivery[];
   readonly fates: readonly ("lost" | "late")[];
   readonly isRequest: boolean;
   /** The index of its reply. */
   readonly repliedAt?: number | undefined;
+};
+
+/** `sentAt` and `at` are indexes in the trace. `at` is infinite for a message that is on its way when the run ends. */
+export type Delivery = Pick<Message, "from" | "to"> & {
+  readonly text: string;
+  readonly sentAt: number;
+  readonly at: number;
 };
 
 /** A line that is already worded, at a record of the trace. */

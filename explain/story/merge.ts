@@ -1,4 +1,5 @@
 /** Lines with the same contents, as one line. */
+import { groupedBy } from "./habits.ts";
 import { involves, type Line } from "./line.ts";
 
 /** Hosts that do the same within this time share a line. */
@@ -7,9 +8,9 @@ const ECHOED: readonly Line["sort"][] = ["message", "receipt", "stored", "senten
 /** These only tell one message from the next: its own id or that of its request, a time, or a random number. */
 const SERIAL = /\b(?:id|msg_id|in_reply_to)\\?":\s*\\?"?[\w.-]+|[\d.]{10,}/g;
 
-function contentsOf({ data, sort, shape, message }: Line): string {
+export function contentsOf({ data, sort, shape, message }: Line): string {
   // The line of a late message has the time of its arrival.
-  const fate = message?.fates.includes("late") ? message.arrivals : message?.fates;
+  const fate = message?.fates.includes("late") ? message.deliveries.map(({ at }) => at) : message?.fates;
   return `${shape} ${sort === "message" ? data.replace(SERIAL, "") : data} ${fate}`;
 }
 
@@ -60,6 +61,23 @@ export function withRepeats(
     if (isRepeat) before.first.repeats.push(line);
     return isRepeat ? [] : open.get(key)!.first;
   });
+}
+
+/** Required lines are never cut. While there are more than `max`, the largest group of one shape becomes one line. */
+export function folded(lines: readonly Line[], max: number): Line[] {
+  const joined = withEchoes(lines, ({ loses }) => loses !== "memory");
+  const keyOf = ({ host, peers, shape, echoes }: Line): string =>
+    `${host} ${peers} ${echoes?.map((each) => each.host)} ${shape}`;
+  const groups = [...groupedBy(joined, keyOf).values()];
+  let count = joined.length;
+  return groups
+    .sort((x, y) => y.length - x.length)
+    .flatMap((group) => {
+      const isRepeated = group.length > 2 && group[0]!.message && new Set(group.map(contentsOf)).size === 1;
+      if (count <= max && !isRepeated) return group;
+      count -= group.length - 1;
+      return { ...group[0]!, repeats: group.slice(1) };
+    });
 }
 
 /** A line with all those that it stands for. */

@@ -32,7 +32,7 @@ export function messageLines(
   { values, orderedAt }: Pick<Focus, "values"> & Partial<Focus>,
 ): Line[] {
   const sent = messagesOf(trace).flatMap((message) => {
-    // A `Host` program's datagram is an object, of which a long run has only the type.
+    // A `Host` program's datagram is an object, of which the trace has at most the beginning.
     const { action, data } = message.record;
     const text =
       message.text ?? (action === "net.send" ? (contents?.get(message.at) ?? data.content ?? data.type) : null);
@@ -131,7 +131,10 @@ function sendingLine(
   const sizes = text.match(/\[(?:\d+,)+/g)?.map((list) => Math.round(Math.log2(list.split(",").length))) ?? "";
   const protocol = protocolOf(first);
   const isWrite = isRequest && protocol !== undefined && mayWrite(shownOf(protocol).statement(text));
-  const arrivals = all.flatMap((each) => each.arrivals.map((arrival) => trace[arrival]!.event));
+  const deliveries = all.flatMap((each) => {
+    const arrivals = each.arrivals.length === 0 && fatesOfRun.of(each) === null ? [Infinity] : each.arrivals;
+    return arrivals.map((at) => ({ from: each.from, to: each.to, text: each.text ?? "", sentAt: each.at, at }));
+  });
   return {
     // A decoded request names its sender's line if that is known. Other lines of its event sent other things.
     ...lineAt(trace, at, "message", "", callers || (!isRequest && sender === from) ? { callers } : undefined),
@@ -143,7 +146,7 @@ function sendingLine(
     isTrouble:
       (fates.length > 0 && group.every((each) => each.arrivals.length < 2)) ||
       (isRequest ? isError(answer ?? "") : /\berror\b/i.test(text)),
-    message: { head: () => brief(text, HEAD_MAX, []), shape, arrivals, fates, isRequest, repliedAt: reply?.at },
+    message: { head: () => brief(text, HEAD_MAX, []), shape, deliveries, fates, isRequest, repliedAt: reply?.at },
   };
 }
 

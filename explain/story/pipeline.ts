@@ -16,6 +16,7 @@ import { type Focus, focusOf } from "./focus.ts";
 import { involves, type Line } from "./line.ts";
 import { linesOf } from "./lines.ts";
 import { membersOf, withEchoes, withRepeats } from "./merge.ts";
+import { withoutIdling } from "./relevance.ts";
 import { layerOf, rejectedIn, requiredIn } from "./required.ts";
 import type { Findings } from "./service.ts";
 import { silenceLines } from "./silence.ts";
@@ -41,13 +42,15 @@ export type Failure = {
 
 export type Mark = { readonly event: number; readonly host?: string; readonly text: string };
 
-/** What is left to choose if the required lines fill the room. */
-const ROOM_MIN = 3;
+/** So many lines are chosen besides the required ones, as long as the total allows it. */
+const ROOM_MIN = 14;
+const TOTAL_MAX = 35;
 const ANSWERERS_MAX = 4;
 const SCRIPTS_MAX = 3;
 
 /** The steps, the lines about the end of the run, and the notes on them. */
-export function stepsTo(failure: Failure): readonly TracedLine[] {
+export function stepsTo(given: Failure): readonly TracedLine[] {
+  const failure = withFittingSentences(given);
   const { recording, evidence, end, suspects, findings, hasAllSteps = false } = failure;
   const { outcome, reports } = recording;
   const objects = new Set(reports.flatMap(({ sentences }) => sentences.flatMap(({ about }) => about)));
@@ -58,38 +61,57 @@ export function stepsTo(failure: Failure): readonly TracedLine[] {
   const isNarrated = !hasAllSteps && isNarratedIn(failure);
   const all = linesOf(recording, stated, isNarrated);
   const faults = faultLinesOf(outcome, suspects, findings?.faults ?? [], all, stated);
-  const { lines, required, focus, isEnough } = requiredIn(all, faults, stated, failure, isNarrated);
-  if (hasAllSteps) return lines.map((line) => stepOf(line, required.get(line)));
-
   const causal = causalTrace(outcome.trace);
+  const { lines, required, marks, endings, focus, isEnough } = requiredIn(
+    all,
+    faults,
+    stated,
+    failure,
+    causal,
+    isNarrated,
+  );
+  if (hasAllSteps) return lines.map((line) => stepOf(line, marks.get(line)));
+
   const answerers = answerersOf(causal, focus, end, lines);
   const breaks = faults.flatMap(({ places }) => places);
   const isApart = (line: Line): boolean =>
     required.has(line) ||
     focus.calls.some(({ host, from, to }) => line.at >= from && line.at <= to && involves(line, host));
+  const isLiveness = evidence.sort !== "safety";
   const merged =
     lines.length <= STEPS_MAX
       ? lines
       : withRepeats(
-          withEchoes(lines, (line) => isApart(line) || answerers.has(line.host)),
+          withEchoes(
+            withoutIdling(lines, focus, isApart, isLiveness),
+            (line) => isApart(line) || answerers.has(line.host),
+          ),
           breaks,
           isApart,
         );
-  const room = isEnough ? 0 : Math.max(ROOM_MIN, STEPS_MAX - required.size);
+  const room = isEnough ? 0 : Math.max(0, STEPS_MAX - required.size, Math.min(ROOM_MIN, TOTAL_MAX - required.size));
   const isAnalysed = findings !== undefined;
   const isWhole = merged.length - required.size <= room && !isAnalysed;
   const chosen = isWhole
     ? new Set(merged)
-    : choose(merged, { focus, causal, answerers, required: [...required.keys()], room, isAnalysed });
+    : choose(merged, { focus, causal, answerers, required: [...required], room, isAnalysed });
   const shown = merged.filter((line) => chosen.has(line));
   const ends = isEnough ? [] : [...finalLines(outcome.trace, all, focus, evidence, answerers)];
-  if (!reportsState(failure)) ends.push(...silenceLines(recording, lines, shown, focus, faults));
+  if (isLiveness && !reportsState(failure)) ends.push(...silenceLines(recording, lines, shown, focus, faults));
   const notes = notesOn(recording, shown, lines.length - shown.flatMap(membersOf).length, isNarrated);
   return [
-    ...shown.map((line) => stepOf(line, required.get(line))),
+    ...shown.map((line) => stepOf(line, marks.get(line))),
     ...ends.map((text): StoryLine => ({ part: "end", text, step: null })),
-    ...notes.map((text): StoryLine => ({ part: "note", text, step: null })),
+    ...[...endings, ...notes].map((text): StoryLine => ({ part: "note", text, step: null })),
   ];
+}
+
+/** If a monitor rejects a record of a layer without sentences, all layers are shown alike, by their fields. */
+function withFittingSentences(failure: Failure): Failure {
+  const { recording, hasAllSteps } = failure;
+  if (hasAllSteps || rejectedIn(failure)?.sentences.length !== 0 || isNarratedIn(failure)) return failure;
+  const reports = recording.reports.map((each) => (each.sentences.length === 0 ? each : { ...each, sentences: [] }));
+  return { ...failure, recording: { ...recording, reports } };
 }
 
 /** The nodes observe their own state. A few observations say less than decoded traffic does. */

@@ -1,7 +1,8 @@
 /** Whether a line is about the keys and values of a violation, about others, or about none. */
 import type { Focus } from "./focus.ts";
-import { isNumber } from "./habits.ts";
+import { groupedBy, isNumber } from "./habits.ts";
 import { hasName, type Line } from "./line.ts";
+import { contentsOf } from "./merge.ts";
 
 export type Relevance = {
   /** The keys and values of the violation that a line has, or else the ids under which they are stored. */
@@ -15,6 +16,7 @@ export type Relevance = {
 const FIELD = /"\w+":(?:\d+|"[\w-]*\d[\w-]*")/g;
 /** A longer record, such as a snapshot, is about many keys. */
 const RECORD_MAX = 300;
+const ROUTINE_MIN = 8;
 
 export function relevanceOf(lines: readonly Line[], { values, otherKeys }: Focus): Relevance {
   const ids = [...new Set(values.flatMap((value) => idsOf(value, lines)))].filter(
@@ -39,6 +41,38 @@ export function relevanceOf(lines: readonly Line[], { values, otherKeys }: Focus
     isNamed: (line) => named.has(line),
     isOfOtherKey: (line) => others.has(line),
   };
+}
+
+/**
+ * Without the periodic traffic and reports after the last relevant change. If something never happens, what the hosts
+ * keep trying may be the point, so each routine keeps the lines with its final contents.
+ */
+export function withoutIdling(
+  lines: readonly Line[],
+  focus: Focus,
+  isKept: (line: Line) => boolean,
+  isLiveness: boolean,
+): Line[] {
+  const { isNamed } = relevanceOf(lines, focus);
+  const unnamed = lines.filter((line) => /message|observation/.test(line.sort) && !isNamed(line));
+  const routines = [...groupedBy(unnamed, ({ host, peers, shape }) => `${host} ${peers} ${shape}`).values()].filter(
+    isPeriodic,
+  );
+  const periodic = new Set(routines.flat());
+  const last = lines.findLast(
+    (line) => line.sort === "fault" || line.loses || (line.changes && (isKept(line) || !periodic.has(line))),
+  );
+  const idle = new Set(
+    routines.flatMap((own) => own.filter((line) => !isLiveness || contentsOf(line) !== contentsOf(own.at(-1)!))),
+  );
+  return lines.filter((line) => line.at < (last?.at ?? 0) || isKept(line) || !idle.has(line));
+}
+
+/** The middle half of the intervals are about equal. */
+function isPeriodic(lines: readonly Line[]): boolean {
+  const gaps = lines.slice(1).map(({ timeUs }, i) => timeUs - lines[i]!.timeUs);
+  gaps.sort((x, y) => x - y);
+  return lines.length >= ROUTINE_MIN && gaps[(3 * gaps.length) >> 2]! < 1.5 * gaps[gaps.length >> 2]!;
 }
 
 /** The fields that every stored record of a value has, such as its shard. What drops that shard names no key. */

@@ -1,29 +1,48 @@
 /**
  * The lines that are always shown: the violation with its event, the needed faults with the file operations around
- * them, the steps that sentences call wrong with their causes, the findings of a service, and the marked events.
+ * them, the steps that sentences call wrong with their causes, the findings of a service, the marked events,
+ * and the steps that decide (deciding.ts, trails.ts).
  */
 import { isOfFile, isRecord, type Trace, type TypedRecord, typed } from "../../sim/trace-records.ts";
 import type { Report } from "../reruns/recording.ts";
+import type { CausalTrace } from "../trace/causes.ts";
 import { describeRecord } from "../trace/describe.ts";
 import { brief } from "./brief.ts";
+import { fileWorkOf, outagesIn, repliesTo, startOf, stuckClientsIn } from "./deciding.ts";
 import type { FaultLine } from "./fault-lines.ts";
 import { strikesOf } from "./faults.ts";
 import { fileLinesOf } from "./file-steps.ts";
 import type { Focus } from "./focus.ts";
 import { hasName, type Line, lineAt } from "./line.ts";
 import { lastLossIn } from "./lost-data.ts";
+import { folded } from "./merge.ts";
+import { messageLines } from "./message-lines.ts";
 import type { Failure } from "./pipeline.ts";
-import { TEXT_MAX } from "./words.ts";
+import { trailsOf } from "./trails.ts";
+import { ms, STEPS_MAX, TEXT_MAX } from "./words.ts";
 
 export type Basis = {
   /** All that may be shown, in the order of the run. */
   readonly lines: readonly Line[];
-  /** Those that must be, each with its mark or with "". */
-  readonly required: ReadonlyMap<Line, string>;
+  /** Those that must be. */
+  readonly required: ReadonlySet<Line>;
+  readonly marks: ReadonlyMap<Line, string>;
+  /** Where the trace stops showing a value. */
+  readonly endings: readonly string[];
   /** With the objects of the sentence that a monitor rejected. */
   readonly focus: Focus;
   /** Sentences have named the wrong steps and their causes, so other lines would only distract. */
   readonly isEnough: boolean;
+};
+
+type Draft = Pick<Basis, "focus" | "isEnough"> & {
+  readonly all: readonly Line[];
+  readonly before: readonly Line[];
+  /** Each with its mark or with "". */
+  readonly required: Map<Line, string>;
+  /** The line of a violation that is known only by its time. */
+  readonly timed: Line | undefined;
+  readonly isNarrated: boolean;
 };
 
 export const FIRST_WRONG = "first wrong step";
@@ -33,7 +52,7 @@ const FLAWS_MAX = 2;
 /** The causes that are shown: of a rejected step, and of the wrong steps together. */
 const CAUSES_MAX = { rejected: 12, flaws: 18 } as const;
 const OBJECTS_MAX = 4;
-const LOSSES_MAX = 2;
+const PENDING_MAX = 6;
 const OF_EVENT_MAX = 4;
 const FILE_CHANGES_MAX = 9;
 const FILE_CHANGE = /^disk\.(open|write|append|sync|syncDir|truncate|rename|unlink)$/;
@@ -43,6 +62,7 @@ export function requiredIn(
   faults: readonly FaultLine[],
   stated: Focus,
   failure: Failure,
+  causal: CausalTrace,
   isNarrated: boolean,
 ): Basis {
   const { recording, evidence, end, suspects, findings, marks = [] } = failure;
@@ -58,23 +78,24 @@ export function requiredIn(
   const focus = { ...stated, values: [...new Set([...stated.values, ...objects])] };
 
   const required = new Map<Line, string>();
-  const add = (lines: readonly (Line | undefined)[], mark = ""): void => {
-    for (const line of lines) if (line) required.set(line, [required.get(line), mark].filter(Boolean).join(", "));
-  };
+  const add = adderTo(required);
   if (last !== undefined)
     add([rejected ?? violationLine(trace, end!, evidence.sentence !== undefined, focus)], "violation");
+  // An overlap becomes a violation only after its tolerance, so the step is the one with which it began.
+  const ofNamed =
+    evidence.timeUs === undefined || evidence.about === undefined
+      ? []
+      : before.filter(({ host }) => stated.hosts.has(host));
+  const timed =
+    ofNamed.findLast(({ timeUs, sort }) => timeUs === evidence.timeUs && sort !== "message") ??
+    ofNamed.findLast(({ sentence, host }) => sentence && failure.clients?.includes(host));
+  if (last === undefined) add([timed], "violation");
   add(
     flaws.slice(0, 1).filter((line) => line !== rejected),
     FIRST_WRONG,
   );
   add([...flaws, ...statedCauses(before, flaws, rejected)]);
   add(before.filter((line) => line.sort === "log" && [last, ...flaws].some((step) => isInEventOf(step, line))));
-  for (const { host, at } of flaws)
-    add(
-      before
-        .filter((line) => line.sort === "machine" && line.loses && line.host === host && line.at < at)
-        .slice(-LOSSES_MAX),
-    );
   if (flaws.length === 0) add([own[0], ...own.slice(-OF_EVENT_MAX)].filter((line) => line?.sort !== "operation"));
   for (const { line, isNeeded } of faults) add([line], isNeeded ? "fault" : "");
   for (const { at, text, mark, origin } of findings?.steps ?? [])
@@ -96,9 +117,59 @@ export function requiredIn(
   for (const { line, mark } of findings || (isNarrated && !hasLoss) ? [] : fileLinesOf(recording, strikes, focus))
     add([files.find(({ at }) => Math.ceil(at) === Math.ceil(line.at)) ?? line], mark);
 
+  return withDeciding({ all, before, required, focus, timed, isNarrated, isEnough: flaws.length > 0 }, failure, causal);
+}
+
+function adderTo(required: Map<Line, string>): (lines: readonly (Line | undefined)[], mark?: string) => void {
+  return (lines, mark = "") => {
+    for (const line of lines) if (line) required.set(line, [required.get(line), mark].filter(Boolean).join(", "));
+  };
+}
+
+/** Adds the steps that follow from the violation by rule. */
+function withDeciding(draft: Draft, failure: Failure, causal: CausalTrace): Basis {
+  const { all, before, required, focus, timed, isNarrated, isEnough } = draft;
+  const { recording, evidence, end, findings } = failure;
+  const { trace } = causal;
+  const add = adderTo(required);
+  // Sentences take the place of all messages but these.
+  const traffic = isNarrated ? [...before, ...messageLines(recording, focus)] : before;
+  const violating = end ?? trace.findIndex(({ event }) => event === timed?.event);
+  if (violating >= 0) add(startOf(violating, traffic, causal));
+  const wrong = focus.calls.find(({ to }) => to === end);
+  const replies = wrong && repliesTo(wrong, traffic);
+  // Wrong sentences and the findings of a service have their own account of the values and the files.
+  const isAnalysed = isEnough || findings !== undefined;
+  const trails = isAnalysed ? [] : trailsOf(before, focus, causal);
+  add(trails.flatMap(({ steps }) => steps));
+  const known = [...new Set([...before, ...required.keys()])];
+  const work = isAnalysed || isNarrated ? undefined : fileWorkOf(focus, known, recording, causal);
+  const numerous = new Set([
+    ...(replies?.received ?? []),
+    ...(work?.begun ?? []),
+    ...outagesIn(before, causal),
+    ...(evidence.sort === "liveness"
+      ? stuckClientsIn(
+          all.filter(({ at }) => at < focus.until),
+          causal,
+        )
+      : []),
+  ]);
+  const grouped = (some: readonly Line[], max: number): Line[] => {
+    const fresh = some.filter((line) => !required.has(line)).sort((x, y) => x.at - y.at);
+    return [...some.filter((line) => required.has(line)), ...(failure.hasAllSteps ? fresh : folded(fresh, max))];
+  };
+  for (const line of grouped(work?.pending ?? [], PENDING_MAX))
+    add([line], line.doneAt! <= focus.until ? `pending until ${ms(trace[line.doneAt! - 1]!.timeUs)}` : "pending");
+  add(grouped([...numerous], STEPS_MAX - required.size));
+
   const isLast = (line: Line): number => Number(line.at === end && required.get(line) === "violation");
-  const lines = [...new Set([...before, ...required.keys()])].sort((x, y) => isLast(x) - isLast(y) || x.at - y.at);
-  return { lines, required, focus, isEnough: flaws.length > 0 };
+  const rest = before.filter((line) => required.has(line) || !(numerous.has(line) || work?.pending.includes(line)));
+  const lines = [...new Set([...rest, ...required.keys()])].sort((x, y) => isLast(x) - isLast(y) || x.at - y.at);
+  const kept = new Set(required.keys());
+  add(replies?.late ?? [], "arrives after the call returned");
+  const endings = trails.flatMap(({ ending }) => ending ?? []);
+  return { lines, required: kept, marks: required, endings, focus, isEnough };
 }
 
 /** The lines up to the violation, without those that a fault or a finding says already. */
@@ -153,7 +224,9 @@ function rejectedLine(ofEvent: readonly Line[], { values, hosts }: Focus, failur
   const lines = new Set(sentences.map(({ origin }) => origin?.worded)).size === 1 ? sentences : ofRejected;
   const named = ({ sentence }: Line): number =>
     sentence!.about.filter((name) => hosts.has(name) || values.some((value) => hasName(name, value))).length;
-  const best = lines.filter(named).sort((x, y) => named(x) - named(y));
+  const quoted = ({ sentence }: Line): number =>
+    sentence!.about.filter((name) => hasName(evidence.sentence!.toLowerCase(), name.toLowerCase())).length;
+  const best = lines.filter(named).sort((x, y) => named(x) - named(y) || quoted(x) - quoted(y));
   // A missed deadline is noticed at any record, which then has nothing to do with it.
   const unnamed = evidence.about === undefined ? (ofRejected[0] ?? lines.at(-1)) : undefined;
   return ofRejected.findLast(({ sentence }) => sentence!.causes !== undefined) ?? best.at(-1) ?? unnamed;

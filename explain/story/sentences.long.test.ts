@@ -60,10 +60,10 @@ async function explained(scenario: Scenario, hasAllSteps = false) {
   return { explanation, text: explanationLines(explanation, outcome).join("\n") };
 }
 
-test("keeps to the named object, if not all sentences fit", async () => {
+test("keeps to the named object and those that it meets, if not all sentences fit", async () => {
   const pages = ({ offset }) => [1, 2, 3, 4].map((i) => ({ text: `fills page ${offset + i}`, about: ["pages"] }));
   const { text } = await explained(seats(() => ({ ...SENTENCES, "log.written": pages })));
-  expect(text.match(/seat \d+ to \w+/g)).toEqual(["seat 1 to ann", "seat 1 to eve"]);
+  expect(text.match(/seat \d+ to \w+/g)).toEqual(["seat 1 to ann", "seat 4 to ann", "seat 1 to eve"]);
 });
 
 test("shows all sentences of a small run, and counts what it leaves out", async () => {
@@ -122,7 +122,7 @@ test("marks the sentence of a batch that the violation is about, in its place, a
       { text: `thanks ${guest}`, about: [guest] },
     ],
   };
-  const steps = stepsOf(await explained(seats(() => batch, "seats.grant", { about: ["seat 1", "eve"] }, true)));
+  const steps = stepsOf(await explained(seats(() => batch, "seats.grant", { about: ["eve"] }, true)));
   expect(steps.slice(-3)).toEqual(["n1 logs: looks up seat 1", "n1 gives seat 1 to eve <- violation", "n1 thanks eve"]);
 });
 
@@ -169,6 +169,7 @@ test("lists all steps of all layers on request", async () => {
 
 test("shows all layers if a monitor rejects a record that has no sentence", async () => {
   const { text } = await explained(seats(() => SENTENCES, "log.written"));
+  expect(text).toBe((await explained(seats(undefined, "log.written"))).text);
   expect(text).toMatch(/log\.written \(offset 256→320\).*n1 violates once: Seat 1 was sold twice\. +<- violation/s);
 });
 

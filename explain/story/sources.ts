@@ -34,7 +34,6 @@ export function withSources(story: readonly TracedLine[], { sites = [] }: Record
   return story.map(({ origin, ...line }) => {
     if (line.step === null || origin === undefined) return line;
     const callers = origin.callers ?? siteOf(origin, byEvent.get(String(line.step.event)) ?? [])?.callers ?? [];
-    // In a run too long for contents, a guest's frames come as they are, with those of its packages.
     const places = callers.filter((place) => !place.includes("node_modules/"));
     const source = places.find(isSpecific) ?? places[0];
     return source === undefined ? line : { ...line, step: { ...line.step, source: source.replace(/^\/app\//, "") } };

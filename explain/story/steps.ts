@@ -59,9 +59,10 @@ export function stepsOf(
       const type = data.type === null ? "data" : ownType(data);
       if (type !== null) stepAt(record, host).received = { type, from: data.from, isCopy: data.isCopy };
     } else if (action === "net.data") stepAt(record, host).received = { type: "data", from: data.peer, isCopy: false };
-    else if (action === "net.send" || action === "net.write")
-      stepAt(record, host).sent.push({ type: (action === "net.send" && ownType(data)) || "data", to: data.to });
-    else if (isOfClient(record)) stepAt(record, host).operation = record;
+    else if (action === "net.send" || action === "net.write") {
+      const type = action === "net.write" || data.type === null ? "data" : (ownType(data) ?? "rpc handshakes");
+      stepAt(record, host).sent.push({ type, to: data.to });
+    } else if (isOfClient(record)) stepAt(record, host).operation = record;
     else {
       const fact = noticeOf(trace, at);
       if (fact !== null) stepAt(record, host).facts.push({ record, at, ...fact });

@@ -36,6 +36,7 @@ export function storedLines({ journal = [], fileChanges = [] }: Recording, value
       ...appended,
       words: () => appended.words() + fate,
       data: appended.data + fate,
+      doneAt: fate === "" ? journal[next]!.at : Infinity,
       isTrouble: fate !== "",
       origin,
     };

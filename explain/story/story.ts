@@ -48,7 +48,10 @@ export function storyOf(
 ): readonly TracedLine[] {
   const { outcome } = recording;
   const { trace, result } = outcome;
-  const evidence = explanation.wrong?.evidence ?? failedIn(outcome).evidence;
+  const evidence = {
+    sort: failedIn(outcome).evidence.sort ?? "safety",
+    ...(explanation.wrong ?? failedIn(outcome)).evidence,
+  };
   const { clients, nodes, settings } = contextOf(result.input.settings as Settings, scenario);
   const needed = contrasts.filter((each) => isNeeded(each, explanation, outcome)).slice(0, FAULTS_TOLD_MAX);
   const suspects = needed.map(({ suspect }) => suspect);
@@ -129,8 +132,7 @@ function differenceIn(failure: Failure, needed: readonly Contrast[]): Remarks {
 /** If something never happens to nodes that report their state: where progress stopped, and what each does from then on. */
 function stallIn(failure: Failure, nodes: readonly string[], healedUs: number): Remarks {
   const { recording, evidence, end } = failure;
-  if (end !== null || evidence.proof.length > 0 || evidence.timeUs !== undefined || !reportsState(failure))
-    return NO_REMARKS;
+  if (end !== null || evidence.sort === "safety" || !reportsState(failure)) return NO_REMARKS;
   const { steps, reader } = stepsOf(recording, habitsOf(recording.reports));
   const stall = stallOf(steps, recording.outcome, healedUs);
   const named = focusOf(evidence, recording.outcome.trace, null).hosts;

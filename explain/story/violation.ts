@@ -2,7 +2,8 @@
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import { CRASH_LOOP_PROPERTY } from "../../run/stuck/crash-loops.ts";
-import { isOfClient, recordsOf } from "../../sim/trace-records.ts";
+import { endOfProof } from "../../run/verdict/first-wrong.ts";
+import { recordsOf } from "../../sim/trace-records.ts";
 import type { Explanation } from "../reruns/explain.ts";
 
 /** The first property that failed. */
@@ -17,16 +18,21 @@ export function failedIn({ verdicts }: RunOutcome): { readonly name: string; rea
  */
 export function wrongRecord(outcome: RunOutcome, wrong: Explanation["wrong"]): number | null {
   const { trace, history } = outcome;
-  const entry = wrong === null ? undefined : history.find(({ index }) => index === wrong.entry);
-  if (entry === undefined) return violationIn(outcome) ?? null;
-  const found = trace.findIndex(
-    (record) =>
-      isOfClient(record) &&
-      record.action === `client.${entry.type}` &&
-      record.timeUs === entry.timeUs &&
-      record.data.process === entry.process,
+  const { evidence } = failedIn(outcome);
+  const named = evidence.entry ?? (evidence.sort === "liveness" ? undefined : wrong?.entry);
+  const reported = named === undefined ? violationIn(outcome) : undefined;
+  if (reported !== undefined) return reported;
+  const isOfProof = named === undefined && evidence.sort === "safety" && evidence.timeUs === undefined;
+  const index = isOfProof ? endOfProof(history, evidence)?.entry : named;
+  const entry = history.find((each) => each.index === index);
+  if (entry === undefined) return null;
+  // A process may complete several operations at one moment.
+  const { type, process, timeUs } = entry;
+  const alike = history.filter((each) => each.type === type && each.process === process && each.timeUs === timeUs);
+  const records = recordsOf(trace, `client.${type}`).filter(
+    (each) => each.timeUs === timeUs && each.data.process === process,
   );
-  return found < 0 ? null : found;
+  return records[alike.indexOf(entry)]?.at ?? null;
 }
 
 /** An error that the scenario tolerates counts only where the system did not recover. */

@@ -81,7 +81,8 @@ export type Limits = {
   readonly exemptMarks?: readonly string[];
   /**
    * A campaign spends less on its failures. It stores the trace of only one of each kind, and its default shrinking ends
-   * soon after a run has ten operations and three faults left. `report` and `shrink` do the rest. Default: false.
+   * when it is stuck, or soon after a run has ten operations and three faults left. `report` and `shrink` do the rest.
+   * Default: false.
    */
   readonly hasBriefFollowUp?: boolean;
   /**

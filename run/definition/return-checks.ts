@@ -209,6 +209,9 @@ export function requireVerdict(value: unknown, part: string): Verdict {
 function requireEvidence(value: unknown, part: string): void {
   const found = requireObject(value, part, "evidence, { property, lines, proof }");
   requireText(found["property"], `${part}.property`);
+  const { sort = "safety", entry = 0 } = found;
+  if (sort !== "safety" && sort !== "liveness") complain(`${part}.sort`, '"safety" or "liveness"', sort);
+  requireInteger(entry, `${part}.entry`, 0, Number.MAX_SAFE_INTEGER);
   requireMismatch({ kinds: found["kinds"] }, part);
   requireList(found["lines"], `${part}.lines`, "a list of strings").forEach((line, i) => {
     if (typeof line !== "string") complain(`${part}.lines[${i}]`, "a string", line);

@@ -60,7 +60,7 @@ export function firstWrong(
   }
 }
 
-function endOfProof(history: readonly HistoryEvent[], evidence: Evidence): FirstWrong | null {
+export function endOfProof(history: readonly HistoryEvent[], evidence: Evidence): FirstWrong | null {
   const last = history.findLast((event) => endsAnyOf(evidence, event));
   return last === undefined ? null : { entry: last.index, evidence };
 }

@@ -2,7 +2,7 @@
  * From what a run left to its verdict: every property with its own, the worst of them for the run, and the numbers of
  * its floors.
  */
-import { isDeparture, thin, type Verdict } from "../../checkers/verdict.ts";
+import { isDeparture, thin, type Verdict, withDefaults } from "../../checkers/verdict.ts";
 import { noWriteReason, writesOf } from "../../checkers/writes.ts";
 import { doubtOfSharing } from "../../runtime/event-hooks.ts";
 import type { Undecided } from "../../runtime/undecided.ts";
@@ -119,7 +119,7 @@ function refusalBehind({ properties, course }: Evidence, failed: readonly string
 
 function stuckIn({ stuck = [] }: Evidence, kind: Verdict["kind"]): NamedVerdict[] {
   return stuck.flatMap(({ verdict }) =>
-    verdict?.kind === kind ? [{ name: verdict.checker, verdict, monitor: false }] : [],
+    verdict?.kind === kind ? [{ name: verdict.checker, verdict: ofEnd(verdict), monitor: false }] : [],
   );
 }
 
@@ -149,7 +149,7 @@ function judgedBy(named: readonly NamedVerdict[]): Omit<Judgement, "counts" | "s
       monitor,
       ...(verdict.kind === "invalid" && verdict.evidence.place !== undefined && { place: verdict.evidence.place }),
     })),
-    verdicts: named.map(({ name, verdict }) => ({ name, verdict })),
+    verdicts: named.map(({ name, verdict }) => ({ name, verdict: withDefaults(verdict, { sort: "safety" }) })),
   };
 }
 
@@ -221,19 +221,28 @@ function allButSpecification(evidence: Evidence, runErrors: RunError[]): NamedVe
     runErrors.push(...checked.runErrors);
     for (const monitor of watch.monitors ?? []) {
       const verdict = catching(runErrors, () => monitor.verdict(endOf(evidence)));
-      if (verdict !== null) named.push({ name: monitor.name, verdict, monitor: true });
+      if (verdict !== null) named.push({ name: monitor.name, verdict: ofEnd(verdict), monitor: true });
     }
   }
   named.push(...claims(evidence.properties, scenario));
   if (evidence.liveness !== null)
-    named.push({ name: evidence.liveness.checker, verdict: evidence.liveness, monitor: false });
-  for (const verdict of evidence.recovery ?? []) named.push({ name: verdict.checker, verdict, monitor: false });
-  for (const verdict of evidence.eventually) named.push({ name: verdict.checker, verdict, monitor: true });
+    named.push({ name: evidence.liveness.checker, verdict: ofEnd(evidence.liveness), monitor: false });
+  for (const verdict of evidence.recovery ?? [])
+    named.push({ name: verdict.checker, verdict: ofEnd(verdict), monitor: false });
+  for (const verdict of evidence.eventually)
+    named.push({ name: verdict.checker, verdict: ofEnd(verdict), monitor: true });
   for (const { name, reason } of evidence.bounds)
-    named.push({ name, verdict: invalidVerdict(name, 0, [reason]), monitor: false });
+    named.push({ name, verdict: ofEnd(invalidVerdict(name, 0, [reason])), monitor: false });
   for (const name of checked?.skipped ?? [])
     named.push({ name, verdict: unknownVerdict(name, 0, "the final operations did not complete"), monitor: false });
   return named;
+}
+
+/** What is found only at the end of a run, and names no moment, is something that never happened. */
+function ofEnd(verdict: Verdict): Verdict {
+  if (verdict.kind !== "invalid") return verdict;
+  const { timeUs, entry, proof } = verdict.evidence;
+  return withDefaults(verdict, { sort: (timeUs ?? entry ?? proof[0]) === undefined ? "liveness" : "safety" });
 }
 
 function reasonOf(verdict: Verdict): string {

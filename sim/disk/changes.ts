@@ -25,6 +25,8 @@ export class ChangeRecorder {
   /** The source location that requested the operation in progress. */
   #site: string | undefined;
   onRead: ((read: Read) => void) | undefined;
+  /** A program begins an asynchronous call. The result is called at its end. */
+  onCall: ((name: string, path: string) => () => void) | undefined;
 
   /** `nodes` are those that exist already. */
   constructor(nodes: readonly Node[], listener: (change: Change) => void, callSite: (() => string | undefined) | null) {

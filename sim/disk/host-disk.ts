@@ -149,17 +149,22 @@ export class HostDisk {
     this.#syncs.drop();
     this.#files.closeAll();
     if (!this.#faults.active.isEmpty) this.#faults.rollBack((root) => this.#replaceRoot(root));
-    const submit: Submit = (kind, subject, length, effect, linkedSync) => {
-      if (!this.#kernel.enter(incarnation)) return new Promise(nobody);
-      return new Promise((resolve, reject) => {
-        const located = this.#files.recorder?.located(effect) ?? effect;
-        const operation = this.#operation(incarnation, kind, subject, length, located, linkedSync);
-        this.#enqueue(operation, resolve, reject);
-      });
-    };
+    // A guest reports its own calls, which begin before a thread submits them.
+    const submitter =
+      (isOfGuest: boolean): Submit =>
+      (kind, subject, length, effect, linkedSync) => {
+        if (!this.#kernel.enter(incarnation)) return new Promise(nobody);
+        return new Promise((resolve, reject) => {
+          const located = this.#files.recorder?.located(effect) ?? effect;
+          const operation = this.#operation(incarnation, kind, subject, length, located, linkedSync);
+          const onEnd = isOfGuest ? undefined : this.#files.recorder?.onCall?.(kind.name, subject.path);
+          this.#enqueue(operation, preceded(resolve, onEnd), preceded(reject, onEnd));
+        });
+      };
+    const submit = submitter(true);
     const files = (operation: Operation): SystemFiles => this.#systemFiles(operation, atOnce);
     const block: SystemCalls["block"] = (call) => this.#block(incarnation, call, files);
-    const disk = { ...attachDisk(this.#kernel, this.#effects, submit), readSync: readSyncBy(block) };
+    const disk = { ...attachDisk(this.#kernel, this.#effects, submitter(false)), readSync: readSyncBy(block) };
     return withSystemCalls(disk, {
       install: (folders) => {
         if (!this.#kernel.enter(incarnation)) return;
@@ -478,4 +483,12 @@ function latencyOf(options: DiskOptions, kind: OperationKind): LatencyRange {
   if (kind.name === "write" || kind.name === "append") return options.write;
   if (isSync(kind)) return options.sync;
   return kind.name === "read" ? options.read : options.metadata;
+}
+
+function preceded<T>(settle: (value: T) => void, first: (() => void) | undefined): (value: T) => void {
+  if (first === undefined) return settle;
+  return (value) => {
+    first();
+    settle(value);
+  };
 }

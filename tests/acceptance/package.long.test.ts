@@ -82,6 +82,7 @@ test("the package holds what runs, and no tests or sources", () => {
       "dist/bundle/LICENSES.txt",
       "dist/runtime/loader/self.mjs",
       "go/go.mod",
+      "skills/seedbed/SKILL.md",
       "tla/specs/raft/RaftTrace.tla",
     ]),
   );

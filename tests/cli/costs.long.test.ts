@@ -48,7 +48,8 @@ const LIMITED = "--workers 1 --baseline main.json --cost-limit 1.25";
 const costLines = ({ stdout }) => stdout.split("\n").filter((line) => line.startsWith("costs against "));
 
 beforeAll(async () => {
-  expect((await campaign({}, "--base b --workers 1 --save-baseline main.json --out main")).code).toBe(0);
+  const saved = await campaign({}, "--base b --workers 1 --save-baseline main.json --out main");
+  expect(saved).toMatchObject({ code: 0, stderr: expect.stringContaining("--save-baseline wrote main.json.") });
 });
 
 test("the baseline is the same with two workers and from shards, and merge compares and saves", async () => {

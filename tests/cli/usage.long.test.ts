@@ -198,3 +198,33 @@ test("errors of usage come without a stack, on stderr alone, with exit code 64",
   expect(stdout).toBe("");
   expect(code).toBe(64);
 });
+
+const STRAY = 'setTimeout(() => { throw new Error("stray"); }); await new Promise(() => {});';
+
+test.each([
+  ["the parser", ["campaign", "--sedes", "3", "--json"], "Did you mean --seeds?"],
+  ["a mistyped command", ["campain", "--json=true"], "Did you mean campaign?"],
+  ["a command, without a password", ["replay", "--json", "redis://me:secret@db/x.json"], "me:***@"],
+  ["a file's stray timer", ["list", write("stray.mjs", STRAY), "--json"], "thrown outside of any run"],
+])("with --json, the usage error of %s is also a document", async (_name, args, message) => {
+  const { code, stdout, stderr } = await seedbed(args, { cwd: folder });
+  const document = JSON.parse(stdout);
+  const error = { kind: "usage", message: expect.stringContaining(message) };
+  expect(document).toEqual({ tool: "seedbed", format: 1, exitCode: 64, error });
+  expect(stderr).toBe(`seedbed: ${document.error.message}\n`);
+  expect(code).toBe(64);
+});
+
+test.each(["--json --no-json", "--json false", "-- --json"])("%s asks for no document", async (flags) => {
+  expect(await seedbed(["campain", ...flags.split(" ")], { cwd: folder })).toMatchObject({ code: 64, stdout: "" });
+});
+
+test("a usage error after the command's own document adds no second one", async () => {
+  const late = `import { keyValue } from "seedbed/workloads";
+    export const store = keyValue({ participant: () => ({ read() {}, write() {} }) });
+    if (process.argv.includes("--json")) process.once("beforeExit", () => { throw new Error("late"); });`;
+  const { code, stdout, stderr } = await seedbed(["list", write("late.mjs", late), "--json"], { cwd: folder });
+  expect(stderr).toContain("seedbed: late");
+  expect(JSON.parse(stdout)).not.toHaveProperty("error");
+  expect(code).toBe(64);
+});

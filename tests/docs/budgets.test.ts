@@ -1,6 +1,6 @@
 /** Limits on what a user has to read. Meet one by removing or moving a topic, never by compressing sentences. */
 import { expect, test } from "vitest";
-import { pageNames, readPage } from "./pages.ts";
+import { pageNames, readPage, SKILL } from "./pages.ts";
 
 /** The API reference is for looking things up, and grows with the declarations that it is generated from. */
 const pagesIn = (prefix: string): string[] =>
@@ -13,6 +13,7 @@ const GENERATED_BLOCK = /<!-- generated .*?<!-- end -->/gs;
 
 test.each([
   ["README.md", 1_150],
+  [SKILL, 1_500],
   ["docs/guide/", 11_000],
   ["docs/reference/benchmarks.md", 2_500],
 ])("%s has at most %i words", (prefix, wordsMax) => {

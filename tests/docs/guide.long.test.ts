@@ -1,8 +1,8 @@
-/** Follows the guide literally, with the installed package. guide.ts has the conventions of its blocks. */
+/** Follows the guide and the skill literally, with the installed package. guide.ts has the conventions of blocks. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Project } from "../acceptance/project.ts";
 import { guidePages, isShownAs } from "./guide.ts";
-import { blocksOf, readPage } from "./pages.ts";
+import { blocksOf, readPage, SKILL } from "./pages.ts";
 
 const project = Project.create();
 beforeAll(() => project.addSeedbed(), 600_000);
@@ -30,7 +30,7 @@ function applyDiff(file: string, lines: readonly string[]): void {
   project.write({ [file]: project.read(file).replace(without("+"), without("-")) });
 }
 
-test.each(guidePages())(
+test.each([...guidePages(), SKILL])(
   "the commands of %s give the exit codes and the output that it shows",
   async (page) => {
     let output = "";

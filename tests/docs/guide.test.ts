@@ -1,9 +1,10 @@
 import * as path from "node:path";
 import { expect, test } from "vitest";
+import { parse } from "yaml";
 import { selectScenarios } from "../../campaign/catalog.ts";
 import { CORE_SYSTEMS } from "../../cli/report/core-summary.ts";
 import { guidePages, isShownAs } from "./guide.ts";
-import { blocksOf, pageNames, readPage } from "./pages.ts";
+import { blocksOf, pageNames, readPage, SKILL } from "./pages.ts";
 
 test("the index lists every page of the guide, and each ends with a link to the next", () => {
   const pages = guidePages();
@@ -20,6 +21,14 @@ test("the README's failure has commands and output that the guide's test verifie
   const shown = linesOf(blocks.slice(at, at + 2));
   expect(shown.length).toBeGreaterThan(4);
   expect(shown.filter((line) => !verified.some((each) => isShownAs(`${each}\n`, line)))).toEqual([]);
+});
+
+test("the skill has the front matter that the specification of Agent Skills requires", () => {
+  expect(parse(/^---\n(.*?)\n---\n/s.exec(readPage(SKILL))[1])).toEqual({
+    name: path.basename(path.dirname(SKILL)),
+    description: expect.stringMatching(/^.{1,1024}$/),
+    license: JSON.parse(readPage("package.json")).license,
+  });
 });
 
 test("the README's first test is that of the guide", () => {

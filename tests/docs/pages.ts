@@ -8,6 +8,9 @@ import * as path from "node:path";
 
 export const repository: string = path.resolve(import.meta.dirname, "../..");
 
+/** "Write a test". Tools find the Agent Skills of an npm package as skills/NAME/SKILL.md. */
+export const SKILL: string = "skills/seedbed/SKILL.md";
+
 export type Block = { readonly info: string; readonly text: string; readonly line: number };
 
 export type Command = { readonly words: readonly string[]; readonly exitCode: number; readonly line: number };
@@ -19,7 +22,7 @@ export function pageNames(): string[] {
       .readdirSync(path.join(repository, folder), { encoding: "utf8", recursive: folder === "docs" })
       .filter((name) => name.endsWith(".md"))
       .sort();
-  return [".", "docs", "examples", "scenarios"].flatMap((folder) =>
+  return [".", "docs", "examples", "scenarios", path.dirname(SKILL)].flatMap((folder) =>
     pagesIn(folder).map((name) => path.join(folder, name)),
   );
 }

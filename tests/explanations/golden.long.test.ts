@@ -8,7 +8,9 @@ import { localLaboratory } from "../../campaign/shrink/local-laboratory.fixture.
 import { explainIn } from "../../explain/explain-run.ts";
 import { debugLine, explanationLines } from "../../cli/report/explanation.ts";
 import { failedIn } from "../../explain/story/violation.ts";
+import type { RunOutcome } from "../../run/result.ts";
 import { CASES } from "./cases.fixture.ts";
+import { brokenRules } from "./rules.fixture.ts";
 
 test.each(Object.keys(CASES))("the explanation of %s shows its cause, and is unchanged", async (name) => {
   const { subject, cause } = CASES[name]!;
@@ -17,10 +19,12 @@ test.each(Object.keys(CASES))("the explanation of %s shows its cause, and is unc
   const outcome = await execute(scenario, input, { isTracing: true });
   const run = { outcome, scenario, execute, as: { scenario: { name: scenario.name, file: null } } };
   const { signal } = new AbortController();
-  const digests: unknown[] = [];
-  const onTraced = ({ result }) => digests.push(result.digest);
+  const traced: RunOutcome[] = [];
+  const onTraced = (each: RunOutcome) => traced.push(each);
   const explanation = (await explainIn(localLaboratory(execute, scenario), run, { signal, onTraced }))!;
-  expect(digests[0]).toBe(outcome.result.digest);
+  expect(traced[0]!.result.digest).toBe(outcome.result.digest);
+  expect.soft(brokenRules(explanation.story!, traced[0]!)).toEqual([]);
+  expect.soft(explanation.story!.filter(({ step }) => step !== null).length).toBeLessThanOrEqual(35);
   // Without line numbers, which any edit of a system would change.
   const story = explanation.story!.map(({ step, ...line }) => ({
     ...line,

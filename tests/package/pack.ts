@@ -17,7 +17,7 @@ export function stage(staged: string): void {
   // npm 10 runs this script even when it packs with --ignore-scripts.
   fs.cpSync(path.join(repository, "runtime", "prepare.mjs"), path.join(staged, "runtime", "prepare.mjs"));
   fs.cpSync(path.join(repository, "docs"), path.join(staged, "docs"), { recursive: true });
-  for (const name of ["examples", "go"])
+  for (const name of ["examples", "go", "skills"])
     fs.cpSync(path.join(repository, name), path.join(staged, name), { recursive: true });
   fs.cpSync(path.join(repository, "tla", "specs"), path.join(staged, "tla", "specs"), { recursive: true });
 }

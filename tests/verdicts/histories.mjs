@@ -104,7 +104,7 @@ async function checkAll(scenario, { flags }, forms, isBroken) {
   for (const [i, { textOf }] of forms.entries()) fs.writeFileSync(cwd + files[i], textOf(entries));
   const words = ["node_modules/seedbed/dist/cli/main.js", "check", ...files, ...flags, "--json"];
   const { stdout, stderr } = spawnSync(process.execPath, words, { cwd, encoding: "utf8", maxBuffer: 1 << 28 });
-  if (stdout === "") throw new Error(stderr);
+  if (stdout === "" || "error" in JSON.parse(stdout)) throw new Error(stderr);
   return { verdict, files: JSON.parse(stdout).files };
 }
 

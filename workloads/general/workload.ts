@@ -1,7 +1,8 @@
 /** The workload for any API: the user names the operations, and gives a model or an assertion. */
-import { pairOperations } from "../../checkers/history.ts";
+import { type HistoryEvent, pairOperations } from "../../checkers/history.ts";
 import { copyOf } from "../../checkers/linearizability/plain/data.ts";
 import { argumentsIn, type Untyped, type UntypedFunctions } from "../../checkers/linearizability/plain/model.ts";
+import { type Verdict, withDefaults } from "../../checkers/verdict.ts";
 import { isThenable } from "../../nemesis/issue.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../../run/checks.ts";
 import { USUAL_SIZE } from "../../run/fitted/sizes.ts";
@@ -122,8 +123,11 @@ function asserting(assert: NonNullable<WorkloadDefinition["assert"]>): Check {
         endUs: isPending ? Infinity : returnUs,
       }),
     );
-    const failure = (message: string) =>
-      invalidVerdict(name, all.length, message.split("\n").filter(Boolean).slice(0, 10));
+    const failure = (message: string): Verdict => {
+      const verdict = invalidVerdict(name, all.length, message.split("\n").filter(Boolean).slice(0, 10));
+      const entry = blamedEntry(history, finalUs, message);
+      return withDefaults(verdict, entry ? { entry: entry.index } : {});
+    };
     try {
       const calls = all.filter(({ startUs }) => startUs < finalUs);
       const returned = assert(calls, all.slice(calls.length));
@@ -138,4 +142,15 @@ function asserting(assert: NonNullable<WorkloadDefinition["assert"]>): Check {
     }
   };
   return { name, needsFinal: true, check };
+}
+
+/** The first final read that has a value of an assertion's message, or else the last result. */
+function blamedEntry(history: readonly HistoryEvent[], finalUs: number, message: string): HistoryEvent | undefined {
+  const valuesIn = (text = ""): string[] => (text.match(/\w{2,}/g) ?? []).filter((word) => /\d/.test(word));
+  const named = new Set(valuesIn(message));
+  const results = history.filter(({ type }) => type === "ok");
+  const finals = results.filter(({ timeUs }) => timeUs >= finalUs);
+  const hasValue = ({ value, result }: HistoryEvent): boolean =>
+    valuesIn(JSON.stringify([value, result])).some((word) => named.has(word));
+  return finals.find(hasValue) ?? (finals.length === 0 ? results.findLast(hasValue) : undefined) ?? results.at(-1);
 }

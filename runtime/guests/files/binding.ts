@@ -129,11 +129,15 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
       boot.waiting.add(pending);
       // The caller is not on the stack when a thread of the pool submits the call.
       const located = { ...call, work: calls.fileSystem.recorder?.located(call.work) ?? call.work };
+      const onEnd = calls.fileSystem.recorder?.onCall?.(call.name, path);
       const synced = pool(() => {
         const done = calls.submit(located);
         return sync === null ? done : done.then((count) => calls.submit(sync).then(() => count));
       });
-      return synced.finally(() => boot.waiting.delete(pending));
+      return synced.finally(() => {
+        onEnd?.();
+        boot.waiting.delete(pending);
+      });
     };
     if (request === kUsePromises && request !== undefined)
       return submit().catch((error: unknown) => {

@@ -10,8 +10,11 @@ import { toolRoot } from "../../../runtime/version.ts";
 import { SYSTEMS, type System } from "./subjects.ts";
 import type { Trial } from "./trial.ts";
 
-const COLUMNS = "runs before operations faults shrinkSeconds explainSeconds steps event effects first any".split(" ");
-const [STEPS_MAX, OPERATIONS_MAX] = [25, 10];
+const COLUMNS = "runs before operations faults shrinkSeconds explainSeconds steps event effects first any broken".split(
+  " ",
+);
+const STEPS_MAX = 35;
+const OPERATIONS_MAX = 10;
 
 export async function scoreExplanations(args: string[]): Promise<void> {
   const { values, positionals: named } = parseArgs({
@@ -42,7 +45,7 @@ export async function scoreExplanations(args: string[]): Promise<void> {
   };
   const loader = new URL("../../setup/strip-types.mjs", import.meta.url).href;
   const entry = fileURLToPath(new URL("trial.ts", import.meta.url));
-  const counts = { explained: 0, shown: 0, small: 0 };
+  const counts = { explained: 0, shown: 0, small: 0, broken: 0 };
   console.log(`| bug | ${COLUMNS.join(" | ")} |`);
   for (const bug of all.filter(({ id, half }) => named.includes(id) || named.includes(half))) {
     const trial: Trial = { ...values, ...places, ...bug, ...budgets };
@@ -52,9 +55,11 @@ export async function scoreExplanations(args: string[]): Promise<void> {
     console.log(`| ${bug.id} | ${row.before === undefined ? `not found in ${row.runs} runs` : cells.join(" | ")} |`);
     if (row.steps === undefined) continue;
     counts.explained++;
+    counts.broken += Number(row.broken.length > 0);
     counts.shown += Number(row.first && row.steps <= STEPS_MAX);
     counts.small += Number(row.operations <= OPERATIONS_MAX);
   }
   console.log(`${counts.shown} of ${counts.explained} show the first effect among at most ${STEPS_MAX} steps.`);
   console.log(`${counts.small} of ${counts.explained} keep at most ${OPERATIONS_MAX} operations.`);
+  if (counts.broken > 0) throw new Error(`${counts.broken} of ${counts.explained} lack a step that the rules require.`);
 }

@@ -17,6 +17,7 @@ export type System = {
 
 const [RAFT, LEASE, BACKUP] = ["raft.mjs", "lease.mjs", "primary-backup.mjs"];
 const [SHARDS, BLOBS] = ["shards.mjs", "blobs.mjs"];
+const QUORUM = "quorum.ts";
 const [CHAIN, SAGA, SEATS] = ["chain.ts", "service.ts", "seats.ts"];
 // biome-ignore format: a table
 const staleRead = (file: string): Probe[] => [
@@ -133,6 +134,14 @@ export const SYSTEMS: readonly System[] = [
     "snapshot-drops-counter": [
       [BLOBS, "return chunk;", "memo[chunk.id] = true"],
       [BLOBS, 'await journal.append({ type: "allocate"', 'effect(memo[chunk.id] === true, "allocate", chunk.id)'],
+    ],
+  } },
+  { half: "applications", scenario: "tests/bench/systems/quorum/quorum.scenario.ts", bugs: {
+    "no-write-back": [[QUORUM, "if (!isAgreed && BUG", 'effect(!isAgreed, "cells", newest.value)']],
+    "retry-new-tag": [[QUORUM, "while (!(await store(key, cell))) if", 'effect(memo[value], "put", value, cell.seq); memo[value] = true']],
+    "seal-in-memory": [
+      [QUORUM, 'host.observe("replica"', "memo[host.name] = sealed"],
+      [QUORUM, "serve(host, async (request)", "effect(sealed < memo[host.name])"],
     ],
   } },
 ];

@@ -11,6 +11,7 @@ import type { StoryLine } from "../../../explain/reruns/explain.ts";
 import type { RunInput, RunOutcome, RunResult } from "../../../run/result.ts";
 import type { Scenario } from "../../../run/scenario.ts";
 import type { Bug } from "../../../scenarios/bug.ts";
+import { brokenRules } from "../../explanations/rules.fixture.ts";
 import type { Probe } from "./subjects.ts";
 
 export type Trial = { readonly [name in "id" | "tree" | "store" | "label" | "until"]: string } & {
@@ -108,7 +109,9 @@ async function explainAndScore(input: RunInput): Promise<object> {
   const { explanationLines } = await from("cli/report/explanation.ts");
   const start = seconds();
   const run = { outcome: await execute(scenario, input, { isTracing: true }), scenario, execute, as };
-  const explanation = await explainIn(laboratory, run, { signal: new AbortController().signal });
+  const traced: RunOutcome[] = [];
+  const onTraced = (each: RunOutcome): number => traced.push(each);
+  const explanation = await explainIn(laboratory, run, { signal: new AbortController().signal, onTraced });
   const explainSeconds = seconds() - start;
   const effects = await effectsIn(run.outcome.result);
   const steps: StoryLine[] = explanation.story.filter(({ step }: StoryLine) => step !== null);
@@ -127,7 +130,8 @@ async function explainAndScore(input: RunInput): Promise<object> {
     });
   write(`${label}/${id}.txt`, `${explanationLines(explanation, run.outcome).join("\n")}\n`);
   const shown = { first: effects.slice(0, 1).some(isShown), any: effects.some(isShown) };
-  return { explainSeconds, steps: steps.length, event: effects[0]?.event, effects: effects.length, ...shown };
+  const broken = brokenRules(explanation.story, traced[0]!);
+  return { broken, explainSeconds, steps: steps.length, event: effects[0]?.event, effects: effects.length, ...shown };
 }
 
 async function effectsIn({ input, digest }: RunResult): Promise<Effect[]> {

@@ -1,0 +1,85 @@
+/** Follows the values of a violation, as far as messages and stored records show them. */
+import { answersBefore, type CausalTrace } from "../trace/causes.ts";
+import type { Focus } from "./focus.ts";
+import { type Delivery, hasName, type Line } from "./line.ts";
+import { relevanceOf } from "./relevance.ts";
+
+/** `ending` says where the trace stops showing the value. */
+export type Trail = { readonly steps: readonly (Line | undefined)[]; readonly ending?: string };
+
+type Hop = Delivery & { readonly line: Line };
+
+/** Of the wrong values, and of the lost ones. */
+const VALUES_MAX = 2;
+
+/** A value that the violating record has is wrong, and any other is lost. */
+export function trailsOf(lines: readonly Line[], focus: Focus, causal: CausalTrace): Trail[] {
+  const text = JSON.stringify(causal.trace[focus.until]?.data ?? "");
+  const values = focus.values.filter((value) => /\d/.test(value) && !focus.keys.includes(value));
+  const wrong = values.filter((value) => hasName(text, value));
+  const lost = values.filter((value) => !wrong.includes(value));
+  return [
+    ...wrong.slice(0, VALUES_MAX).map((value) => wayOf(value, lines, focus, causal)),
+    ...lost.slice(0, VALUES_MAX).map((value) => lossOf(value, lines, focus, causal)),
+  ];
+}
+
+/** In the order of their arrivals. */
+function hopsOf(value: string, lines: readonly Line[], until: number): Hop[] {
+  return lines
+    .flatMap((line) => line.message?.deliveries.map((each) => ({ ...each, line })) ?? [])
+    .filter(({ at, text }) => at < until && hasName(text, value))
+    .sort((x, y) => x.at - y.at);
+}
+
+/** From the violation backwards: how the value first and last reached each host before that host passed it on. */
+function wayOf(value: string, lines: readonly Line[], { until }: Focus, { trace, clients }: CausalTrace): Trail {
+  const hops = hopsOf(value, lines, until);
+  const steps: (Line | undefined)[] = [];
+  let host = trace[until]!.host;
+  for (let before = until; ; ) {
+    const entries = hops.filter(({ to, at }) => to === host && at < before);
+    const own = lines.filter((line) => line.host === host && line.at <= before && hasName(line.data, value));
+    const entry = before === until ? entries.at(-1) : entries[0];
+    steps.push(
+      entry?.line,
+      entries.at(-1)?.line,
+      own.find(({ changes }) => changes === host),
+    );
+    if (entry === undefined) {
+      const isInput = before < until && clients.has(host);
+      if (isInput || hops.length === 0) return { steps };
+      return {
+        steps: [...steps, own[0]],
+        ending: `The trace first shows ${value} at ${host}: no earlier message brings it there.`,
+      };
+    }
+    host = entry.from;
+    before = entry.sentAt;
+  }
+}
+
+/**
+ * The last step that stored the value, or else delivered it, and the next ones in which that host lost, loaded or
+ * replaced data. A host that the wrong result came from counts before the others.
+ */
+function lossOf(value: string, lines: readonly Line[], focus: Focus, causal: CausalTrace): Trail {
+  const { trace, clients } = causal;
+  const stores = lines.flatMap((line) => {
+    const { changes: to, data, sort, at } = line;
+    return to && (sort === "stored" || !clients.has(to)) && hasName(data, value) ? { line, to, at } : [];
+  });
+  const places = [...hopsOf(value, lines, focus.until).filter(({ to }) => !clients.has(to)), ...stores];
+  const answerer = focus.until < trace.length ? trace[answersBefore(causal, focus.until)[0] ?? -1]?.host : undefined;
+  const place = places.findLast(({ to }) => to === answerer) ?? places.at(-1);
+  if (place === undefined) return { steps: [] };
+  const { isNamed } = relevanceOf(lines, focus);
+  const later = lines.filter(({ at, host, changes }) => at > place.at && (changes ?? host) === place.to);
+  const loss = later.find(({ loses }) => loses === "data" || loses === "memory");
+  const load = loss && later.find(({ at, sort }) => at > loss.at && sort === "stored");
+  const change = later.find((line) => line.changes && isNamed(line));
+  const steps = [place.line, loss, load, change];
+  const seen = `The trace last shows ${value} reaching ${place.to} (#${place.line.event})`;
+  if (answerer && answerer !== place.to) return { steps, ending: `${seen}, and never ${answerer}, which answered.` };
+  return loss || change || !answerer ? { steps } : { steps, ending: `${seen}, and no step that drops it.` };
+}

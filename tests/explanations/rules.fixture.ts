@@ -1,0 +1,207 @@
+/** Checks that an explanation has the steps that decide. It reads the trace and the text, and uses no code of explain/. */
+import type { Evidence } from "../../checkers/verdict.ts";
+import type { StoryLine } from "../../explain/reruns/explain.ts";
+import type { RunOutcome } from "../../run/result.ts";
+import type { TraceRecord } from "../../sim/trace.ts";
+
+/** A step that a rule asks for. */
+export type Demand = { readonly rule: string; readonly event: number; readonly isMet: boolean };
+
+/** `untilUs`: the time of the last repeat that its line stands for. */
+type Step = NonNullable<StoryLine["step"]> & { readonly text: string; readonly untilUs: number };
+/** `trace` ends with the violation. */
+type Run = { readonly trace: readonly TraceRecord[]; readonly steps: readonly Step[] };
+
+const field = (record: TraceRecord, name: string): unknown => record.data?.[name];
+const has = (text: string, word: unknown): boolean => text.split(/\W+/).includes(String(word));
+const contentOf = (send: TraceRecord): string =>
+  ["content", "messages", "requests", "responses"].map((name) => field(send, name)).join("");
+const isArrival = (record: TraceRecord): boolean =>
+  /^net\.(deliver|data)$/.test(record.action) && !/^rpc-(hello|ticket)$/.test(String(field(record, "type")));
+const demand = (rule: string, { event }: TraceRecord, isMet: boolean): Demand => ({ rule, event, isMet });
+
+/** `outcome` must have been traced with contents. */
+export function demandsOn(story: readonly StoryLine[], outcome: RunOutcome): Demand[] {
+  const evidence = outcome.verdicts.flatMap(({ verdict }) => (verdict.kind === "invalid" ? verdict.evidence : []))[0]!;
+  const steps = story.flatMap(({ step, text }) => {
+    const until = /like it until ([\d.]+) ms/.exec(text)?.[1];
+    return step === null ? [] : { ...step, text, untilUs: until ? Math.round(Number(until) * 1000) : step.timeUs };
+  });
+  const violation = steps.find(({ mark }) => mark.includes("violation"));
+  const trace = outcome.trace.filter(({ event }) => event <= (violation?.event ?? Infinity));
+  const run = { trace, steps };
+  const downs = trace
+    .filter(({ action }) => action === "host.kill" || action === "host.power-loss")
+    .map((each) =>
+      demand(
+        "down",
+        each,
+        steps.some((step) => covers(step, each) && has(step.text, each.host)),
+      ),
+    );
+  if (violation === undefined)
+    return [demand("sort", trace.at(-1)!, evidence.sort === "liveness"), ...downs, ...ofStuckClients(run)];
+  const result = trace.findLast(({ event, action }) => event === violation.event && action === "client.ok");
+  const ofAny = [...downs, ofStart(run, violation.event)];
+  if (result === undefined || !violation.text.includes(" completes ")) return ofAny;
+  const call =
+    trace.findLast(
+      (each) =>
+        each.action === "client.invoke" &&
+        each.event < result.event &&
+        field(each, "process") === field(result, "process"),
+    ) ?? result;
+  // Sentences stand for the values and the files of their system.
+  const isNarrated = story.some(({ text }) => text.includes("without a sentence"));
+  const ofData = isNarrated ? [] : [...ofValues(run, result, evidence), ...ofFiles(run, call)];
+  return [...ofAny, ...ofReplies(run, call), ...ofData];
+}
+
+function covers(step: Step, { timeUs }: TraceRecord): boolean {
+  return step.timeUs <= timeUs && timeUs <= step.untilUs;
+}
+
+function stepsAt({ steps }: Run, record: TraceRecord): Step[] {
+  return steps.filter((step) => covers(step, record) && step.text.startsWith(record.host!));
+}
+
+function sendOf({ trace }: Run, arrival: TraceRecord): TraceRecord | undefined {
+  const isDatagram = arrival.action === "net.deliver";
+  const from = field(arrival, isDatagram ? "from" : "peer");
+  return trace.findLast((each) => {
+    if (each.event >= arrival.event || each.host !== from || field(each, "to") !== arrival.host) return false;
+    if (isDatagram) return each.action === "net.send" && field(each, "ordinal") === field(arrival, "ordinal");
+    const isOwn =
+      field(each, "port") === field(arrival, "peerPort") && field(each, "peerPort") === field(arrival, "port");
+    return isOwn && field(each, "position") === field(arrival, "position");
+  });
+}
+
+/** A reply is in the line of its request, and a call of `rpc` has the time of its first datagram. */
+function isShown(run: Run, send: TraceRecord): boolean {
+  const to = field(send, "to");
+  if (stepsAt(run, send).some(({ text }) => has(text, to))) return true;
+  const id = /"id":"[\d.]+"/.exec(contentOf(send))?.[0] ?? "";
+  const isOfLink = (each: TraceRecord): boolean =>
+    [each.host, field(each, "to")].every((host) => host === to || host === send.host);
+  return run.trace
+    .filter((each) => each.event <= send.event && isOfLink(each) && contentOf(each).includes(id))
+    .some((each) => stepsAt(run, each).some(({ text }) => text.includes(` to ${field(each, "to")}: `)));
+}
+
+/** The first record of an event, or of the event that began the disk's work. */
+function headOf(run: Run, event: number): TraceRecord {
+  const head = run.trace.find((each) => each.event === event && each.action !== "nemesis.effect")!;
+  return head.action.startsWith("disk.") && head.cause > 0 ? headOf(run, head.cause) : head;
+}
+
+function ofStart(run: Run, event: number): Demand {
+  const head = headOf(run, event);
+  const send = isArrival(head) ? sendOf(run, head) : undefined;
+  const own = stepsAt(run, head);
+  if (send) return demand("start", head, isShown(run, send) || own.some(({ text }) => has(text, send.host)));
+  if (head.cause === 0) return demand("start", head, own.length > 0);
+  const isTimer = own.some(({ text }) => /timer|timeout/.test(text));
+  const cause = run.trace.find((each) => each.event === head.cause);
+  if (!isTimer && cause?.timeUs === head.timeUs) return ofStart(run, head.cause);
+  return demand(
+    "start",
+    head,
+    isTimer || (!/^(host\.observe|client\.ok|property)/.test(head.action) && own.length > 0),
+  );
+}
+
+function ofReplies(run: Run, call: TraceRecord): Demand[] {
+  const during = run.trace.filter(({ event }) => event > call.event);
+  const received = during.flatMap((each) => (each.host === call.host && isArrival(each) && sendOf(run, each)) || []);
+  const late = during.filter(
+    (each) => each.action === "net.send" && field(each, "to") === call.host && !received.includes(each),
+  );
+  return [
+    ...received.filter(contentOf).map((send) => demand("reply", send, isShown(run, send))),
+    ...late.flatMap((send) =>
+      stepsAt(run, send)
+        .filter(({ text }) => text.includes(` to ${call.host}`) && !received.some(({ event }) => event === send.event))
+        .filter(({ timeUs }) => timeUs === send.timeUs)
+        .map(({ text, mark }) => demand("late", send, /arrives after the call|never arrives/.test(text + mark))),
+    ),
+  ];
+}
+
+/** Only for results that are one value, such as "v3". */
+function ofValues(run: Run, result: TraceRecord, { proof }: Evidence): Demand[] {
+  const isValue = (value: unknown): boolean => typeof value === "string" && /^[a-z]+\d+$/.test(value);
+  const carrying = (value: unknown): TraceRecord[] =>
+    run.trace.filter((each) => isArrival(each) && has(contentOf(sendOf(run, each) ?? each), value));
+  const wrong = field(result, "result") ?? field(result, "value");
+  const arrivals = isValue(wrong) ? carrying(wrong) : [];
+  const demands: Demand[] = [];
+  for (let entry = arrivals.findLast(({ host }) => host === result.host); entry !== undefined; ) {
+    const send: TraceRecord = sendOf(run, entry)!;
+    demands.push(demand("value", send, isShown(run, send)));
+    entry = arrivals.find(({ host, event }) => host === send.host && event <= send.event);
+  }
+  const lost = proof.findLast(
+    ({ input, callUs }) => isValue(input) && input !== wrong && callUs < result.timeUs,
+  )?.input;
+  const [reached] = lost === undefined ? [] : carrying(lost);
+  if (reached === undefined) return demands;
+  return [
+    ...demands,
+    demand(
+      "lost",
+      reached,
+      run.steps.some(({ text }) => has(text, lost) && /appends|writes| to /.test(text)),
+    ),
+  ];
+}
+
+/** Each write that the call began, at its client or with one of its messages. */
+function ofFiles(run: Run, call: TraceRecord): Demand[] {
+  return run.trace.flatMap((write) => {
+    if (write.event < call.event || !/^disk\.(write|append)$/.test(write.action)) return [];
+    const head = headOf(run, write.event);
+    if (head.event !== call.event && !(isArrival(head) && sendOf(run, head)?.event === call.event)) return [];
+    const steps = [...stepsAt(run, head), ...stepsAt(run, write)];
+    return demand(
+      "file",
+      write,
+      steps.some(({ text }) => /appends|write/.test(text)),
+    );
+  });
+}
+
+function ofStuckClients(run: Run): Demand[] {
+  const clients = new Set(run.trace.flatMap(({ action, host }) => (action === "client.invoke" ? [host] : [])));
+  return [...clients].flatMap((client) => {
+    const own = run.trace.filter(({ host }) => host === client);
+    const since = own.slice(own.findLastIndex(({ action }) => action === "client.ok") + 1);
+    const failing = since.find((each) => each.action.startsWith("client.") && field(each, "error") !== undefined);
+    if (failing === undefined) return [];
+    const word = /\w+/.exec(JSON.stringify(field(failing, "error")))?.[0];
+    const last = own.findLast(
+      (each) => /^net\.(open|end|refused)$/.test(each.action) || (each.action === "net.close" && field(each, "error")),
+    );
+    return [
+      demand(
+        "error",
+        failing,
+        stepsAt(run, failing).some(({ text }) => has(text, word)),
+      ),
+      ...(last
+        ? [
+            demand(
+              "connection",
+              last,
+              run.steps.some((step) => covers(step, last) && has(step.text, client)),
+            ),
+          ]
+        : []),
+    ];
+  });
+}
+
+/** The unmet demands, such as "reply #41". */
+export function brokenRules(story: readonly StoryLine[], outcome: RunOutcome): string[] {
+  return demandsOn(story, outcome).flatMap(({ rule, event, isMet }) => (isMet ? [] : `${rule} #${event}`));
+}

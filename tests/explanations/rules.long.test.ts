@@ -1,0 +1,124 @@
+/** A small failure for each rule that the golden explanations hardly reach. */
+import { expect, test } from "vitest";
+import { localLaboratory } from "../../campaign/shrink/local-laboratory.fixture.ts";
+import { explainIn } from "../../explain/explain-run.ts";
+import { variantOf } from "../../explain/story/faults.ts";
+import { execute } from "../../run/execute.ts";
+import type { RunOutcome } from "../../run/result.ts";
+import type { Scenario } from "../../run/scenario.ts";
+import { rpc } from "../../systems/kit/rpc.ts";
+import { set, workload } from "../../workloads/index.ts";
+import { brokenRules } from "./rules.fixture.ts";
+
+const api = rpc(7000, ["add", "list", "ping"]);
+const call = (f: string, value: unknown, afterUs = 0) => ({ process: 0, afterUs, f, value });
+
+async function explained(scenario: Scenario, calls: unknown[], faults: unknown[] = []) {
+  const settings = { chaosUs: 1_000_000, latencyUs: 1000, isSteady: true, healing: "all" };
+  const input = { seed: "1", settings, workload: calls, plan: { format: 1, faults } };
+  const outcome = await execute(scenario, input, { isTracing: true });
+  expect(outcome.result.verdict, JSON.stringify(outcome.result.properties)).toBe("failed");
+  const run = { outcome, scenario, execute, as: { scenario: { name: scenario.name, file: null } } };
+  const traced: RunOutcome[] = [];
+  const options = { signal: new AbortController().signal, onTraced: (each: RunOutcome) => traced.push(each) };
+  const { story, effort } = (await explainIn(localLaboratory(execute, scenario), run, options))!;
+  const text = story.map(({ text, step }) => (step?.mark ? `${text} <- ${step.mark}` : text)).join("\n");
+  expect(traced[0]!.result.digest).toBe(outcome.result.digest);
+  expect(brokenRules(story, traced[0]!)).toEqual([]);
+  const brokenWithout = (part: string): string =>
+    `${brokenRules(
+      story.filter(({ text }) => !text.includes(part)),
+      traced[0]!,
+    )}`;
+  return { text, story, effort, brokenWithout, events: outcome.result.events };
+}
+
+function store(host): void {
+  const items: string[] = [];
+  api.serve(host, { add: (item) => void items.push(item), list: () => items, ping: () => {} });
+}
+
+async function watcher(host): Promise<void> {
+  const { ping } = api.client(host, "n1");
+  for (let round = 1; ; round++) {
+    await host.timers.sleep(30_000);
+    await ping(round).catch(() => {});
+    host.observe("watcher", () => ({ round }));
+  }
+}
+
+const list = {
+  servers: { n1: store, n2: watcher },
+  participants: 1,
+  participant: (host) => ({ ...api.client(host, "n1") }),
+  writes: { add: (_, { unique }) => [`i${unique}`] },
+  reads: { list: () => [] },
+  assert(_, [{ result }]) {
+    if (result.indexOf("i70") !== result.lastIndexOf("i70")) throw new Error("i70 is in the list twice");
+  },
+};
+
+test("a failed assertion ends with the read that shows it, and has no idle traffic", async () => {
+  const { text, story, brokenWithout } = await explained(workload(list), [call("add", "i70"), call("add", "i70")]);
+  expect(text).toMatch(/to n1: add\("i70"\).*to n1: add\("i70"\).*completes list .*i70.*i70.* <- violation/s);
+  expect(text).not.toMatch(/ping|watcher/);
+  expect(story.filter(({ part }) => part === "end")).toEqual([]);
+  expect(brokenWithout("list()")).toMatch(/start.*reply/);
+});
+
+test("the reply that counted is shown, a later one is marked, and a delay names its messages", async () => {
+  const participant = (host) => {
+    const [first, second] = ["n1", "n2"].map((name) => api.client(host, name));
+    return {
+      add: first.add,
+      list: () => Promise.race([first.list(), host.timers.sleep(500).then(() => second.list())]),
+    };
+  };
+  const subject = workload({ ...list, servers: { n1: store, n2: store }, participant });
+  const delay = {
+    kind: "delay",
+    shape: "constant",
+    meanUs: 1000,
+    type: "add",
+    includesRetries: true,
+    atUs: 0,
+    forUs: 1,
+  };
+  const { text } = await explained(subject, [call("add", "i70"), call("add", "i70")]);
+  expect(text).toMatch(/to n1: list\(\) -> \["i70".*\]\n.*to n2: list\(\) -> \[\] <- arrives after the call returned/);
+  expect(variantOf(delay).remarks).toBe(' ("add" messages with their retries)');
+});
+
+test("a stuck client has the end of its connection and its first error", async () => {
+  const files = { server: "./fixtures/sink.cjs", participant: "./fixtures/sender.cjs" };
+  const subject = workload({
+    ...files,
+    faults: { servers: ["kill"] },
+    participants: 1,
+    writes: { send: () => [1] },
+    assert: () => true,
+  });
+  const kill = { kind: "kill", hosts: ["n1"], atUs: 800_000, forUs: 1000 };
+  const { text, brokenWithout } = await explained(subject, [call("send", 1)], [kill]);
+  expect(text).toMatch(/c1 learns that n1 has closed.*c1 has no known outcome for send 1: \S/s);
+  expect(brokenWithout("n1")).toMatch(/down.*connection/);
+  expect(brokenWithout("outcome")).toContain("error");
+});
+
+test("a file call that outlasts its operation is pending", async () => {
+  const subject = set({ participant: "./fixtures/appender.cjs", participants: 1 });
+  const { text } = await explained(subject, [call("add", "e1", 100_000), call("read", null)]);
+  expect(text).toMatch(/begins to open \/app\/lines <- pending.*completes read.*<- violation/s);
+});
+
+test("a failure that waits for minutes has the contents of its messages, and reruns", async () => {
+  const participant = (host) => {
+    const { add, list } = api.client(host, "n1");
+    return { list, add: (item) => add(item).then(() => new Promise(() => {})) };
+  };
+  const subject = workload({ ...list, participant, withinUs: 180_000_000 });
+  const { text, effort, events } = await explained(subject, [call("add", "i70")]);
+  expect(events).toBeGreaterThan(25_000);
+  expect(text).toContain('to n1: add("i70")');
+  expect(effort.reruns).toBeGreaterThanOrEqual(5);
+});
