@@ -18,6 +18,7 @@ import {
 import type { Client, Eventually, GivenOutcome, Outcome, PlannedOperation, Watch } from "../scenario.ts";
 import { ScenarioError } from "./scenario-error.ts";
 import type { Traits } from "../states.ts";
+import { warn } from "../warnings.ts";
 
 /** Operations that one function may return; a run of the default length has room for some thousands. */
 export const OPERATIONS_MAX = 1_000_000;
@@ -210,8 +211,9 @@ function requireEvidence(value: unknown, part: string): void {
   const found = requireObject(value, part, "evidence, { property, lines, proof }");
   requireText(found["property"], `${part}.property`);
   const { sort = "safety", entry = 0 } = found;
-  if (sort !== "safety" && sort !== "liveness") complain(`${part}.sort`, '"safety" or "liveness"', sort);
-  requireInteger(entry, `${part}.entry`, 0, Number.MAX_SAFE_INTEGER);
+  // An older check may have fields of its own with these names.
+  if (sort !== "safety" && sort !== "liveness") warn(`${part}.sort: explanations need "safety" or "liveness"`);
+  if (!Number.isInteger(entry)) warn(`${part}.entry: explanations need the index of an entry of the history`);
   requireMismatch({ kinds: found["kinds"] }, part);
   requireList(found["lines"], `${part}.lines`, "a list of strings").forEach((line, i) => {
     if (typeof line !== "string") complain(`${part}.lines[${i}]`, "a string", line);

@@ -74,9 +74,11 @@ export class Overtime {
   /** `cause` names what has ended the overtime, unless a deadline has. */
   outcome(cause: string | null): RunOutcome {
     const { result, verdicts } = this.#outcome;
-    const missed = this.#missed;
-    const at = verdicts.findIndex(({ verdict }) => verdict === missed);
-    if (missed.kind !== "invalid" || at < 0) return this.#outcome;
+    // The outcome has a copy of the verdict, with the defaults of its evidence.
+    const linesOf = (verdict: Verdict): unknown => verdict.kind === "invalid" && verdict.evidence.lines;
+    const at = verdicts.findIndex(({ verdict }) => linesOf(verdict) === linesOf(this.#missed));
+    const missed = verdicts[at]?.verdict;
+    if (missed?.kind !== "invalid") return this.#outcome;
     const evidence = this.#amended(missed.evidence, cause);
     const property = result.properties[at]!; // the two lists are made together
     // Notes may stand both before and after the evidence.
