@@ -191,7 +191,8 @@ export class CallLog {
     // A guest's `process.exit` unwinds its stack with an error.
     if (this.#boots.get(call.boot.host) !== call.boot) return;
     if (call.boot.rules.needsFacts && claim === null && !this.isCalm) this.errorsAfterFaults.push({ call, error });
-    if (!call.isWarm || !this.isCalm || timeUs >= this.calmUntilUs || hasBuggified(world)) return;
+    const mayBeJudged = call.isWarm || (call.isEarly && call.boot.rules.needsFacts);
+    if (!mayBeJudged || !this.isCalm || timeUs >= this.calmUntilUs || hasBuggified(world)) return;
     const key = `${call.f} ${error}`;
     const lines = this.#lines.get(key) ?? [error, ...details()];
     this.#lines.set(key, lines);

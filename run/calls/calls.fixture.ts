@@ -9,9 +9,9 @@ export const PAUSE = { kind: "pause", hosts: ["n1"], atUs: SECOND, forUs: 1_000 
 export const never = () => new Promise(() => {});
 export const throwing = (error) => () => Promise.reject(error);
 
-export async function outcomeOf(scenario, faults = [], settings = {}) {
+export async function outcomeOf(scenario, faults = [], settings = {}, operations = undefined) {
   const input = { seed: "1", plan: { format: 1, faults }, settings: { chaosUs: 3 * SECOND, ...settings } };
-  const outcome = await execute(scenario, input);
+  const outcome = await execute(scenario, { ...input, ...(operations && { workload: operations }) });
   const reason = outcome.result.properties.map((each) => each.reason).join("\n");
   return { ...outcome.result, history: outcome.history, kinds: describeKinds(outcome), reason };
 }

@@ -101,6 +101,69 @@ test.each(["0.8", "0.9"])("with %s, a function may start late, but it must start
   expect(await kindsOf(served(server(1_000 * SECOND), { edition }))).toMatch(/^calls-succeed: call.*no mail server/);
 });
 
+/** Only the call that begins the set-up waits for it. */
+const racingSetUp = (host) => {
+  let state = "new";
+  const call = async () => {
+    if (state === "opening") throw new Error("EEXIST");
+    if (state === "open") return;
+    state = "opening";
+    await host.timers.sleep(20_000);
+    state = "open";
+  };
+  return { call, other() {} };
+};
+const callsOf = (...names) =>
+  [...names, ...Array(10).fill("other")].map((name) => {
+    const isConcurrent = name.startsWith("+");
+    return { process: 0, afterUs: isConcurrent ? 0 : 1_000, f: name.replace("+", ""), value: [], isConcurrent };
+  });
+const twoWrites = (participant, more) =>
+  echo(never, { participant, stress: true, writes: { other: () => [], call: () => [] }, ...more });
+
+test("a race on first use is no slow start", async () => {
+  const kindsWith = (edition, ...names) => kindsOf(twoWrites(racingSetUp, { edition }), [], BURSTS, callsOf(...names));
+  for (const edition of ["0.8", "0.9"]) expect(await kindsWith(edition, "other", "call", "+call")).toMatch(/EEXIST/);
+  expect(await kindsWith("0.9", "call", "+call")).toMatch(/EEXIST/);
+  expect(await kindsWith("0.8", "call", "+call")).toBe("held");
+});
+
+test("a call in mayWait is load, unless it waits in vain", async () => {
+  const kindsWith = (holding) => {
+    const participant = (host) => {
+      let count = 0;
+      return { call: () => holding(host), other: () => ++count !== 2 || withDeadline(host, 50_000, never()) };
+    };
+    const scenario = twoWrites(participant, { ...NEW, mayWait: ["call"], timeoutUs: SECOND });
+    return kindsOf(scenario, [], BURSTS, callsOf("other", "call", "+other"));
+  };
+  expect(await kindsWith((host) => host.timers.sleep(200_000))).toBe("held");
+  expect(await kindsWith(never)).toMatch(/^calls-succeed: other/);
+});
+
+test("a write in mayWait that has thrown must wait or succeed again", async () => {
+  const kindsWith = (untilUs, afterwards) => {
+    const participant = (host) => {
+      let call = () => 1;
+      host.timers.after(2 * SECOND, () => void (call = throwing(new Error("closed"))));
+      host.timers.after(untilUs, () => void (call = afterwards));
+      return { call: () => call(), other() {} };
+    };
+    return kindsOf(twoWrites(participant, { ...NEW, stress: false, mayWait: ["call"] }), [PAUSE], { runSize: 40 });
+  };
+  for (const afterwards of [never, () => 1]) expect(await kindsWith(6 * SECOND, afterwards)).toBe("held");
+  expect(await kindsWith(1_000 * SECOND, never)).toBe("writes-answer: call() keeps throwing");
+});
+
+test("a final read that waits leaves lost data untested", async () => {
+  const limitsWith = async (get) => {
+    const reading = { reads: { get: () => [] }, mayWait: ["get"], assert: () => true, timeoutUs: SECOND / 10 };
+    return (await outcomeOf(echo(never, { ...reading, participant: () => ({ call() {}, get }) }))).happened.limits;
+  };
+  expect(await limitsWith(never)).toEqual([expect.stringContaining("the loss of data that only get() reads")]);
+  expect(await limitsWith(() => 1)).toBeUndefined();
+});
+
 test("a function in mayWait may also wait after healing, and in the final reads", async () => {
   const filling = () => {
     let count = 0;

@@ -77,7 +77,7 @@ class LastWrites {
     this.#startUs = control.nowUs;
     this.#endUs = control.nowUs + limits.livenessUsMax;
     const errors = behavioursOf(context.settings).excusesByFacts && calls.isCalm ? calls.errors : [];
-    this.#early = errors.flatMap(({ call }) => (call.isEarly && call.boot.rules.isStrict ? call : []));
+    this.#early = errors.flatMap(({ call }) => (call.isEarly && call.isWarm && call.boot.rules.isStrict ? call : []));
   }
 
   owedBy(boot: Boot): string[] {
@@ -85,8 +85,18 @@ class LastWrites {
   }
 
   keepsThrowing(boot: Boot, f: string): boolean {
-    const isAttempt = (call: LoggedCall): boolean => call.boot === boot && call.f === f && call.startUs > this.#startUs;
-    return boot.rules.needsFacts && this.#run.calls.all.findLast((it) => it.end && isAttempt(it))?.end?.how === "threw";
+    return boot.rules.needsFacts && this.#attemptsOf(boot, f).findLast(({ end }) => end)?.end?.how === "threw";
+  }
+
+  #attemptsOf(boot: Boot, f: string): LoggedCall[] {
+    return this.#run.calls.all.filter((call) => call.boot === boot && call.f === f && call.startUs > this.#startUs);
+  }
+
+  /** A function in `mayWait` that has thrown shows by waiting that it has recovered. */
+  #hasWaited(boot: Boot, f: string): boolean {
+    const { control, limits } = this.#run;
+    const sinceUs = control.nowUs - Math.min(boot.rules.timeoutUs, limits.livenessUsMax / 4);
+    return this.#attemptsOf(boot, f).some(({ hasGivenUp, end, startUs }) => hasGivenUp || (!end && startUs <= sinceUs));
   }
 
   /** One call may hang on a connection that a fault has broken, so a write is repeated, with growing pauses. */
@@ -136,7 +146,8 @@ class LastWrites {
     // Without an edition, a function may wait if it does so without faults (usual-waits.ts).
     const waitsAnyway = !isStrict && (calls.isCalm || options.usualWaits?.includes(f) === true);
     const isUsed = calls.succeeded.has(f) || (needsFacts && boot.lastErrors.has(f));
-    if (!isUsed || mayWait.includes(f) || waitsAnyway || control.host(boot.host).disk.hasLastingHarm) return false;
+    if (mayWait.includes(f) && (!needsFacts || !boot.lastErrors.has(f) || this.#hasWaited(boot, f))) return false;
+    if (!isUsed || waitsAnyway || control.host(boot.host).disk.hasLastingHarm) return false;
     return this.#turns.get(boot)?.done.has(f) !== true && (boot.answeredUs.get(f) ?? 0) <= this.#startUs;
   }
 }

@@ -19,7 +19,9 @@ export function throwsOf(run: Run): Throw[] {
   const hadTime = calls.errors.length > 0 && calls.isCalm && (run.goesOn || run.isOverdue);
   const isExcused = ({ call, claim, lines: [error = ""] }: LoggedError): boolean => {
     const mayBeStarting = call.isEarly && !isMistake(error) && behavioursOf(context.settings).excusesByFacts;
-    if (mayBeStarting && (call.boot.started.has(call.f) || !hadTime || !calls.boots.includes(call.boot))) return true;
+    const isPassing = call.boot.started.has(call.f) || !hadTime || !calls.boots.includes(call.boot);
+    const isRace = (): boolean => !call.hasGivenUp && !isOutage(error) && overlapsFirstSuccess(call, calls.all);
+    if ((!call.isWarm || (mayBeStarting && isPassing)) && !isRace()) return true;
     if (claim !== "conflict") return claim === "load" && backlogged.has(call);
     return calls.all.some((other) => mayConflict(other, call)) || calls.activity.hasBackgroundWork(call);
   };
@@ -46,6 +48,13 @@ export function beganBeforeEndOf(call: LoggedCall, other: LoggedCall): boolean {
   return call.endedBefore <= (other.end?.number ?? Infinity);
 }
 
+/** If a boot's very first attempt at a function has worked, the calls that overlapped it had no dependency to wait for. */
+function overlapsFirstSuccess(call: LoggedCall, all: readonly LoggedCall[]): boolean {
+  const isAlike = ({ boot, f }: LoggedCall): boolean => boot === call.boot && f === call.f;
+  const firstUs = all.find(isAlike)?.startUs;
+  return call.isEarly && all.some((it) => it.startUs === firstUs && isAlike(it) && it.end?.how === "succeeded");
+}
+
 /** The work of a call that has timed out may go on for any time. */
 function mayConflict(other: LoggedCall, call: LoggedCall): boolean {
   return (
@@ -59,7 +68,10 @@ function mayConflict(other: LoggedCall, call: LoggedCall): boolean {
  */
 function backloggedCalls({ calls, nemesis }: Run): Set<LoggedCall> {
   const firstFaultUs = Math.min(...nemesis.windows({ hasActions: true }).map(({ startUs }) => startUs));
-  const all = calls.all.filter(({ f, boot, startUs }) => !boot.rules.mayWait.includes(f) && startUs < firstFaultUs);
+  // A call that may wait can also occupy the system, unless it turns out to have waited in vain.
+  const isWork = (call: LoggedCall): boolean =>
+    !call.boot.rules.mayWait.includes(call.f) || call.end?.how === "succeeded" || endUsOf(call) > firstFaultUs;
+  const all = calls.all.filter((call) => isWork(call) && call.startUs < firstFaultUs);
   const hasTimedOut = ({ end }: LoggedCall): boolean => end?.how === "timed-out" && end.timeUs <= firstFaultUs;
   const served = all.filter((call) => !hasTimedOut(call));
   const workUs = slowestSuccesses(served);

@@ -30,6 +30,8 @@ export function renew(given: PlainJson): PlainJson {
 export class Calls {
   /** Set before the first call. */
   nowUs: () => number = () => 0;
+  /** A final read of this function has had no result, because it may wait. */
+  onFinalWait: (f: string) => void = () => {};
   /** When the first final read was invoked. */
   finalUs: number = Infinity;
   readonly #definition: WorkloadDefinition;
@@ -85,7 +87,10 @@ export class Calls {
       );
       if (outcome.type === "ok" || answer.type !== "info" || !mayWait.includes(f) || !TIMEOUT.test(answer.error))
         return outcome;
-      if (Object(operation.value).isFinal === true) waiting.add(f);
+      if (Object(operation.value).isFinal === true) {
+        waiting.add(f);
+        this.onFinalWait(f);
+      }
       return { type: outcome.type, error: WAITS, ...(outcome.late && { late: outcome.late }) };
     };
     return { invoke, argumentOf: (operation) => (prepared = this.prepare(operation)).value ?? null };

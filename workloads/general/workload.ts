@@ -84,6 +84,7 @@ export function workload(definition: WorkloadDefinition): Scenario {
       watch: (control, context) => {
         const calls = callsOf(context);
         calls.nowUs = () => control.nowUs;
+        if (hasChecks) calls.onFinalWait = (f) => control.world.properties.leftOut.add(unreadData(f));
         return { witness: () => calls.finalUs };
       },
       checks: [...(model ? [linearizable(model)] : []), ...(assert ? [asserting(assert)] : []), ...checks],
@@ -94,6 +95,11 @@ export function workload(definition: WorkloadDefinition): Scenario {
       ],
     },
   });
+}
+
+/** A read that waits for lost data looks like one that waits for data which was never written. */
+function unreadData(f: string): string {
+  return `the loss of data that only ${f}() reads (its final reads waited, so add a read that is not in mayWait)`;
 }
 
 function operationsOf(generators: Generators, writes: readonly string[]): Scenario["operations"] {
