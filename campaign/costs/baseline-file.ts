@@ -28,6 +28,9 @@ export type SavedScenario = {
   readonly corpusRuns: number;
   /** The newest setting of sim/behaviours.ts that its runs had. Absent in 0.8.0. */
   readonly behaviours?: string;
+  /** A scenario that a later campaign has kept in the file has those of the campaign that saved it. */
+  readonly version?: string;
+  readonly flags?: StoredFlags;
   readonly profile?: Profile | undefined;
   readonly seeds: readonly string[];
   readonly inputHashes: readonly number[];
@@ -43,6 +46,8 @@ const scenario = z
     runs: count,
     corpusRuns: count,
     behaviours: z.string().optional(),
+    version: z.string().optional(),
+    flags: z.looseObject({}).optional(),
     profile: z.looseObject({}).optional(),
     seeds: z.array(z.string()),
     inputHashes: counts,

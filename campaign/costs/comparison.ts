@@ -47,7 +47,7 @@ export async function compareWithBaseline(runs: BaselineRuns, comparison: Compar
       continue;
     }
     const pairs = await pairUp({ ...entry, saved }, choice, runs);
-    const coverage = coverageOf(pairs, differenceOf(file, flags));
+    const coverage = coverageOf(pairs, differenceOf({ ...file, ...saved }, flags));
     if (coverage.seeds > 0) compared.push({ ...entry, saved, pairs });
     scenarios.push({ name, ...coverage });
   }

@@ -33,19 +33,19 @@ export function concludeCosts(ended: Ended, costs: CostReport | undefined, conte
   const isOver = rowsOverLimit(costs).length > 0;
   const unsettled =
     isOver || costs?.limit === undefined ? [] : (costs.outliers ?? []).filter(({ status }) => status === "open");
+  const uncompared = costs?.limit === undefined ? [] : costs.scenarios.filter(({ seeds }) => seeds === 0);
+  const open = new Set([...uncompared.map(({ name }) => name), ...unsettled.map(({ scenario }) => scenario)]);
   const undone: string[] = [];
   if (saveTo !== undefined) {
     if (isOver || unsettled.length > 0)
       onNotice(
         "--save-baseline wrote nothing, because a cost is above the limit. To accept that, remove --cost-limit.",
       );
-    else if (own.scenarios.some(({ seeds }) => seeds.length >= SEEDS_MIN)) save(own, saveTo, onNotice);
+    else if (own.scenarios.some(({ seeds }) => seeds.length >= SEEDS_MIN)) save(own, saveTo, open, onNotice);
     else if (isGuided(context.flags.strategy))
       undone.push("--save-baseline wrote nothing, because guided runs are not seeds. Remove --strategy.");
     else undone.push(`--save-baseline wrote nothing, because it needs ${SEEDS_MIN} seeds that pass`);
   }
-  const uncompared = costs?.limit === undefined ? [] : costs.scenarios.filter(({ seeds }) => seeds === 0);
-  const open = new Set([...uncompared.map(({ name }) => name), ...unsettled.map(({ scenario }) => scenario)]);
   if (open.size > 0) undone.push(`--cost-limit could not be checked for ${[...open].join(", ")}`);
   if (costs === undefined && undone.length === 0) return ended;
   const earlier = ended.report.verdict;
@@ -55,20 +55,25 @@ export function concludeCosts(ended: Ended, costs: CostReport | undefined, conte
   return { report: { ...ended.report, verdict, ...vacuous, ...(costs && { costs }) }, exitCode };
 }
 
-/** The file keeps each scenario of which this campaign has too few seeds for a comparison, or none. */
-function save(own: BaselineFile, file: string, onNotice: Context["onNotice"]): void {
+/** The file keeps each scenario of which this campaign has too few seeds, or whose limit is `unchecked`. */
+function save(own: BaselineFile, file: string, unchecked: ReadonlySet<string>, onNotice: Context["onNotice"]): void {
   const earlier = readToReplace(file, onNotice);
   const sources = new Map(earlier?.scenarios.map(({ name }) => [name, earlier]));
   for (const { name, seeds } of own.scenarios)
-    if (seeds.length >= SEEDS_MIN || !sources.has(name)) sources.set(name, own);
-  const scenarios = [...sources].flatMap(([name, source]) => source.scenarios.filter((each) => each.name === name));
+    if ((seeds.length >= SEEDS_MIN && !unchecked.has(name)) || !sources.has(name)) sources.set(name, own);
+  const kept = [...sources.keys()].filter((name) => sources.get(name) !== own);
+  const remedy = kept.some((name) => unchecked.has(name)) ? " To replace them unchecked, remove --cost-limit." : "";
+  if (kept.length > 0) onNotice(`${file} keeps its earlier costs of ${kept.join(", ")}.${remedy}`);
+  if (kept.length === sources.size) return;
+  const scenarios = [...sources].flatMap(([name, source]) => {
+    const origin = source === own ? {} : { version: source.version, flags: source.flags };
+    return source.scenarios.flatMap((each) => (each.name === name ? { ...origin, ...each } : []));
+  });
   const failureKinds = [...sources].flatMap(([name, source]) =>
     source.failureKinds.filter((each) => each.scenario === name),
   );
   withStoreError(file, () => writeWhole(file, formatBaselineFile({ ...own, failureKinds, scenarios })));
   onNotice(`--save-baseline wrote ${file}.`);
-  const kept = [...sources.keys()].filter((name) => sources.get(name) !== own);
-  if (kept.length > 0) onNotice(`${file} keeps its earlier costs of ${kept.join(", ")}.`);
 }
 
 /** A damaged file, such as one with a merge conflict, may be the very reason to save a new one. */

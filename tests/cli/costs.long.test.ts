@@ -151,6 +151,13 @@ test("saving keeps the other scenarios of the file, or a copy of a damaged one",
   ]);
 });
 
+test("saving keeps a scenario whose limit could not be checked", async () => {
+  const before = read("main.json");
+  const { code, stderr } = await campaign({ calls: 31, syncs: 3 }, `--base b ${LIMITED} --save-baseline main.json`);
+  expect([code, read("main.json")]).toEqual([2, before]);
+  expect(stderr).toContain("remove --cost-limit");
+});
+
 test("an improvement and a renamed mark pass", async () => {
   const [less, renamed] = [{ syncs: 0 }, { mark: "kept", timerUs: 5_000_000 }];
   const results = [await campaign(less, `--base b ${LIMITED}`), await campaign(renamed, `--base b ${LIMITED}`)];
