@@ -7,6 +7,7 @@
 import { chaosEndUs } from "../../run/timeline.ts";
 import { hashJson, type InputSize, type ShrinkRecord } from "../failures/repro.ts";
 import type { Signature } from "../failures/signature.ts";
+import type { PoolResult } from "../workers/pool.ts";
 import type { Attempt, Pass } from "./attempts.ts";
 import { Candidates } from "./candidates.ts";
 import { type Failing, sizeOf, withoutScript } from "./failing.ts";
@@ -81,7 +82,7 @@ export async function shrink(
     // If the failure comes after the chaos phase, a run that seeks only that failure is hardly shorter than a whole one.
     const isLate = smallest.details.result.virtualUs > chaosEndUs(smallest.input.settings);
     const isWhole: boolean = isLikely || (isBrief && isLate);
-    const wholes = isWhole ? await candidates.runWhole(inputs) : [];
+    const wholes: readonly (PoolResult | undefined)[] = isWhole ? await candidates.runWhole(inputs) : [];
     const mayFail: readonly (boolean | undefined)[] = isWhole
       ? wholes.map((result) => result && true)
       : await candidates.mayFail(inputs, smallest);
