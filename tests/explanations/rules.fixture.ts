@@ -65,11 +65,27 @@ function stepsAt({ steps }: Run, record: TraceRecord): Step[] {
   return steps.filter((step) => covers(step, record) && step.text.startsWith(record.host!));
 }
 
-function sendOf({ trace }: Run, arrival: TraceRecord): TraceRecord | undefined {
+/** A trace may have hundreds of thousands of records, so this is a binary search. */
+function firstAt({ trace }: Run, event: number): number {
+  let low = 0;
+  for (let high = trace.length; low < high; ) {
+    const middle = (low + high) >> 1;
+    if (trace[middle]!.event < event) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+function lastBefore(run: Run, event: number, isWanted: (record: TraceRecord) => boolean): TraceRecord | undefined {
+  for (let at = firstAt(run, event) - 1; at >= 0; at--) if (isWanted(run.trace[at]!)) return run.trace[at];
+  return undefined;
+}
+
+function sendOf(run: Run, arrival: TraceRecord): TraceRecord | undefined {
   const isDatagram = arrival.action === "net.deliver";
   const from = field(arrival, isDatagram ? "from" : "peer");
-  return trace.findLast((each) => {
-    if (each.event >= arrival.event || each.host !== from || field(each, "to") !== arrival.host) return false;
+  return lastBefore(run, arrival.event, (each) => {
+    if (each.host !== from || field(each, "to") !== arrival.host) return false;
     if (isDatagram) return each.action === "net.send" && field(each, "ordinal") === field(arrival, "ordinal");
     const isOwn =
       field(each, "port") === field(arrival, "peerPort") && field(each, "peerPort") === field(arrival, "port");
@@ -91,7 +107,8 @@ function isShown(run: Run, send: TraceRecord): boolean {
 
 /** The first record of an event, or of the event that began the disk's work. */
 function headOf(run: Run, event: number): TraceRecord {
-  const head = run.trace.find((each) => each.event === event && each.action !== "nemesis.effect")!;
+  const own = run.trace.slice(firstAt(run, event), firstAt(run, event + 1));
+  const head = own.find(({ action }) => action !== "nemesis.effect")!;
   return head.action.startsWith("disk.") && head.cause > 0 ? headOf(run, head.cause) : head;
 }
 
