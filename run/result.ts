@@ -147,6 +147,8 @@ export type Tested = {
   readonly errors: readonly { readonly f: string; readonly error: string; readonly times: number }[];
   /** The same in runs with faults, apart from timeouts and connection errors. The rarest is first. */
   readonly errorsWithFaults?: Tested["errors"];
+  /** The errors in runs without faults that the start or a conflict excused, apart from timeouts and connection errors. */
+  readonly errorsWithExcuse?: Tested["errors"];
   /** A participant's calls that had not returned at the end of a run without faults. `error` describes the oldest. */
   readonly openCalls?: Tested["errors"];
   /** The same in runs with faults. */

@@ -70,6 +70,7 @@ export const testedSchema: z.ZodType = z.looseObject({
   outlasted: counts.optional(),
   errors: thrown,
   errorsWithFaults: thrown.optional(),
+  errorsWithExcuse: thrown.optional(),
   openCalls: thrown.optional(),
   openCallsWithFaults: thrown.optional(),
 });

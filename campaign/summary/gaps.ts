@@ -47,7 +47,7 @@ const HELD_MIN = 100;
 const RULES = {
   /** These also hold for an application, and for stored results that have no counts. */
   always: [idleFaults, belowFloors, idleMonitors, knownFailures, undrawnValues],
-  counts: [errors, openCalls, rareError],
+  counts: [errors, excusedErrors, openCalls, rareError],
   /** A run that fails or reaches a limit ends early, so what it left out means nothing. */
   wholeRuns: [workload, operations, thinRuns],
   ownFaults: [untouchedNodes, disks, faultKinds],
@@ -142,6 +142,14 @@ function operations({ name, runs, tested, scenario, minds, isPlanGiven }: Accoun
 function errors({ name, tested, minds }: Account): Gap[] {
   return tested.errors.flatMap((each) =>
     minds("errors", each.f) ? note(thrownText(name, each, "without any fault")) : [],
+  );
+}
+
+/** A run cannot tell a slow start from a race between participants, nor a conflict from a timer that did nothing. */
+function excusedErrors({ name, failed, tested: { errorsWithExcuse = [] }, minds }: Account): Gap[] {
+  const when = "while it was starting or had other work, which excuses it";
+  return errorsWithExcuse.flatMap((it) =>
+    failed === 0 && minds("errors", it.f) ? note(thrownText(name, it, when)) : [],
   );
 }
 

@@ -12,9 +12,10 @@ type Example = Tested["errors"][number] & Reference;
 type LoopExample = Reference & { readonly error: string };
 
 /** The account of a scenario: the sums over its seeds. Each error has the first seed that shows it. */
-export type TestedReport = Omit<Tested, "errors" | "errorsWithFaults" | "openCalls" | "openCallsWithFaults"> & {
+export type TestedReport = Omit<Tested, `${"errors" | "openCalls"}${string}`> & {
   readonly errors: readonly Example[];
   readonly errorsWithFaults?: readonly Example[];
+  readonly errorsWithExcuse?: readonly Example[];
   readonly openCalls?: readonly Example[];
   readonly openCallsWithFaults?: readonly Example[];
 };
@@ -57,6 +58,7 @@ export class TestedSum {
   readonly #sums: Sums = new Map();
   readonly #errors: Examples = new Map();
   readonly #errorsWithFaults: Examples = new Map();
+  readonly #errorsWithExcuse: Examples = new Map();
   readonly #openCalls: Examples = new Map();
   readonly #openCallsWithFaults: Examples = new Map();
   readonly #loops: Examples = new Map();
@@ -71,13 +73,21 @@ export class TestedSum {
     addTo(this.#sums, { restarts, monitors, channels, notes, faults, limits, ...omitted }, { skipsZero: isCorpus });
     if (isCorpus) return;
     const run = referenceTo({ seed, origin });
-    const { errors = [], errorsWithFaults = [], openCalls = [], openCallsWithFaults = [], ...counts } = tested ?? {};
+    const {
+      errors = [],
+      errorsWithFaults = [],
+      errorsWithExcuse = [],
+      openCalls = [],
+      openCallsWithFaults = [],
+      ...counts
+    } = tested ?? {};
     // A thin run is no evidence of a write.
     const mayHaveWritten = failedWrites === undefined && tested?.thinRuns !== 1;
     const totals = { failedWrites, mayHaveWritten, little: untested !== undefined, strict: untested?.isStrict };
     addTo(this.#sums, { tested: tested && counts, reasons: untested?.reasons, totals });
     for (const each of errors) addExample(this.#errors, errorKey(each), { ...each, ...run });
     for (const each of errorsWithFaults) addExample(this.#errorsWithFaults, errorKey(each), { ...each, ...run });
+    for (const each of errorsWithExcuse) addExample(this.#errorsWithExcuse, errorKey(each), { ...each, ...run });
     for (const each of openCalls) addExample(this.#openCalls, each.f, { ...each, ...run });
     for (const each of openCallsWithFaults) addExample(this.#openCallsWithFaults, each.f, { ...each, ...run });
     for (const [reason, error] of Object.entries(untested?.errors ?? {}))
@@ -117,8 +127,11 @@ export class TestedSum {
       if (sums.operations[f]!.succeeded === 0 || sums.writes === 0) Object.assign(sums.operations[f]!, example);
     const errors = ranked(this.#errors).slice(0, ERRORS_MAX);
     const errorsWithFaults = ranked(this.#errorsWithFaults).reverse().slice(0, ERRORS_MAX);
+    const errorsWithExcuse = ranked(this.#errorsWithExcuse).slice(0, ERRORS_MAX);
     const open = { openCalls: ranked(this.#openCalls), openCallsWithFaults: ranked(this.#openCallsWithFaults) };
-    const optional = Object.entries({ errorsWithFaults, ...open }).filter(([, examples]) => examples.length > 0);
+    const optional = Object.entries({ errorsWithFaults, errorsWithExcuse, ...open }).filter(
+      ([, examples]) => examples.length > 0,
+    );
     return { ...sums, errors, ...Object.fromEntries(optional) };
   }
 

@@ -83,7 +83,10 @@ test("a conflict needs its standard words, and other work", async () => {
   };
   const standard = "could not serialize access";
   const inBursts = (words) => echo(never, { ...NEW, stress: true, participant: database(words, false) });
-  const excused = { verdict: "held", tested: { excused: { excusedErrors: expect.any(Number) } } };
+  const excused = {
+    verdict: "held",
+    tested: { excused: { excusedErrors: expect.any(Number) }, errorsWithExcuse: [{ f: "call" }] },
+  };
   expect(await outcomeOf(inBursts(standard), [], BURSTS)).toMatchObject(excused);
   expect(await outcomeOf(echo(never, { ...NEW, participant: database(standard, true) }))).toMatchObject(excused);
   expect(await kindsOf(inBursts("current transaction is aborted"), [], BURSTS)).toMatch(/^calls-succeed/);
@@ -175,6 +178,8 @@ test("a function in mayWait may also wait after healing, and in the final reads"
   expect(await kindsOf(served(polled, longPoll))).toBe("held");
   const participant = () => ({ other() {}, call: never });
   expect(await kindsOf(echo(never, { ...longPoll, participant, timeoutUs: SECOND }), [], { runSize: 40 })).toBe("held");
+  const givingUp = () => ({ other() {}, call: throwing(new Error("no value yet")) });
+  expect(await kindsOf(echo(never, { ...longPoll, participant: givingUp, expectedErrors: ["no value"] }))).toBe("held");
 });
 
 test("an error outside of any call makes a run without faults unknown", async () => {

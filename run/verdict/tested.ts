@@ -103,7 +103,8 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
   const isNamed = verdicts.some(({ name, verdict }) => name === CALLS_SUCCEED && verdict.kind === "invalid");
   // The log also has the calls that belong to no operation, and those before a run's first fault.
   const logged = throwsOf(run).map(({ call: { f }, lines: [error = ""], times }) => ({ f, error, times }));
-  const excusedErrors = isNamed ? 0 : thrown.filter(isJudged).length;
+  const excusedCalls = isNamed ? [] : thrown.filter(isJudged);
+  const doubtful = errorsOf(excusedCalls.filter(({ error = "" }) => !isOutage(error))).filter(isNews);
   const excused = Object.fromEntries(Object.entries(counts).filter(([name]) => name.startsWith("excused")));
   const writes = own.filter(({ isOk, operation }) => isOk && isWrite(operation)).length;
   const outlasted = Object.entries(counts).filter(([name]) => name.startsWith("outlasted "));
@@ -124,10 +125,11 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
         .map((host) => [host, kindsOn([host], windows)["power-loss"] ?? 0]),
     ),
     properties: Object.fromEntries(names.map((name) => [name, Number(hasChecked(name))])),
-    excused: excusedErrors > 0 ? { ...excused, excusedErrors } : excused,
+    excused: excusedCalls.length > 0 ? { ...excused, excusedErrors: excusedCalls.length } : excused,
     ...(outlasted.length > 0 && { outlasted: Object.fromEntries(outlasted) }),
     thinRuns: Number(isThin),
     errors: isNamed ? [] : (unprovoked.length > 0 ? unprovoked : logged).slice(0, ERRORS_MAX),
+    ...(doubtful.length > 0 && { errorsWithExcuse: doubtful.slice(0, ERRORS_MAX) }),
     ...openCallsOf(run),
     ...(provoked.length > 0 && { errorsWithFaults: provoked.toReversed().slice(0, ERRORS_MAX) }),
   };

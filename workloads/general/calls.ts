@@ -30,6 +30,8 @@ export function renew(given: PlainJson): PlainJson {
 export class Calls {
   /** Set before the first call. */
   nowUs: () => number = () => 0;
+  /** Whether a call has thrown this error, and the test expects it. */
+  isExpected: (error: string) => boolean = () => false;
   /** A final read of this function has had no result, because it may wait. */
   onFinalWait: (f: string) => void = () => {};
   /** When the first final read was invoked. */
@@ -85,9 +87,10 @@ export class Calls {
         (result) => ({ type: "ok", ...fieldsOf(result) }),
         isWrite ? undefined : "fail",
       );
-      if (outcome.type === "ok" || answer.type !== "info" || !mayWait.includes(f) || !TIMEOUT.test(answer.error))
-        return outcome;
-      if (Object(operation.value).isFinal === true) {
+      if (outcome.type === "ok" || answer.type !== "info" || !mayWait.includes(f)) return outcome;
+      const isFinal = Object(operation.value).isFinal === true;
+      if (!TIMEOUT.test(answer.error) && !(isFinal && this.isExpected(answer.error))) return outcome;
+      if (isFinal) {
         waiting.add(f);
         this.onFinalWait(f);
       }

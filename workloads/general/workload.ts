@@ -4,6 +4,7 @@ import { copyOf } from "../../checkers/linearizability/plain/data.ts";
 import { argumentsIn, type Untyped, type UntypedFunctions } from "../../checkers/linearizability/plain/model.ts";
 import { type Verdict, withDefaults } from "../../checkers/verdict.ts";
 import { isThenable } from "../../nemesis/issue.ts";
+import { callLogOf } from "../../run/calls/call-log.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../../run/checks.ts";
 import { USUAL_SIZE } from "../../run/fitted/sizes.ts";
 import { linearizable } from "../../run/named-checks.ts";
@@ -84,6 +85,7 @@ export function workload(definition: WorkloadDefinition): Scenario {
       watch: (control, context) => {
         const calls = callsOf(context);
         calls.nowUs = () => control.nowUs;
+        calls.isExpected = (error) => callLogOf(control)?.expected.has(error) === true;
         if (hasChecks) calls.onFinalWait = (f) => control.world.properties.leftOut.add(unreadData(f));
         return { witness: () => calls.finalUs };
       },
