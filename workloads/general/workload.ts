@@ -1,21 +1,17 @@
 /** The workload for any API: the user names the operations, and gives a model or an assertion. */
-import { type HistoryEvent, pairOperations } from "../../checkers/history.ts";
-import { copyOf } from "../../checkers/linearizability/plain/data.ts";
-import { argumentsIn, type Untyped, type UntypedFunctions } from "../../checkers/linearizability/plain/model.ts";
-import { type Verdict, withDefaults } from "../../checkers/verdict.ts";
-import { isThenable } from "../../nemesis/issue.ts";
+import type { Untyped, UntypedFunctions } from "../../checkers/linearizability/plain/model.ts";
 import { callLogOf } from "../../run/calls/call-log.ts";
-import { invalidVerdict, unknownVerdict, validVerdict } from "../../run/checks.ts";
 import { USUAL_SIZE } from "../../run/fitted/sizes.ts";
 import { linearizable } from "../../run/named-checks.ts";
-import type { Check, Scenario, ScenarioContext } from "../../run/scenario.ts";
+import type { Scenario, ScenarioContext } from "../../run/scenario.ts";
 import type { Setting, Settings } from "../../run/settings.ts";
 import { behavioursOf } from "../../sim/behaviours.ts";
 import { assemble, stepsOf } from "../assemble.ts";
 import { spreadWithReserve } from "../load.ts";
 import { drawValue } from "./arguments.ts";
+import { asserting } from "./assertion.ts";
 import { Calls, renew } from "./calls.ts";
-import { FIELDS, type Generators, type RecordedCall, requireWorkload, type WorkloadDefinition } from "./definition.ts";
+import { FIELDS, type Generators, requireWorkload, type WorkloadDefinition } from "./definition.ts";
 
 const WEIGHTS = [1, 1, 2, 4];
 /** For each participant. */
@@ -116,49 +112,4 @@ function operationsOf(generators: Generators, writes: readonly string[]): Scenar
       return { f, value: { $call: 1, unique, ...(value === undefined ? { seed } : { value }) } };
     })(random, { ...context, settings });
   };
-}
-
-function asserting(assert: NonNullable<WorkloadDefinition["assert"]>): Check {
-  const name = "assert";
-  const check: Check["check"] = ({ history, clients, witness: finalUs }) => {
-    if (typeof finalUs !== "number") return unknownVerdict(name, 0, "the assertion needs the workload's own watch");
-    const all = pairOperations(history).map(
-      ({ f, input, output, process, isPending, callUs, returnUs }): RecordedCall => ({
-        ...copyOf({ f, args: [...argumentsIn(input)], result: isPending ? undefined : output }),
-        participant: clients[process % clients.length]!,
-        isPending,
-        startUs: callUs,
-        endUs: isPending ? Infinity : returnUs,
-      }),
-    );
-    const failure = (message: string): Verdict => {
-      const verdict = invalidVerdict(name, all.length, message.split("\n").filter(Boolean).slice(0, 10));
-      const entry = blamedEntry(history, finalUs, message);
-      return withDefaults(verdict, entry ? { entry: entry.index } : {});
-    };
-    try {
-      const calls = all.filter(({ startUs }) => startUs < finalUs);
-      const returned = assert(calls, all.slice(calls.length));
-      if (!isThenable(returned))
-        return returned === false ? failure("assert returned false") : validVerdict(name, all.length);
-      returned.then(undefined, () => {});
-      throw new TypeError("assert must be synchronous.");
-    } catch (error) {
-      // These are mistakes in the assertion itself.
-      if (error instanceof TypeError || error instanceof ReferenceError) throw error;
-      return failure(Object(error).message || String(error));
-    }
-  };
-  return { name, needsFinal: true, check };
-}
-
-/** The first final read that has a value of an assertion's message, or else the last result. */
-function blamedEntry(history: readonly HistoryEvent[], finalUs: number, message: string): HistoryEvent | undefined {
-  const valuesIn = (text = ""): string[] => (text.match(/\w{2,}/g) ?? []).filter((word) => /\d/.test(word));
-  const named = new Set(valuesIn(message));
-  const results = history.filter(({ type }) => type === "ok");
-  const finals = results.filter(({ timeUs }) => timeUs >= finalUs);
-  const hasValue = ({ value, result }: HistoryEvent): boolean =>
-    valuesIn(JSON.stringify([value, result])).some((word) => named.has(word));
-  return finals.find(hasValue) ?? (finals.length === 0 ? results.findLast(hasValue) : undefined) ?? results.at(-1);
 }
