@@ -34,6 +34,16 @@ test("a seed far above the limit is open, or noise if another has fallen as far,
   }
 });
 
+test("the fall of an exempt mark is no noise", () => {
+  const usual = { "marks scan": 1_000, "marks hit": 1_000 };
+  const pairs = [{ "marks scan": 8_000 }, { "marks hit": 300 }].map((change) => ({
+    before: { ...sample(), costs: usual },
+    after: { ...sample(), costs: { ...usual, ...change } },
+  }));
+  const rows = compareCosts(new Map([["s", pairs]])).map((row) => ({ ...row, isExempt: row.cost === "marks hit" }));
+  expect(findOutliers(rows, pairs)).toMatchObject([{ cost: "marks scan", status: "open" }]);
+});
+
 test.each([
   [1_000_000, { syncs: "open", recoveryUs: "open", "faultMeanUs get": "noise" }],
   [300_000, { syncs: "open", recoveryUs: "noise", "faultMeanUs get": "noise" }],

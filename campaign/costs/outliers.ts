@@ -21,15 +21,16 @@ export const RERUNS = 5;
 export function findOutliers(rows: readonly CostRow[], pairs: readonly Pair[], limit: number = LIMIT_MIN): Outlier[] {
   const far = FAR * Math.max(limit, LIMIT_MIN);
   // A subject that only one side has may have been renamed. The total of its kind still counts.
-  const comparable = rows.filter(({ cost, before, after }) => (before > 0 && after > 0) || isTotal(cost));
+  const comparable = rows.filter(
+    ({ cost, before, after, isExempt }) => !isExempt && ((before > 0 && after > 0) || isTotal(cost)),
+  );
   const falls = new Map<string, number>();
   for (const { cost } of comparable.filter(({ change }) => change !== "less")) {
     const own = pairs.map(({ before, after }) => (after === undefined ? 1 : riseOf(cost, after, before)));
     falls.set(cost, Math.max(1, ...own));
   }
   const outliers: Outlier[] = [];
-  for (const { scenario, cost, isExempt } of comparable) {
-    if (isExempt) continue;
+  for (const { scenario, cost } of comparable) {
     for (const pair of pairs) {
       const rise = pair.after === undefined ? 1 : riseOf(cost, pair.before, pair.after);
       if (rise < far) continue;

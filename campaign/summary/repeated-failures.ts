@@ -12,7 +12,7 @@ function withoutRepeatsIn(report: CampaignReport, scenario: ScenarioReport): Cam
     scenario.failures.some(
       (each) => !each.isCorpus && each.seed === seed && kinds.every((kind) => each.kinds?.includes(kind)),
     );
-  const repeats = scenario.failures.filter((each) => isLastFailure(each) && hasFailedAsSeed(each));
+  const repeats = scenario.failures.filter((each) => each.isCorpus && isLastFailure(each) && hasFailedAsSeed(each));
   if (repeats.length === 0) return report;
   const corpusRuns = scenario.corpusRuns - repeats.length;
   const failures = scenario.failures.filter((each) => !repeats.includes(each));

@@ -77,7 +77,9 @@ export function initCommand(args: InitArguments): number {
   for (const note of workflow.notes) terminal.out(`${note}\n`);
   // The register has cheap runs, and with fewer a campaign would often name a rare setting as untested.
   const next = `npx seedbed campaign ${starter.scenario} --seeds ${starter === REGISTER ? 200 : 50}`;
-  const skill = shortPath(path.join(packageRoot(), "skills", "seedbed", "SKILL.md"));
+  // The real folder of pnpm has the version in its name, so that path would not outlast an upgrade.
+  const linked = path.resolve("node_modules", "seedbed");
+  const skill = shortPath(path.join(fs.existsSync(linked) ? linked : packageRoot(), "skills", "seedbed", "SKILL.md"));
   terminal.out(`\nTo test your own system, read this page or give it to a coding agent: ${skill}\n`);
   terminal.out(`Next: ${folder === process.cwd() ? next : shellIn(args.folder, next)}\n`);
   return EXIT.held;

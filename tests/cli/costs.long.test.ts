@@ -121,6 +121,12 @@ test("a seed of the baseline that fails has a result and a repro, also after --r
   }
 });
 
+test("--last-failed counts the failed seed of a baseline", async () => {
+  await campaign({ onPut: `host.always(!${await onlyIn("b/5")}, "it fits");` }, `--base other ${LIMITED} --no-shrink`);
+  const { stdout } = await command("campaign store.scenario.mjs --last-failed --no-shrink -j 1 --json");
+  expect(JSON.parse(stdout).totals).toMatchObject({ runs: 1, failed: 1 });
+});
+
 test("a slowdown of one seed fails the limit, and its campaign does not replace the baseline", async () => {
   const before = read("main.json");
   const result = await campaign(
