@@ -95,15 +95,14 @@ test("a stall: the last change of state, what is repeated from then on, and wher
         451.006 ms  #14  n2 gets copy from n1: copy-out-of-order  <- repeats from here on
         500.007 ms  #15  n1: counter (count 5→6)
         500.007 ms  #15  n1 sends {"type":"copy","count":6} to n2
-        501.007 ms  #16  n2 gets copy from n1: copy-out-of-order (and 25 more like it until 1751.022 ms)
+        501.007 ms  #16  n2 gets copy from n1: copy-out-of-order (and 1 more like it until 551.007 ms)
         550.007 ms  #17  n1: counter (count 6→7)
         550.007 ms  #17  n1 sends {"type":"copy","count":7} to n2
         600.008 ms  #19  n1: counter (count 7→8)  <- last change of state
-        600.008 ms  #19  n1 sends {"type":"copy","count":8} to n2 (and 23 more like it until 1750.022
-                           ms)
     At the end of the run:
       n2: count 3; repeats copy-out-of-order (10 times)
-      n1: count 8; keeps sending copy to n2 and gets no answer"
+      n1: count 8; keeps sending copy to n2 and gets no answer
+    Left out: 48 other steps. \`explain --all\` lists them."
   `);
   const page = explanationPart(explanation);
   expect(page.lines.filter(({ isHeading }) => isHeading !== true).map(({ text }) => text)).toEqual(

@@ -83,15 +83,21 @@ export function fileWorkOf(
   return { begun, pending };
 }
 
-/** For each client that no longer succeeds: its first such call, and the last event of its connections then and at the end. */
-export function stuckClientsIn(lines: readonly Line[], { trace, clients }: CausalTrace): Line[] {
+/**
+ * For each client that no longer succeeds: its first such call with a message, and the last event of its connections
+ * before that. For those and for the clients that the violation names: the last event of their connections to each peer.
+ */
+export function stuckClientsIn(all: readonly Line[], { hosts, until }: Focus, { trace, clients }: CausalTrace): Line[] {
+  const lines = all.filter(({ at }) => at < until);
   return [...clients].flatMap((host) => {
     const entries = trace.flatMap((record, at) => (record.host === host && isOfClient(record) ? at : []));
     const since = entries.slice(entries.findLastIndex((at) => isRecord(trace[at], "client.ok")) + 1);
     const first = since.find((at) => !isRecord(trace[at], "client.invoke")) ?? since[0];
-    if (first === undefined) return [];
     const events = lines.filter((line) => line.sort === "connection" && line.host === host);
+    const latest = [...new Map(events.map((line) => [line.peers[0], line])).values()];
+    if (first === undefined) return hosts.has(host) ? latest : [];
     const call = lines.find(({ at, sort }) => at === first && sort === "operation");
-    return [events.findLast(({ at }) => at < first), call, events.at(-1)].filter((line) => line !== undefined);
+    const request = lines.find((line) => line.at > since[0]! && line.message && line.host === host);
+    return [events.findLast(({ at }) => at < first), request, call, ...latest].filter((line) => line !== undefined);
   });
 }

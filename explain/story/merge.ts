@@ -8,7 +8,7 @@ const ECHOED: readonly Line["sort"][] = ["message", "receipt", "stored", "senten
 /** These only tell one message from the next: its own id or that of its request, a time, or a random number. */
 const SERIAL = /\b(?:id|msg_id|in_reply_to)\\?":\s*\\?"?[\w.-]+|[\d.]{10,}/g;
 
-export function contentsOf({ data, sort, shape, message }: Line): string {
+function contentsOf({ data, sort, shape, message }: Line): string {
   // The line of a late message has the time of its arrival.
   const fate = message?.fates.includes("late") ? message.deliveries.map(({ at }) => at) : message?.fates;
   return `${shape} ${sort === "message" ? data.replace(SERIAL, "") : data} ${fate}`;
@@ -63,7 +63,7 @@ export function withRepeats(
   });
 }
 
-/** Required lines are never cut. While there are more than `max`, the largest group of one shape becomes one line. */
+/** Required lines are never cut. While there are more than `max`, the largest group of one shape keeps two lines. */
 export function folded(lines: readonly Line[], max: number): Line[] {
   const joined = withEchoes(lines, ({ loses }) => loses !== "memory");
   const keyOf = ({ host, peers, shape, echoes }: Line): string =>
@@ -74,9 +74,11 @@ export function folded(lines: readonly Line[], max: number): Line[] {
     .sort((x, y) => y.length - x.length)
     .flatMap((group) => {
       const isRepeated = group.length > 2 && group[0]!.message && new Set(group.map(contentsOf)).size === 1;
-      if (count <= max && !isRepeated) return group;
+      if (!isRepeated && (count <= max || group.length <= 2)) return group;
+      // The last of a series is the nearest to the violation.
+      const last = isRepeated ? [] : group.splice(-1);
       count -= group.length - 1;
-      return { ...group[0]!, repeats: group.slice(1) };
+      return [{ ...group[0]!, repeats: group.slice(1) }, ...last];
     });
 }
 

@@ -62,14 +62,8 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
   const all = linesOf(recording, stated, isNarrated);
   const faults = faultLinesOf(outcome, suspects, findings?.faults ?? [], all, stated);
   const causal = causalTrace(outcome.trace);
-  const { lines, required, marks, endings, focus, isEnough } = requiredIn(
-    all,
-    faults,
-    stated,
-    failure,
-    causal,
-    isNarrated,
-  );
+  const basis = requiredIn(all, faults, stated, failure, causal, isNarrated);
+  const { lines, required, marks, endings, focus, isEnough } = basis;
   if (hasAllSteps) return lines.map((line) => stepOf(line, marks.get(line)));
 
   const answerers = answerersOf(causal, focus, end, lines);
@@ -77,18 +71,11 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
   const isApart = (line: Line): boolean =>
     required.has(line) ||
     focus.calls.some(({ host, from, to }) => line.at >= from && line.at <= to && involves(line, host));
-  const isLiveness = evidence.sort !== "safety";
+  const staysAlone = (line: Line): boolean => isApart(line) || answerers.has(line.host);
   const merged =
     lines.length <= STEPS_MAX
       ? lines
-      : withRepeats(
-          withEchoes(
-            withoutIdling(lines, focus, isApart, isLiveness),
-            (line) => isApart(line) || answerers.has(line.host),
-          ),
-          breaks,
-          isApart,
-        );
+      : withRepeats(withEchoes(withoutIdling(lines, focus, isApart), staysAlone), breaks, isApart);
   const room = isEnough ? 0 : Math.max(0, STEPS_MAX - required.size, Math.min(ROOM_MIN, TOTAL_MAX - required.size));
   const isAnalysed = findings !== undefined;
   const isWhole = merged.length - required.size <= room && !isAnalysed;
@@ -97,7 +84,8 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
     : choose(merged, { focus, causal, answerers, required: [...required], room, isAnalysed });
   const shown = merged.filter((line) => chosen.has(line));
   const ends = isEnough ? [] : [...finalLines(outcome.trace, all, focus, evidence, answerers)];
-  if (isLiveness && !reportsState(failure)) ends.push(...silenceLines(recording, lines, shown, focus, faults));
+  if (evidence.sort !== "safety" && !reportsState(failure))
+    ends.push(...silenceLines(recording, lines, shown, focus, faults));
   const notes = notesOn(recording, shown, lines.length - shown.flatMap(membersOf).length, isNarrated);
   return [
     ...shown.map((line) => stepOf(line, marks.get(line))),

@@ -2,7 +2,6 @@
 import type { Focus } from "./focus.ts";
 import { groupedBy, isNumber } from "./habits.ts";
 import { hasName, type Line } from "./line.ts";
-import { contentsOf } from "./merge.ts";
 
 export type Relevance = {
   /** The keys and values of the violation that a line has, or else the ids under which they are stored. */
@@ -43,29 +42,16 @@ export function relevanceOf(lines: readonly Line[], { values, otherKeys }: Focus
   };
 }
 
-/**
- * Without the periodic traffic and reports after the last relevant change. If something never happens, what the hosts
- * keep trying may be the point, so each routine keeps the lines with its final contents.
- */
-export function withoutIdling(
-  lines: readonly Line[],
-  focus: Focus,
-  isKept: (line: Line) => boolean,
-  isLiveness: boolean,
-): Line[] {
+/** Without the periodic traffic and reports after the last relevant change. */
+export function withoutIdling(lines: readonly Line[], focus: Focus, isKept: (line: Line) => boolean): Line[] {
   const { isNamed } = relevanceOf(lines, focus);
   const unnamed = lines.filter((line) => /message|observation/.test(line.sort) && !isNamed(line));
-  const routines = [...groupedBy(unnamed, ({ host, peers, shape }) => `${host} ${peers} ${shape}`).values()].filter(
-    isPeriodic,
-  );
-  const periodic = new Set(routines.flat());
+  const routines = groupedBy(unnamed, ({ host, peers, shape }) => `${host} ${peers} ${shape}`);
+  const periodic = new Set([...routines.values()].filter(isPeriodic).flat());
   const last = lines.findLast(
     (line) => line.sort === "fault" || line.loses || (line.changes && (isKept(line) || !periodic.has(line))),
   );
-  const idle = new Set(
-    routines.flatMap((own) => own.filter((line) => !isLiveness || contentsOf(line) !== contentsOf(own.at(-1)!))),
-  );
-  return lines.filter((line) => line.at < (last?.at ?? 0) || isKept(line) || !idle.has(line));
+  return lines.filter((line) => line.at < (last?.at ?? 0) || isKept(line) || !periodic.has(line));
 }
 
 /** The middle half of the intervals are about equal. */

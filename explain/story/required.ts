@@ -148,12 +148,7 @@ function withDeciding(draft: Draft, failure: Failure, causal: CausalTrace): Basi
     ...(replies?.received ?? []),
     ...(work?.begun ?? []),
     ...outagesIn(before, causal),
-    ...(evidence.sort === "liveness"
-      ? stuckClientsIn(
-          all.filter(({ at }) => at < focus.until),
-          causal,
-        )
-      : []),
+    ...(evidence.sort === "liveness" ? stuckClientsIn(all, focus, causal) : []),
   ]);
   const grouped = (some: readonly Line[], max: number): Line[] => {
     const fresh = some.filter((line) => !required.has(line)).sort((x, y) => x.at - y.at);

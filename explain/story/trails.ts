@@ -12,12 +12,14 @@ type Hop = Delivery & { readonly line: Line };
 /** Of the wrong values, and of the lost ones. */
 const VALUES_MAX = 2;
 
-/** A value that the violating record has is wrong, and any other is lost. */
+/** A value in the violating record is wrong, unless it is only a call's argument. Any other is lost. */
 export function trailsOf(lines: readonly Line[], focus: Focus, causal: CausalTrace): Trail[] {
-  const text = JSON.stringify(causal.trace[focus.until]?.data ?? "");
+  const { data } = causal.trace[focus.until] ?? {};
+  const isIn = (part: unknown, value: string): boolean =>
+    hasName(JSON.stringify(part ?? "").replaceAll("\\", ""), value);
   const values = focus.values.filter((value) => /\d/.test(value) && !focus.keys.includes(value));
-  const wrong = values.filter((value) => hasName(text, value));
-  const lost = values.filter((value) => !wrong.includes(value));
+  const wrong = values.filter((value) => isIn(data?.["result"] ?? data, value));
+  const lost = values.filter((value) => !isIn(data, value));
   return [
     ...wrong.slice(0, VALUES_MAX).map((value) => wayOf(value, lines, focus, causal)),
     ...lost.slice(0, VALUES_MAX).map((value) => lossOf(value, lines, focus, causal)),
