@@ -65,7 +65,7 @@ export const HELP: { readonly [command: string]: Help } = {
       "campaign my.scenario.ts --watch": "test it again after each edit",
     },
     page: "reference/cli.md",
-    groups: { ...CAMPAIGN_GROUPS, "Common options": `${CAMPAIGN_GROUPS["Common options"]} watch` },
+    groups: { ...CAMPAIGN_GROUPS, "After each edit": "watch" },
   },
   run: { examples: { "run kv --seed 7 --set nodes=3": "one run on three nodes" }, page: "simulation/scenarios.md" },
   list: { examples: { "list kv": "show its hosts, settings, faults and checks" }, page: "simulation/scenarios.md" },
