@@ -118,7 +118,6 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
       { max: 1, lines: () => ofMetObjects(run, named) },
       { max: Infinity, lines: nearby },
     ],
-    [{ max: Infinity, lines: () => lines.filter(isNamed).reverse() }],
   ];
 }
 

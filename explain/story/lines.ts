@@ -1,4 +1,5 @@
 /** Everything that hosts did, as lines: sentences, observations, logs, messages, stored data and operations. */
+import { MID_JOB } from "../../nemesis/draw/job-kills.ts";
 import { REPLY_OF, WITHOUT_DISK } from "../../runtime/undecided.ts";
 import { isOfClient, isRecord, type Trace, typed } from "../../sim/trace-records.ts";
 import type { Recording, Report } from "../reruns/recording.ts";
@@ -18,6 +19,8 @@ type Named = Pick<Focus, "values"> & Partial<Pick<Focus, "orderedAt">>;
 
 /** An error, or an operation without a known outcome. A host that aborts its own connection has no trouble. */
 const TROUBLE = /\bE(?!CONNABORTED)[A-Z]{5,}\b|[Ee]rror|^client\.info/;
+/** What Seedbed itself observes is no step of the system. */
+const OWN_KINDS: readonly string[] = [WITHOUT_DISK, MID_JOB];
 const LOSSES: readonly (readonly [action: string, Line["loses"]])[] = [
   ["disk.power-loss", "data"],
   ["disk.harm", "data"],
@@ -30,7 +33,7 @@ export function linesOf(recording: Recording, focus: Named, isNarrated = false):
   const { outcome, reports } = recording;
   const worded = new Set(reports.flatMap(({ kind, sentences }) => (sentences.length > 0 ? kind : [])));
   const isPlain = ({ kind }: Report): boolean =>
-    !isNarrated && !worded.has(kind) && kind !== WITHOUT_DISK && !kind.endsWith(".journal-replaced");
+    !isNarrated && !worded.has(kind) && !OWN_KINDS.includes(kind) && !kind.endsWith(".journal-replaced");
   const plain = reports.filter(isPlain);
   const { steps } = stepsOf({ outcome, reports: plain }, habitsOf(plain));
   const own = [

@@ -160,7 +160,9 @@ function withDeciding(draft: Draft, failure: Failure, causal: CausalTrace): Basi
 
   const isLast = (line: Line): number => Number(line.at === end && required.get(line) === "violation");
   const rest = before.filter((line) => required.has(line) || !(numerous.has(line) || work?.pending.includes(line)));
-  const lines = [...new Set([...rest, ...required.keys()])].sort((x, y) => isLast(x) - isLast(y) || x.at - y.at);
+  const lines = [...new Set([...rest, ...required.keys()])].sort(
+    (x, y) => isLast(x) - isLast(y) || x.timeUs - y.timeUs || x.at - y.at,
+  );
   const kept = new Set(required.keys());
   add(replies?.late ?? [], "arrives after the call returned");
   const endings = trails.flatMap(({ ending }) => ending ?? []);
