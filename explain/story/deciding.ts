@@ -95,7 +95,7 @@ export function stuckClientsIn(all: readonly Line[], { hosts, until }: Focus, { 
     const first = since.find((at) => !isRecord(trace[at], "client.invoke")) ?? since[0];
     const events = lines.filter((line) => line.sort === "connection" && line.host === host);
     const latest = [...new Map(events.map((line) => [line.peers[0], line])).values()];
-    if (first === undefined) return hosts.has(host) ? latest : [];
+    if (first === undefined) return hosts.has(host!) ? latest : [];
     const call = lines.find(({ at, sort }) => at === first && sort === "operation");
     const request = lines.find((line) => line.at > since[0]! && line.message && line.host === host);
     return [events.findLast(({ at }) => at < first), request, call, ...latest].filter((line) => line !== undefined);

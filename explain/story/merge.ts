@@ -76,9 +76,9 @@ export function folded(lines: readonly Line[], max: number): Line[] {
       const isRepeated = group.length > 2 && group[0]!.message && new Set(group.map(contentsOf)).size === 1;
       if (!isRepeated && (count <= max || group.length <= 2)) return group;
       // The last of a series is the nearest to the violation.
-      const last = isRepeated ? [] : group.splice(-1);
-      count -= group.length - 1;
-      return [{ ...group[0]!, repeats: group.slice(1) }, ...last];
+      const end = isRepeated ? group.length : group.length - 1;
+      count -= end - 1;
+      return [{ ...group[0]!, repeats: group.slice(1, end) }, ...group.slice(end)];
     });
 }
 
