@@ -19,6 +19,7 @@ import { operate } from "./operator.ts";
 import { firstPositionOf, raftOptions } from "../raft/options.ts";
 import { type Strays, sendStrays } from "../raft/strays.ts";
 import { replicaClient, replicaNode, watchReplicas } from "./replica.ts";
+import { kvResources } from "./resources.ts";
 import { has, KV_SETTINGS, type KvContext, type KvSettingsOverride } from "./settings.ts";
 import { withStoreMonitor } from "./store-watch.ts";
 import { asKv, kvKeys, kvOperations } from "./workload.ts";
@@ -83,7 +84,7 @@ export function kvScenario(variant: KvVariant): Scenario {
     name: variant.name,
     title: variant.title,
     ...BUILT_IN,
-    checksLeaks: ({ nodes }) => ({ files: 2, sockets: 2 + 2 * nodes.length, timers: 2 + nodes.length }),
+    checksLeaks: kvResources,
     aimsFaults: variant.plan === undefined,
     default: variant.default,
     settings: { ...KV_SETTINGS, ...variant.settings },

@@ -9,6 +9,7 @@ import { membershipSpecification } from "../raft/membership-specification.ts";
 import { raftOptions } from "../raft/options.ts";
 import { RAFT_SPECIFICATION, withLeaseReads, withRepairs } from "../raft/specification.ts";
 import { watchRaft } from "../raft/watch.ts";
+import { followConfigurations } from "./resources.ts";
 import type { KvContext } from "./settings.ts";
 
 export type KvFeatures = {
@@ -96,6 +97,7 @@ function watchGroup(control: Control, context: KvContext, options: WatchOptions,
     jointChanges: marks.get("raft.joint-left") ?? 0,
     replacedDisks: marks.get("raft.began-again") ?? 0,
   });
+  followConfigurations(control, context);
   const settles = groupSettles(control);
   return {
     ...watch,
