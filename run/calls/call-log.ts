@@ -74,6 +74,8 @@ export type LoggedError = {
   readonly lines: readonly string[];
   /** The excuse that its words ask for. */
   readonly claim: "load" | "conflict" | null;
+  /** Whether it came about as soon as a reply does. */
+  readonly isPrompt: boolean;
   /** The add-ons and APIs that Seedbed has refused during the call. */
   readonly refusals: readonly string[];
 };
@@ -196,7 +198,13 @@ export class CallLog {
     const key = `${call.f} ${error}`;
     const lines = this.#lines.get(key) ?? [error, ...details()];
     this.#lines.set(key, lines);
-    this.errors.push({ call, lines, claim, refusals: this.refusalsDuring(call) });
+    this.errors.push({
+      call,
+      lines,
+      claim,
+      isPrompt: this.activity.isPrompt(call),
+      refusals: this.refusalsDuring(call),
+    });
   }
 
   /** An operation may put the name of its step before the error, and cut it short. */

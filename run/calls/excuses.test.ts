@@ -105,10 +105,10 @@ test.each(["0.8", "0.9"])("with %s, a function may start late, but it must start
 });
 
 /** Only the call that begins the set-up waits for it. */
-const racingSetUp = (host) => {
+const racingSetUp = (fail) => (host) => {
   let state = "new";
   const call = async () => {
-    if (state === "opening") throw new Error("EEXIST");
+    if (state === "opening") return fail(host);
     if (state === "open") return;
     state = "opening";
     await host.timers.sleep(20_000);
@@ -125,10 +125,20 @@ const twoWrites = (participant, more) =>
   echo(never, { participant, stress: true, writes: { other: () => [], call: () => [] }, ...more });
 
 test("a race on first use is no slow start", async () => {
-  const kindsWith = (edition, ...names) => kindsOf(twoWrites(racingSetUp, { edition }), [], BURSTS, callsOf(...names));
+  const participant = racingSetUp(throwing(new Error("EEXIST")));
+  const kindsWith = (edition, ...names) => kindsOf(twoWrites(participant, { edition }), [], BURSTS, callsOf(...names));
   for (const edition of ["0.8", "0.9"]) expect(await kindsWith(edition, "other", "call", "+call")).toMatch(/EEXIST/);
   expect(await kindsWith("0.9", "call", "+call")).toMatch(/EEXIST/);
   expect(await kindsWith("0.8", "call", "+call")).toBe("held");
+});
+
+test.each([
+  ["client is not connected", 0, /^calls-succeed/],
+  ["connect ECONNREFUSED", 2_000, /^held$/],
+  ["the database system is starting up", 500_000, /^held$/],
+])("beside a first call that succeeds, %j after %i us", async (words, afterUs, expected) => {
+  const fail = (host) => Promise.resolve(afterUs && host.timers.sleep(afterUs)).then(throwing(new Error(words)));
+  expect(await kindsOf(twoWrites(racingSetUp(fail), NEW), [], BURSTS, callsOf("call", "+call"))).toMatch(expected);
 });
 
 test("a call in mayWait is load, unless it waits in vain", async () => {

@@ -17,10 +17,12 @@ export function throwsOf(run: Run): Throw[] {
   const backlogged = calls.errors.some(({ claim }) => claim === "load") ? backloggedCalls(run) : new Set();
   // Only a whole run without faults shows that a function never starts.
   const hadTime = calls.errors.length > 0 && calls.isCalm && (run.goesOn || run.isOverdue);
-  const isExcused = ({ call, claim, lines: [error = ""] }: LoggedError): boolean => {
+  const isExcused = ({ call, claim, isPrompt, lines: [error = ""] }: LoggedError): boolean => {
     const mayBeStarting = call.isEarly && !isMistake(error) && behavioursOf(context.settings).excusesByFacts;
     const isPassing = call.boot.started.has(call.f) || !hadTime || !calls.boots.includes(call.boot);
-    const isRace = (): boolean => !call.hasGivenUp && !isOutage(error) && overlapsFirstSuccess(call, calls.all);
+    // A call that has waited, or has tried the network in vain, may have met a dependency that was still starting.
+    const isLocal = isPrompt && (!isOutage(error) || endUsOf(call) === call.startUs);
+    const isRace = (): boolean => isLocal && !call.hasGivenUp && overlapsFirstSuccess(call, calls.all);
     if ((!call.isWarm || (mayBeStarting && isPassing)) && !isRace()) return true;
     if (claim !== "conflict") return claim === "load" && backlogged.has(call);
     return calls.all.some((other) => mayConflict(other, call)) || calls.activity.hasBackgroundWork(call);
@@ -48,7 +50,7 @@ export function beganBeforeEndOf(call: LoggedCall, other: LoggedCall): boolean {
   return call.endedBefore <= (other.end?.number ?? Infinity);
 }
 
-/** If a boot's very first attempt at a function has worked, the calls that overlapped it had no dependency to wait for. */
+/** Whether the call overlapped its boot's very first attempt at the function, and that attempt succeeded. */
 function overlapsFirstSuccess(call: LoggedCall, all: readonly LoggedCall[]): boolean {
   const isAlike = ({ boot, f }: LoggedCall): boolean => boot === call.boot && f === call.f;
   const firstUs = all.find(isAlike)?.startUs;
