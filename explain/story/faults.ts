@@ -218,7 +218,8 @@ export function delayedText(fault: Fault | undefined): string {
 }
 
 function effectsText(effects: Trace): string {
-  if (effects.length === 0) return ", which had no observable effect before the failure";
+  // A delay counts as an effect only when its message arrives, which may be after the failure that it caused.
+  if (effects.length === 0) return "";
   const count = (some: readonly unknown[], noun: string): string =>
     `${effects.length >= EFFECTS_TRACED_MAX ? "at least " : ""}${counted(some.length, noun)}`;
   const sortOf = ({ action }: TraceRecord): string => (/^(net\.(drop|reset)|disk\.|host\.)/.test(action) ? action : "");

@@ -69,12 +69,19 @@ test("a failed assertion ends with the read that shows it, and has no idle traff
 test("an item that one participant has lost is blamed on that one's read", async () => {
   const participant = (host) => {
     const client = api.client(host, "n1");
-    return { add: client.add, list: async () => (await client.list()).slice(host.name === "c2" ? 1 : 0) };
+    return {
+      add: client.add,
+      size: () => 0,
+      list: async () => (await client.list()).slice(host.name === "c2" ? 1 : 0),
+    };
   };
   const assert = (_, reads) => {
-    if (reads.some(({ result }) => !result.includes("i70"))) throw new Error("i70 is lost");
+    if (reads.some(({ f, result }) => f === "list" && !result.includes("i70"))) throw new Error("i70 is lost");
   };
-  const { text } = await explained(workload({ ...list, participants: 3, participant, assert }), [call("add", "i70")]);
+  const reads = { ...list.reads, size: () => [] };
+  const { text } = await explained(workload({ ...list, participants: 3, participant, reads, assert }), [
+    call("add", "i70"),
+  ]);
   expect(text).toMatch(/c2 completes list .* <- violation/);
 });
 

@@ -31,17 +31,30 @@ export function asserting(assert: Assertion): Check {
     const { error, message } = failure;
     // These are mistakes in the assertion itself.
     if (error instanceof TypeError || error instanceof ReferenceError) throw error;
-    // An item that one replica has lost is in the results of all the others, so the message alone would blame those.
-    const witness = clients.find((client) => {
-      const own = finals.filter(({ participant }) => participant === client);
-      return own.length > 0 && own.length < finals.length && failureOf(assert, calls, own)?.message === message;
-    });
-    const entries = history.filter(({ process }) => witness === undefined || participantOf(process) === witness);
+    const reads = witnessesAmong(finals, (some) => failureOf(assert, calls, some)?.message === message);
+    const isWitness = ({ process, timeUs }: HistoryEvent): boolean =>
+      reads.some(({ participant, endUs }) => participant === participantOf(process) && endUs === timeUs);
+    const entries = reads.length === 0 ? history : history.filter(isWitness);
     const entry = blamedEntry(entries, finalUs, message);
     const verdict = invalidVerdict(name, all.length, message.split("\n").filter(Boolean).slice(0, 10));
     return withDefaults(verdict, entry ? { entry: entry.index } : {});
   };
   return { name, needsFinal: true, check };
+}
+
+/**
+ * The single read, or else the reads of one participant, with which the assertion fails in the same way. A lost item is
+ * only in the correct results, so the message alone would blame those.
+ */
+function witnessesAmong(
+  finals: readonly RecordedCall[],
+  fails: (some: readonly RecordedCall[]) => boolean,
+): readonly RecordedCall[] {
+  if (finals.length < 2) return [];
+  const participants = [...new Set(finals.map(({ participant }) => participant))];
+  const own = participants.map((name) => finals.filter(({ participant }) => participant === name)).find(fails) ?? [];
+  const single = fails([]) ? undefined : own.find((read) => fails([read]));
+  return single === undefined ? own : [single];
 }
 
 function failureOf(
