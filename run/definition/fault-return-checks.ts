@@ -49,6 +49,12 @@ function conforming<T>(schema: z.ZodObject, value: T, part: string): T {
   if (issue === undefined) return value;
   const at = issue.path.length === 0 ? part : `${part}.${formatPath(issue.path)}`;
   if (issue.code !== "unrecognized_keys") throw new ScenarioError(at, describeIssue(issue, valueAt(value, issue.path)));
-  const known = Object.keys(issue.path.length === 0 ? schema.shape : pointsSchema.shape);
+  const known = Object.keys(issue.path.reduce(fieldOf, schema).shape);
   throw new ScenarioError(at, `unknown field ${showValue(issue.keys[0])}; fields are ${known.join(", ")}`);
+}
+
+/** The schema of an object within another, which may be optional. */
+function fieldOf(parent: z.ZodObject, key: PropertyKey): z.ZodObject {
+  const field = parent.shape[String(key)];
+  return field instanceof z.ZodOptional ? (field.unwrap() as z.ZodObject) : field;
 }
