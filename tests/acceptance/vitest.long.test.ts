@@ -124,7 +124,8 @@ describe.each([
     expect(said).toContain("Unknown options of simulate() are ignored: seed.");
     expect(said).toContain("odd/swapped.ts uses odd/fake.ts only by an alias");
     expect(said).toContain("odd/mocked.ts uses odd/fake.ts, which vi.mock replaces");
-    expect(said).toContain('seed "1" runs differently under vitest');
+    // The range lacks a run without faults, so an added one comes first.
+    expect(said).toContain('seed "1/cover/2" runs differently under vitest');
     expect(said).toContain("the timers are fake");
     expect(said).toContain('seed "stuck" is unknown: killed: time');
   });

@@ -115,9 +115,10 @@ async function explainAndScore(input: RunInput): Promise<object> {
   const explainSeconds = seconds() - start;
   const effects = await effectsIn(run.outcome.result);
   const steps: StoryLine[] = explanation.story.filter(({ step }: StoryLine) => step !== null);
+  const heads = new Map(run.outcome.trace.toReversed().map((record) => [record.event, record]));
   // An effect and its step may lie at different points of one write to a disk: its call, its completion or its sync.
   const beginningOf = (event: number): number => {
-    const head = run.outcome.trace.find((record) => record.event === event);
+    const head = heads.get(event);
     return /^disk\.(write|append|sync)$/.test(head?.action) ? beginningOf(head.cause) : event;
   };
   const isShown = ({ event, timeUs, words }: Effect): boolean =>
