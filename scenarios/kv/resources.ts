@@ -4,6 +4,7 @@ import type { ResourceBounds } from "../../run/leaks.ts";
 import { listenTo } from "../../run/monitors.ts";
 import type { ScenarioContext } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
+import { membersOf } from "../../systems/raft/configuration.ts";
 
 type Context = Pick<ScenarioContext, "nodes">;
 
@@ -24,8 +25,8 @@ export function followConfigurations(control: Control, context: Context): void {
  */
 export function kvResources(context: Context): ResourceBounds {
   const hosts = context.nodes.length;
-  const surpluses = [...(configurations.get(context)?.values() ?? [])].map(({ voters, outgoing, learners }) => {
-    const members = [...new Set([...voters, ...outgoing, ...learners])];
+  const surpluses = [...(configurations.get(context)?.values() ?? [])].map((configuration) => {
+    const members = membersOf(configuration);
     return members.length - new Set(members.map((id) => id % hosts)).size;
   });
   return { files: 2, sockets: 2 + 2 * hosts + Math.max(0, ...surpluses) * (hosts + 1), timers: 2 + hosts };
