@@ -118,9 +118,7 @@ function refusalBehind({ properties, course }: Evidence, failed: readonly string
 }
 
 function stuckIn({ stuck = [] }: Evidence, kind: Verdict["kind"]): NamedVerdict[] {
-  return stuck.flatMap(({ verdict }) =>
-    verdict?.kind === kind ? [{ name: verdict.checker, verdict: ofEnd(verdict), monitor: false }] : [],
-  );
+  return stuck.flatMap(({ verdict }) => (verdict?.kind === kind ? ofEnd(verdict, false) : []));
 }
 
 /** Adds them to the reason of the deciding property, and not to its evidence, which signatures are made of. */
@@ -221,28 +219,24 @@ function allButSpecification(evidence: Evidence, runErrors: RunError[]): NamedVe
     runErrors.push(...checked.runErrors);
     for (const monitor of watch.monitors ?? []) {
       const verdict = catching(runErrors, () => monitor.verdict(endOf(evidence)));
-      if (verdict !== null) named.push({ name: monitor.name, verdict: ofEnd(verdict), monitor: true });
+      if (verdict !== null) named.push(ofEnd(verdict, true, monitor.name));
     }
   }
   named.push(...claims(evidence.properties, scenario));
-  if (evidence.liveness !== null)
-    named.push({ name: evidence.liveness.checker, verdict: ofEnd(evidence.liveness), monitor: false });
-  for (const verdict of evidence.recovery ?? [])
-    named.push({ name: verdict.checker, verdict: ofEnd(verdict), monitor: false });
-  for (const verdict of evidence.eventually)
-    named.push({ name: verdict.checker, verdict: ofEnd(verdict), monitor: true });
-  for (const { name, reason } of evidence.bounds)
-    named.push({ name, verdict: ofEnd(invalidVerdict(name, 0, [reason])), monitor: false });
+  if (evidence.liveness !== null) named.push(ofEnd(evidence.liveness, false));
+  for (const verdict of evidence.recovery ?? []) named.push(ofEnd(verdict, false));
+  for (const verdict of evidence.eventually) named.push(ofEnd(verdict, true));
+  for (const { name, reason } of evidence.bounds) named.push(ofEnd(invalidVerdict(name, 0, [reason]), false));
   for (const name of checked?.skipped ?? [])
     named.push({ name, verdict: unknownVerdict(name, 0, "the final operations did not complete"), monitor: false });
   return named;
 }
 
 /** What is found only at the end of a run, and names no moment, is something that never happened. */
-function ofEnd(verdict: Verdict): Verdict {
-  if (verdict.kind !== "invalid") return verdict;
-  const { timeUs, entry, proof } = verdict.evidence;
-  return withDefaults(verdict, { sort: (timeUs ?? entry ?? proof[0]) === undefined ? "liveness" : "safety" });
+function ofEnd(verdict: Verdict, monitor: boolean, name: string = verdict.checker): NamedVerdict {
+  const evidence = verdict.kind === "invalid" ? verdict.evidence : undefined;
+  const moment = evidence?.timeUs ?? evidence?.entry ?? evidence?.proof[0];
+  return { name, verdict: moment === undefined ? withDefaults(verdict, { sort: "liveness" }) : verdict, monitor };
 }
 
 function reasonOf(verdict: Verdict): string {
