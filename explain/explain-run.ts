@@ -12,7 +12,7 @@ import type { RunOptions } from "../run/run-options.ts";
 import type { RunInput, RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { counted } from "../runtime/numbers.ts";
-import { storingHosts } from "./story/file-steps.ts";
+import { storingHosts } from "./story/file-lines.ts";
 import { withLibraryCalls } from "./story/library-calls.ts";
 import { withSources } from "./story/sources.ts";
 import { type Contrast, FAULTS_TOLD_MAX, storyOf } from "./story/story.ts";

@@ -10,7 +10,7 @@ type Caller = { readonly source?: string | undefined; readonly stack?: readonly 
 /** It comes before the record at `at`. */
 type Step = Caller & { readonly at: number; readonly event: number; readonly timeUs: number; readonly host: string };
 
-export type FileChange = (Change | Read) & Step;
+export type FileChange = (Change | Read) & Step & { readonly boot: number };
 
 /** The beginning of an asynchronous call. `doneAt` is the length of the trace at its end, or infinity. */
 export type FileCall = Step & { readonly name: string; readonly path: string; doneAt: number };
@@ -34,15 +34,10 @@ export function followFiles({ world, hosts }: Control, names: ReadonlySet<string
   };
   const sizeOf = (change: Change | Read): number => ("bytes" in change ? (change.bytes?.length ?? 0) : 0);
   let bytes = 0;
-  for (const { name: host, disk } of hosts.filter(({ name }) => names.has(name))) {
+  for (const machine of hosts.filter(({ name }) => names.has(name))) {
     const stepAt = (site: string | undefined): Step => {
-      return {
-        at: world.traceRecords.length,
-        event: world.eventCount,
-        timeUs: world.nowUs,
-        host,
-        ...callers.get(site),
-      };
+      const { traceRecords, eventCount: event, nowUs: timeUs } = world;
+      return { at: traceRecords.length, event, timeUs, host: machine.name, ...callers.get(site) };
     };
     const onCall = (name: string, path: string): (() => void) => {
       const call = { ...stepAt(locate()), name, path, doneAt: Infinity };
@@ -51,10 +46,10 @@ export function followFiles({ world, hosts }: Control, names: ReadonlySet<string
     };
     const add = (change: Change | Read): void => {
       if (change.verb === "touch" || change.verb === "install") return;
-      changes.push({ ...change, ...stepAt(change.site) });
+      changes.push({ ...change, ...stepAt(change.site), boot: machine.incarnationNumber });
       for (bytes += sizeOf(change); bytes > BYTES_MAX; ) bytes -= sizeOf(changes.shift()!);
     };
-    disk.recordChanges(Object.assign(new ChangeRecorder([], add, locate), { onRead: add, onCall }));
+    machine.disk.recordChanges(Object.assign(new ChangeRecorder([], add, locate), { onRead: add, onCall }));
   }
   return { fileChanges: changes, fileCalls };
 }

@@ -4,11 +4,7 @@ import { groupedBy } from "./habits.ts";
 import type { Line } from "./line.ts";
 import { membersOf } from "./merge.ts";
 
-export type Causes = {
-  /** The message whose arrival began the work of an event. Where messages have no lines, what its sender reported. */
-  readonly ofEvent: (event: number) => readonly Line[];
-  readonly of: (line: Line) => readonly Line[];
-};
+export type Causes = (line: Line) => readonly Line[];
 
 /** `changesOf` returns the changes of a host that may matter, in the order of the run. */
 export function causesAmong(
@@ -26,6 +22,7 @@ export function causesAmong(
     ({ line }) => line.sort === "sentence" || line.sort === "receipt" || line.changes === line.host,
   );
   const reported = groupedBy(reports, ({ member }) => `${member.event}`);
+  // The message whose arrival began the work of an event. Where messages have no lines, what its sender reported.
   const ofEvent = (own: number): readonly Line[] => {
     const reportsIn = (event: number): Line[] => (reported.get(`${event}`) ?? []).map(({ line }) => line);
     const records = heads.has(own) ? recordsBefore(causal, heads.get(own)!) : [];
@@ -59,5 +56,5 @@ export function causesAmong(
     return [...ofReply, ...lastChange(host, at), ...ofEvent(event)];
   };
   const known = new Map<Line, readonly Line[]>();
-  return { ofEvent, of: (line) => known.get(line) ?? known.set(line, find(line)).get(line)! };
+  return (line) => known.get(line) ?? known.set(line, find(line)).get(line)!;
 }

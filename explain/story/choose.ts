@@ -1,9 +1,9 @@
 /** Chooses the lines that are shown besides the required ones. ARCHITECTURE.md states these rules in a paragraph. */
 import type { CausalTrace } from "../trace/causes.ts";
 import { type Causes, causesAmong } from "./causes.ts";
-import type { Call, Focus } from "./focus.ts";
+import type { Focus } from "./focus.ts";
 import { groupedBy } from "./habits.ts";
-import { hasName, involves, type Line } from "./line.ts";
+import type { Line } from "./line.ts";
 import { type Relevance, relevanceOf } from "./relevance.ts";
 
 export type Choice = {
@@ -81,7 +81,7 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
   const troubles = relevant.filter(({ isTrouble }) => isTrouble);
   const others = relevant.filter(({ sort, isTrouble }) => sort !== "connection" || isTrouble);
 
-  const causesOf = (line: Line): Line[] => run.causes.of(line).filter((cause) => !isOfOtherKey(cause));
+  const causesOf = (line: Line): Line[] => run.causes(line).filter((cause) => !isOfOtherKey(cause));
   // Two steps lead from a change to the message that caused it, and on to the change that its sender had made.
   const causesAcross = (roots: readonly Line[]): Line[] =>
     [...chosen]
@@ -97,7 +97,6 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
   const nearby = (): Line[] => nearestFirst(others, chosen);
   if (run.isAnalysed) return [[{ max: 3, lines: nearby }], [{ max: Infinity, lines: () => named }]];
   return [
-    [{ max: Infinity, lines: () => run.focus.calls.flatMap((call) => linesOfCall(call, run)) }],
     [
       { max: 4, lines: () => ofKey },
       { max: 3, lines: () => ofKeyElsewhere },
@@ -119,18 +118,6 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
       { max: Infinity, lines: nearby },
     ],
   ];
-}
-
-/** The first message of a call, and the one that completed it. A call without any is shown itself. */
-function linesOfCall({ host, from, to, words }: Call, { lines, causes, causal }: Run): Line[] {
-  const own = lines.filter((line) => line.at >= from && line.at <= to && involves(line, host));
-  const sent = own.filter(({ sort }) => sort === "message" || sort === "sentence");
-  if (sent.length === 0) return own.filter(({ at }) => at === from || at === to);
-  // The client may have other calls open, whose messages fit less well.
-  const shared = ({ data }: Line): number => words.filter((word) => hasName(data, word)).length;
-  const first = sent.reduce((best, line) => (shared(line) > shared(best) ? line : best));
-  const last = causes.ofEvent(causal.trace[to]!.event).at(-1) ?? first;
-  return last.data === first.data ? [first] : [first, last];
 }
 
 /** The sentences about the objects that those of the violation have met. */

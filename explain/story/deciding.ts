@@ -1,10 +1,10 @@
 /** The steps that follow from a violation by rule. tests/explanations/rules.fixture.ts checks them against the trace. */
+import type { TraceRecord } from "../../sim/trace.ts";
 import { isOfClient, isRecord, recordsOf } from "../../sim/trace-records.ts";
-import type { Recording } from "../reruns/recording.ts";
 import { type CausalTrace, recordsBefore } from "../trace/causes.ts";
-import { fileCallLines } from "./file-steps.ts";
 import type { Call, Focus } from "./focus.ts";
 import { type Delivery, hasName, type Line, lineAt } from "./line.ts";
+import { ms } from "./words.ts";
 
 const NO_TIMER = /^(net\.(?!send|write)|host\.(boot|resume)|action\.|client\.invoke|nemesis\.)/;
 
@@ -31,14 +31,27 @@ export function startOf(at: number, lines: readonly Line[], causal: CausalTrace)
   return [{ ...lineAt(trace, start, "finding", text), at: start - 0.75 }];
 }
 
-/** The messages that the client received while a call was open, and those that were still on their way at its end. */
-export function repliesTo({ host, from, to }: Call, lines: readonly Line[]): { received: Line[]; late: Line[] } {
-  const received = delivering(lines, (each) => each.to === host && each.at > from && each.at < to);
-  const isLate = ({ at, message }: Line): boolean => {
-    const own = message?.deliveries.filter((each) => each.to === host) ?? [];
-    return at > from && own.length > 0 && own.every((each) => each.at > to);
-  };
-  return { received, late: lines.filter(isLate) };
+/** The messages that the client received during the call with the wrong result. */
+export function repliesIn(lines: readonly Line[], { calls: [call], until }: Focus): Line[] {
+  return call?.to === until ? delivering(lines, ({ to, at }) => to === call.host && at > call.from && at < until) : [];
+}
+
+/** The mark of a message that missed the wrong call, or of a file call that outlasted an operation; otherwise "". */
+export function latenessOf(
+  { at, host, message, doneAt = 0 }: Line,
+  { calls, until }: Focus,
+  { trace }: CausalTrace,
+): string {
+  const [call] = calls;
+  if (call === undefined) return "";
+  const replies = call.to === until && at > call.from ? message?.deliveries.filter(({ to }) => to === call.host) : [];
+  if (replies?.length && replies.every((each) => each.at > until)) return "arrives after the call returned";
+  const isCrash = (record: TraceRecord): boolean =>
+    record.host === host && isRecord(record, "host.kill", "host.power-loss");
+  const isOpenAt = (moment: number): boolean =>
+    at < moment && moment < doneAt && !trace.slice(at, moment).some(isCrash);
+  if (![call.from, until, ...calls.map(({ to }) => to)].some(isOpenAt)) return "";
+  return doneAt <= until ? `pending until ${ms(trace[doneAt - 1]!.timeUs)}` : "pending";
 }
 
 function delivering(lines: readonly Line[], isWanted: (delivery: Delivery) => boolean): Line[] {
@@ -56,31 +69,24 @@ export function outagesIn(lines: readonly Line[], { trace }: CausalTrace): Line[
   );
 }
 
-/**
- * The file calls that the operations of the proof began, at their clients and at the servers that those asked. A pending
- * one, on any host, was not done when its operation returned, or when the wrong one began or returned.
- */
-export function fileWorkOf(
-  { calls, until }: Focus,
-  lines: readonly Line[],
-  recording: Recording,
-  causal: CausalTrace,
-): { begun: Line[]; pending: Line[] } {
-  const stored = lines.filter(({ sort }) => sort === "stored" || sort === "file");
-  const begun: Line[] = [];
-  const pending: Line[] = [];
-  for (const line of [...stored, ...fileCallLines(recording, stored)].filter(({ at }) => at < until)) {
-    const record = [Math.floor(line.at), Math.ceil(line.at)].find((at) => causal.trace[at]?.event === line.event);
+/** The file calls that the operations of the proof began: at their clients and the servers that those asked, or pending anywhere. */
+export function fileWorkIn(lines: readonly Line[], focus: Focus, causal: CausalTrace): Line[] {
+  return lines.filter((line) => {
+    const { at, event, host, sort, doneAt, file } = line;
+    if (sort !== "stored" && sort !== "file") return false;
+    const record = [Math.floor(at), Math.ceil(at)].find((each) => causal.trace[each]?.event === event);
     const chain = record === undefined ? [] : recordsBefore(causal, record);
-    const call = calls.find(({ from }) => from < line.at && chain.at(-1) === from);
-    if (call === undefined) continue;
-    const { at, host, sort, doneAt } = line;
-    const isDirect = chain.every((each) => [host, call.host].includes(causal.trace[each]!.host!));
-    if ([call.to, calls[0]!.from, until].some((moment) => at < moment && moment < (doneAt ?? 0))) pending.push(line);
+    // The trace does not tell apart the file calls of operations that a client begins in one event.
+    const began = causal.trace[chain.at(-1) ?? -1]?.event;
+    const isCause = ({ from, host: client }: Call): boolean =>
+      from < at && (client === host ? causal.trace[from]!.event === began : from === chain.at(-1));
+    const call = focus.calls.find(isCause);
+    if (call === undefined) return false;
+    if (latenessOf(line, focus, causal) !== "") return true;
     // A call that was done in time has the line of its effect. Of a server's calls, those with data are enough.
-    else if (sort === "stored" ? isDirect : host === call.host && doneAt === undefined) begun.push(line);
-  }
-  return { begun, pending };
+    if (sort === "file" && file?.verb !== "write") return host === call.host && doneAt === undefined;
+    return chain.every((each) => [host, call.host].includes(causal.trace[each]!.host!));
+  });
 }
 
 /**

@@ -1,200 +1,113 @@
-/** The file operations around a crash that a failure needs, which show where a write was lost. */
-import type { FileCall, FileChange } from "../reruns/file-changes.ts";
-import { kindsIn, type Recording } from "../reruns/recording.ts";
-import { counted } from "../../runtime/numbers.ts";
+/** The file operations that show where data was lost: after a write, around a crash, and in a named folder. */
 import type { TraceRecord } from "../../sim/trace.ts";
-import { type DataOf, recordsOf } from "../../sim/trace-records.ts";
+import { isOfFile, isRecord, recordsOf, type Trace } from "../../sim/trace-records.ts";
+import type { FileChange } from "../reruns/file-changes.ts";
 import { describeRecord } from "../trace/describe.ts";
-import { isDatabaseServer, lastLossIn, NOT_SYNCED } from "./lost-data.ts";
+import { strikesOf } from "./faults.ts";
 import type { Focus } from "./focus.ts";
-import { type Line, lineAt, placeOf, shapeOf } from "./line.ts";
-import { listed } from "./words.ts";
+import { type Line, lineAt } from "./line.ts";
+import { lastLossIn } from "./lost-data.ts";
+import type { Failure } from "./pipeline.ts";
 
-type FileLine = { readonly line: Line; readonly mark: string };
+type FileLine = Line & { readonly file: FileChange };
 
-/** A system with more kinds of observation is better explained by those than by its traffic and its files. */
-export const KINDS_MAX = 3;
-const OPERATIONS_MAX = 10_000;
-const CRASHES_MAX = 2;
-const LINES_MAX = 6;
 /** Enough for a write, its sync and a rename. */
 const LATEST_MAX = 3;
 const RECOVERY_MAX = 2;
+const CRASHES_MAX = 2;
+const FILE_CHANGES_MAX = 9;
+const FILE_CHANGE = /^disk\.(open|write|append|sync|syncDir|truncate|rename|unlink)$/;
 
-/** The hosts whose file operations may become steps. Each operation costs a stack trace. */
-export function storingHosts(outcome: Recording["outcome"]): (string | null)[] {
-  const { trace } = outcome;
-  const isFollowed = (count: number): boolean => count <= OPERATIONS_MAX && kindsIn(outcome).size <= KINDS_MAX;
-  const ofDisks = trace.filter(({ action }) => action.startsWith("disk."));
-  const records = [...trace.filter(isCrash), ...(isFollowed(ofDisks.length) ? ofDisks : [])];
-  return [...new Set(records.map(({ host }) => host))].filter((host) => !isDatabaseServer(trace, host));
+function changesAt(host: string | null, lines: readonly Line[]): FileLine[] {
+  return lines.filter((line): line is FileLine => line.host === host && (line.file?.verb ?? "read") !== "read");
 }
 
-/** A journal loses no record that it has confirmed, so its records stand for its files. */
-export function isOfJournal(journal: Recording["journal"] = []): (change: FileChange | FileCall) => boolean {
-  const folders = new Set(journal.map(({ host, fields }) => `${host} ${fields["folder"]}`));
-  const hosts = new Set(journal.map(({ host }) => host));
-  return ({ host, path }) => (path === "/" ? hosts.has(host) : folders.has(`${host} /${path.split("/")[1]}`));
+/** A write with its sync and the renames of its file, up to the step that discards its bytes, or else the `loss`. */
+export function fateOf(write: Line, lines: readonly Line[], loss: Line | undefined): Line[] {
+  const steps = [write];
+  if (write.file?.verb !== "write") return steps;
+  const start = write.file.offset;
+  const end = start + write.file.bytes.length;
+  let { path } = write.file;
+  for (const line of changesAt(write.host, lines.slice(lines.indexOf(write) + 1))) {
+    const { file } = line;
+    if (file.verb === "rename" && file.to === path) return [...steps, line];
+    if (file.path !== path) continue;
+    const overwrites = file.verb === "write" && file.offset < end && start < file.offset + file.bytes.length;
+    if (overwrites || file.verb === "unlink" || (file.verb === "truncate" && file.length < end))
+      return [...steps, line];
+    if (file.verb === "rename" || (file.verb === "sync" && steps.length === 1)) steps.push(line);
+    if (file.verb === "rename") path = file.to;
+  }
+  return loss ? steps.filter(({ at }) => at < loss.at) : [];
 }
 
-/** The beginning of each asynchronous file call, and each change that none of the `known` lines shows. */
-export function fileCallLines(
-  { fileCalls = [], fileChanges = [], journal }: Recording,
-  known: readonly Line[],
-): Line[] {
-  const isJournaled = isOfJournal(journal);
-  const places = new Set(known.map(({ at }) => Math.ceil(at)));
-  const changes = withPresentNames(fileChanges).filter(({ verb, at }) => verb !== "read" && !places.has(at));
+/** Around the last crashes that the failure needs, or else the last one that destroyed data. */
+export function crashLines(
+  files: readonly Line[],
+  { recording, suspects, findings }: Failure,
+  { until }: Focus,
+  isNarrated: boolean,
+): (Line | undefined)[] {
+  const trace = recording.outcome.trace.slice(0, until);
+  const strikes = suspects.flatMap((each) => strikesOf(each, trace));
+  const losses = lastLossIn(trace);
+  // Sentences say what a host stored and loaded, but not what a power loss took from it.
+  if (findings || (isNarrated && !losses.some((each) => strikes.includes(each)))) return [];
+  const faults = recordsOf(strikes.length > 0 ? strikes : losses, "nemesis.strike").map(({ data }) => data.fault);
+  const effects = recordsOf(trace, "nemesis.strike", "nemesis.effect").filter(({ data }) =>
+    faults.includes(data.fault),
+  );
+  return recordsOf(trace, "host.kill", "host.power-loss")
+    .filter(({ event }) => effects.some((each) => each.event === event))
+    .map(({ at }) => aroundCrash(at, files, trace))
+    .filter((steps) => steps.some(Boolean))
+    .slice(-CRASHES_MAX)
+    .flat();
+}
+
+/** What the crash at this index found unfinished, and what recovery then discarded. */
+function aroundCrash(crash: number, lines: readonly Line[], trace: readonly TraceRecord[]): (Line | undefined)[] {
+  const { host, event } = trace[crash]!;
+  const boots = recordsOf(trace, "host.boot").flatMap((each) => (each.host === host ? each.at : []));
+  const boot = boots.findLast((at) => at < crash) ?? 0;
+  const [restart, next = trace.length] = boots.filter((at) => at > crash);
+  const changes = changesAt(host, lines);
+  // The files of a host that stays down cannot matter.
+  if (restart === undefined || changes.length === 0) return [];
+  const before = changes.filter(({ at }) => at > boot && at < restart);
+  const discards = ({ file }: FileLine): boolean => ["rename", "unlink", "truncate"].includes(file.verb);
+  // An interrupted operation that took effect is among the changes.
+  const interrupted = recordsOf(trace, "disk.interrupted")
+    .filter((each) => each.host === host && each.event === event && !/read|size|list|close/.test(each.data.operation))
+    .filter(({ at }) => !before.some(({ file }) => file.at === at + 1));
   return [
-    ...changes.filter((each) => !isJournaled(each)).map((each) => fileLine(each, textOf(each, []))),
-    ...fileCalls
-      .filter((each) => !isJournaled(each))
-      .map((each) => ({ ...fileLine(each, `begins to ${each.name} ${each.path}`), doneAt: each.doneAt })),
+    before.findLast(discards),
+    before.find(({ file, isUnsynced }) => isUnsynced && file.verb === "write"),
+    before.findLast(({ file, isUnsynced }) => isUnsynced && !("node" in file)),
+    ...(before.at(-1)?.file.verb.startsWith("sync") ? [] : before.slice(-LATEST_MAX)),
+    ...interrupted.map((record) => lineAt(trace, record.at, "file", `${host} ${describeRecord(record)}`)),
+    ...changes.filter((line) => line.at > restart && line.at < next && discards(line)).slice(0, RECOVERY_MAX),
   ];
 }
 
-function fileLine(step: FileChange | FileCall, text: string): Line {
-  const { host, source, stack = [] } = step;
-  const words = (): string => `${host} ${text}`;
-  return { ...placeOf(step), peers: [], sort: "file", words, data: "", shape: shapeOf(text), source, stack };
-}
-
-function isCrash({ action }: TraceRecord): boolean {
-  return action === "host.kill" || action === "host.power-loss";
-}
-
-/** `strikes`: those of the needed faults. */
-export function fileLinesOf(
-  { outcome, fileChanges = [], journal }: Recording,
-  strikes: readonly TraceRecord[],
-  { values, until }: Focus,
-): readonly FileLine[] {
-  const trace = outcome.trace.slice(0, until);
-  const faults = recordsOf(strikes.length > 0 ? strikes : lastLossIn(trace), "nemesis.strike").map(
-    ({ data }) => data.fault,
+/** The last changes in these folders, and those before the host last stopped, which its recovery would push out. */
+export function folderLines(
+  trace: Trace,
+  host: string | null | undefined,
+  folders: readonly string[],
+  files: readonly Line[],
+): Line[] {
+  const stop = trace.findLastIndex(
+    (record) => record.host === host && isRecord(record, "host.kill", "host.power-loss"),
   );
-  const ofFaults = recordsOf(trace, "nemesis.strike", "nemesis.effect").filter(({ data }) =>
-    faults.includes(data.fault),
-  );
-  const events = new Set(ofFaults.map(({ event }) => event));
-  const isJournaled = isOfJournal(journal);
-  const changes = fileChanges.filter((each) => each.verb !== "read" && !isJournaled(each));
-  const added = trace
-    .flatMap((record, at) => (isCrash(record) && events.has(record.event) ? at : []))
-    .flatMap((at) => linesAround(trace, at, changes, values) ?? [])
-    .filter(({ lines }) => lines.length > 0)
-    .sort((x, y) => x.worth - y.worth)
-    .slice(-CRASHES_MAX);
-  if (added.length > 1 && added.flatMap((each) => each.lines).length > LINES_MAX) added.shift();
-  return added.flatMap((each) => each.lines);
-}
-
-/** `worth`: a crash matters more if its host had written values of the violation, or lost data. */
-function linesAround(
-  trace: readonly TraceRecord[],
-  crash: number,
-  changes: readonly FileChange[],
-  values: readonly string[],
-): { readonly lines: readonly FileLine[]; readonly worth: number } | null {
-  const { host } = trace[crash]!;
-  const boots = recordsOf(trace, "host.boot").flatMap((each) => (each.host === host ? each.at : []));
-  const [boot = 0, restart] = [boots.findLast((at) => at < crash), boots.find((at) => at > crash)];
-  // The files of a host that stays down cannot matter.
-  if (restart === undefined || !changes.some((each) => each.host === host)) return null;
-  const between = (from: number, to: number): FileChange[] =>
-    withPresentNames(changes.filter((each) => each.host === host && each.at > from && each.at <= to));
-  const ofCrash = recordsOf(trace, "disk.power-loss", "disk.interrupted").filter(
-    (each) => each.host === host && each.at > boot && each.at < restart,
-  );
-  // Periodic syncs of an unchanged file would crowd out the rest.
-  const before = between(boot, restart).filter(
-    ({ verb, path }, i, all) => verb !== "sync" || all[i - 1]?.verb !== verb || all[i - 1]!.path !== path,
-  );
-  const unsynced = unsyncedOf(before, ofCrash.find((each) => each.action === "disk.power-loss")?.data);
-  const counts = before.map((each) => valuesIn(each, values).length);
-  const carrier = counts.lastIndexOf(counts.reduce((x, y) => Math.max(x, y), 1));
-  const ofFile = before.slice(carrier + 1).filter(({ path }) => path === before[carrier]?.path);
-  // The last write with the most values of the violation and what became of it, and what the crash found unfinished.
-  const chosen = new Set([
-    before[carrier],
-    ofFile.find(({ verb }) => verb === "sync"),
-    ofFile.find(discards),
-    before.findLast(discards),
-    unsynced.find(({ verb }) => verb === "write"),
-    unsynced.findLast((each) => !("node" in each)),
-    ...(unsynced.length === 0 && before.at(-1)?.verb.startsWith("sync") ? [] : before.slice(-LATEST_MAX)),
-  ]);
-  // Recovery can lose a write too, if it discards or overwrites it.
-  const recovery = between(restart, boots.find((at) => at > restart) ?? trace.length).filter(
-    (each) => discards(each) || overwrites(each, before[carrier]),
-  );
-  const lines = [...before.filter((each) => chosen.has(each)), ...recovery.slice(0, RECOVERY_MAX)].map((change) => ({
-    line: fileLine(change, textOf(change, values)),
-    mark: unsynced.includes(change) ? NOT_SYNCED : "",
-  }));
-  const interrupted = ofCrash.flatMap((record) => {
-    const { at, action, data } = record;
-    if (action !== "disk.interrupted" || /read|size|list|close/.test(data.operation)) return [];
-    // An interrupted operation that took effect is among the changes.
-    if (before.some((each) => each.at === at + 1)) return [];
-    return { line: lineAt(trace, at, "file", `${host} ${describeRecord(record)}`), mark: "" };
+  const lines = trace.flatMap((record, at) => {
+    if (record.host !== host || !isOfFile(record) || !FILE_CHANGE.test(record.action)) return [];
+    const isWithin = folders.some((each) => `${record.data.path}/`.startsWith(each));
+    if (!isWithin) return [];
+    return files.find(({ file }) => file?.at === at) ?? lineAt(trace, at, "file", `${host} ${describeRecord(record)}`);
   });
-  return { lines: [...lines, ...interrupted], worth: (counts[carrier] ?? 0) + Math.sign(unsynced.length) };
-}
-
-function discards({ verb }: FileChange): boolean {
-  return verb === "rename" || verb === "unlink" || verb === "truncate";
-}
-
-function overwrites(later: FileChange, earlier: FileChange | undefined): boolean {
-  if (later.verb !== "write" || earlier?.verb !== "write" || later.path !== earlier.path) return false;
-  return later.offset < earlier.offset + earlier.bytes.length && earlier.offset < later.offset + later.bytes.length;
-}
-
-/** The disk knows an open file by the name under which it was opened, also after a rename. */
-export function withPresentNames(changes: readonly FileChange[]): FileChange[] {
-  const names = new Map<string, string>();
-  return changes.map((change) => {
-    if (change.verb === "rename")
-      for (const [file, name] of names)
-        if (name === change.path && file.startsWith(`${change.host} `)) names.set(file, change.to);
-    if (!("node" in change)) return change;
-    const file = `${change.host} ${change.node} ${change.path}`;
-    if (!names.has(file)) names.set(file, change.path);
-    return { ...change, path: names.get(file)!, opened: change.path };
-  });
-}
-
-/** The changes that no sync followed, if a power loss with this `fate` destroyed some of their sort. */
-function unsyncedOf(changes: readonly FileChange[], fate?: DataOf<"disk.power-loss">): FileChange[] {
-  if (fate === undefined) return [];
-  const lastSyncs = new Map<string | number, number>();
-  for (const [i, change] of changes.entries())
-    if (change.verb === "sync") lastSyncs.set(change.node, i);
-    else if (change.verb === "syncDir") lastSyncs.set(change.path, i);
-  return changes.filter((change, i) => {
-    const folder = ("to" in change ? change.to : change.path).replace(/\/[^/]*$/, "") || "/";
-    const losses = "node" in change ? fate.sectorsLost + fate.sectorsTorn + fate.lengthsLost : fate.namesLost;
-    const isSynced = (lastSyncs.get("node" in change ? change.node : folder) ?? -1) >= i;
-    return !isSynced && change.verb !== "syncDir" && losses > 0;
-  });
-}
-
-function valuesIn(change: FileChange, values: readonly string[]): readonly string[] {
-  if (change.verb !== "write") return [];
-  const text = Buffer.from(change.bytes).toString();
-  return values.filter((value) => new RegExp(`\\b${value.replaceAll(".", "\\.")}\\b`).test(text));
-}
-
-function textOf(change: FileChange & { readonly opened?: string }, values: readonly string[]): string {
-  const { verb, path, opened = path } = change;
-  if (verb === "rename") return `renames ${path} to ${change.to}`;
-  if (verb === "truncate") return `truncates ${path} to ${counted(change.length, "byte")}`;
-  if (verb === "write") {
-    const carried = listed(valuesIn(change, values));
-    const file = opened === path ? path : `${path} (opened as ${opened})`;
-    return `writes ${counted(change.bytes.length, "byte")}${carried && ` with ${carried}`} to ${file} at offset ${change.offset}`;
-  }
-  const deed = verb.startsWith("sync") ? "syncs" : verb === "create" || verb === "mkdir" ? "creates" : "removes";
-  return `${deed} ${/dir$/i.test(verb) ? "the directory " : ""}${path}`;
+  return [lines.filter(({ at }) => at < stop), lines.filter(({ at }) => at > stop)].flatMap((some) =>
+    some.slice(-FILE_CHANGES_MAX),
+  );
 }

@@ -25,13 +25,8 @@ export type Focus = {
   readonly until: number;
 };
 
-/** `from` and `to` are the indexes of its invocation and its completion. `words` are its function and arguments. */
-export type Call = {
-  readonly host: string;
-  readonly from: number;
-  readonly to: number;
-  readonly words: readonly string[];
-};
+/** `from` and `to` are the indexes of its invocation and its completion. */
+export type Call = { readonly host: string; readonly from: number; readonly to: number };
 
 const VALUES_MAX = 8;
 const CALLS_MAX = 3;
@@ -134,14 +129,9 @@ function callsIn(trace: Trace, proof: readonly Operation[], end: number | null):
   const open = new Map<number, Call & { to: number }>();
   for (const [at, record] of trace.entries()) {
     if (!isOfClient(record)) continue;
-    const { process, f, key, value } = record.data;
+    const { process } = record.data;
     if (record.action === "client.invoke") {
-      open.set(process, {
-        host: record.host,
-        from: at,
-        to: at,
-        words: [...wordsIn(JSON.stringify([f, key ?? "", value ?? ""]))],
-      });
+      open.set(process, { host: record.host, from: at, to: at });
       if (proof.some((each) => each.process === process && each.callUs === record.timeUs))
         calls.push(open.get(process)!);
     } else if (open.has(process)) open.get(process)!.to = at;

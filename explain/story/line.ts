@@ -2,6 +2,7 @@
 import type { Sentence } from "../../run/definition/sentences.ts";
 import type { LibraryCall } from "../../runtime/library-calls.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
+import type { FileChange } from "../reruns/file-changes.ts";
 import type { Report } from "../reruns/recording.ts";
 import type { Message } from "../trace/messages.ts";
 import type { Origin } from "./sources.ts";
@@ -26,6 +27,9 @@ export type Line = Place & {
   readonly isTrouble?: boolean;
   readonly message?: Sending;
   readonly sentence?: Sentence;
+  readonly file?: FileChange;
+  /** No sync followed that change before a power loss which destroyed some of its sort. */
+  readonly isUnsynced?: boolean;
   readonly origin?: Origin | undefined;
   /** For a file operation, which completes after its caller has returned. */
   readonly source?: string | undefined;

@@ -7,12 +7,13 @@ import { reconnectionsIn } from "../trace/breaks.ts";
 import { describeRecord } from "../trace/describe.ts";
 import { brief } from "./brief.ts";
 import type { Fact } from "./facts.ts";
+import { fileLines } from "./file-lines.ts";
 import type { Focus } from "./focus.ts";
 import { habitsOf } from "./habits.ts";
+import { journalLines } from "./journal-lines.ts";
 import { type Line, lineAt, placeOf, shapeOf } from "./line.ts";
 import { messageLines } from "./message-lines.ts";
 import { isChange, type Step, stepsOf } from "./steps.ts";
-import { storedLines } from "./stored-lines.ts";
 import { cut, ms, stepText, TEXT_MAX } from "./words.ts";
 
 type Named = Pick<Focus, "values"> & Partial<Pick<Focus, "orderedAt">>;
@@ -39,7 +40,7 @@ export function linesOf(recording: Recording, focus: Named, isNarrated = false):
   const own = [
     ...sentenceLines(recording),
     ...steps.flatMap((step) => stepLine(step, focus.values) ?? []),
-    ...(isNarrated ? [] : storedLines(recording, focus.values)),
+    ...(isNarrated ? [] : [...journalLines(recording, focus.values), ...fileLines(recording, focus.values)]),
   ];
   // What a server reports or stores says more about its state than the requests that it gets.
   const reporting = new Set(own.map(({ changes }) => changes));

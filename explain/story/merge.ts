@@ -1,6 +1,6 @@
 /** Lines with the same contents, as one line. */
 import { groupedBy } from "./habits.ts";
-import { involves, type Line } from "./line.ts";
+import { involves, type Line, shapeOf } from "./line.ts";
 
 /** Hosts that do the same within this time share a line. */
 const TOGETHER_US = 20_000;
@@ -8,10 +8,10 @@ const ECHOED: readonly Line["sort"][] = ["message", "receipt", "stored", "senten
 /** These only tell one message from the next: its own id or that of its request, a time, or a random number. */
 const SERIAL = /\b(?:id|msg_id|in_reply_to)\\?":\s*\\?"?[\w.-]+|[\d.]{10,}/g;
 
-function contentsOf({ data, sort, shape, message }: Line): string {
+function contentsOf({ data, sort, shape, message, isUnsynced }: Line): string {
   // The line of a late message has the time of its arrival.
   const fate = message?.fates.includes("late") ? message.deliveries.map(({ at }) => at) : message?.fates;
-  return `${shape} ${sort === "message" ? data.replace(SERIAL, "") : data} ${fate}`;
+  return `${shape} ${sort === "message" ? data.replace(SERIAL, "") : data} ${fate} ${isUnsynced}`;
 }
 
 /** Replicas that do the same at about the same time share the line of the first. */
@@ -64,10 +64,10 @@ export function withRepeats(
 }
 
 /** Required lines are never cut. While there are more than `max`, the largest group of one shape keeps two lines. */
-export function folded(lines: readonly Line[], max: number): Line[] {
+export function folded(lines: readonly Line[], max: number, markOf: (line: Line) => string): Line[] {
   const joined = withEchoes(lines, ({ loses }) => loses !== "memory");
-  const keyOf = ({ host, peers, shape, echoes }: Line): string =>
-    `${host} ${peers} ${echoes?.map((each) => each.host)} ${shape}`;
+  const keyOf = (line: Line): string =>
+    `${line.host} ${line.peers} ${line.echoes?.map(({ host }) => host)} ${line.shape} ${shapeOf(markOf(line))}`;
   const groups = [...groupedBy(joined, keyOf).values()];
   let count = joined.length;
   return groups

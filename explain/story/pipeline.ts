@@ -10,11 +10,13 @@ import type { Recording } from "../reruns/recording.ts";
 import type { Suspect } from "../reruns/without.ts";
 import { answersBefore, type CausalTrace, causalTrace } from "../trace/causes.ts";
 import { choose } from "./choose.ts";
+import { latenessOf } from "./deciding.ts";
 import { faultLinesOf } from "./fault-lines.ts";
-import { KINDS_MAX } from "./file-steps.ts";
+import { KINDS_MAX } from "./file-lines.ts";
 import { type Focus, focusOf } from "./focus.ts";
-import { involves, type Line } from "./line.ts";
+import { hasName, involves, type Line } from "./line.ts";
 import { linesOf } from "./lines.ts";
+import { NOT_SYNCED } from "./lost-data.ts";
 import { membersOf, withEchoes, withRepeats } from "./merge.ts";
 import { withoutIdling } from "./relevance.ts";
 import { layerOf, rejectedIn, requiredIn } from "./required.ts";
@@ -62,9 +64,12 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
   const all = linesOf(recording, stated, isNarrated);
   const faults = faultLinesOf(outcome, suspects, findings?.faults ?? [], all, stated);
   const causal = causalTrace(outcome.trace);
-  const basis = requiredIn(all, faults, stated, failure, causal, isNarrated);
-  const { lines, required, marks, endings, focus, isEnough } = basis;
-  if (hasAllSteps) return lines.map((line) => stepOf(line, marks.get(line)));
+  const { lines, required, endings, focus, isEnough } = requiredIn(all, faults, stated, failure, causal, isNarrated);
+  const marked = (line: Line): TracedLine => {
+    const marks = [required.get(line), line.isUnsynced && NOT_SYNCED, latenessOf(line, focus, causal)];
+    return stepOf(line, marks.filter(Boolean).join(", "));
+  };
+  if (hasAllSteps) return lines.map(marked);
 
   const answerers = answerersOf(causal, focus, end, lines);
   const breaks = faults.flatMap(({ places }) => places);
@@ -72,23 +77,25 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
     required.has(line) ||
     focus.calls.some(({ host, from, to }) => line.at >= from && line.at <= to && involves(line, host));
   const staysAlone = (line: Line): boolean => isApart(line) || answerers.has(line.host);
+  const hasValue = ({ data }: Line): boolean => focus.values.some((each) => hasName(data, each));
+  const candidates = lines.filter((line) => line.sort !== "file" || required.has(line) || hasValue(line));
   const merged =
-    lines.length <= STEPS_MAX
-      ? lines
-      : withRepeats(withEchoes(withoutIdling(lines, focus, isApart), staysAlone), breaks, isApart);
+    candidates.length <= STEPS_MAX
+      ? candidates
+      : withRepeats(withEchoes(withoutIdling(candidates, focus, isApart), staysAlone), breaks, isApart);
   const room = isEnough ? 0 : Math.max(0, STEPS_MAX - required.size, Math.min(ROOM_MIN, TOTAL_MAX - required.size));
   const isAnalysed = findings !== undefined;
   const isWhole = merged.length - required.size <= room && !isAnalysed;
   const chosen = isWhole
     ? new Set(merged)
-    : choose(merged, { focus, causal, answerers, required: [...required], room, isAnalysed });
+    : choose(merged, { focus, causal, answerers, required: [...required.keys()], room, isAnalysed });
   const shown = merged.filter((line) => chosen.has(line));
   const ends = isEnough ? [] : [...finalLines(outcome.trace, all, focus, evidence, answerers)];
   if (evidence.sort !== "safety" && !reportsState(failure))
     ends.push(...silenceLines(recording, lines, shown, focus, faults));
   const notes = notesOn(recording, shown, lines.length - shown.flatMap(membersOf).length, isNarrated);
   return [
-    ...shown.map((line) => stepOf(line, marks.get(line))),
+    ...shown.map(marked),
     ...ends.map((text): StoryLine => ({ part: "end", text, step: null })),
     ...[...endings, ...notes].map((text): StoryLine => ({ part: "note", text, step: null })),
   ];
@@ -137,7 +144,7 @@ function answerersOf(
   return new Set(all.length > 0 ? all : lines.flatMap(({ changes }) => changes ?? []));
 }
 
-function stepOf(line: Line, mark = ""): TracedLine {
+function stepOf(line: Line, mark: string): TracedLine {
   const { at, event, timeUs, origin, source, stack, echoes = [], repeats = [] } = line;
   const likewise = echoes.length === 0 ? "" : ` (likewise ${listed(echoes.map(({ host }) => host))})`;
   const lastUs = repeats.at(-1)?.timeUs ?? timeUs;

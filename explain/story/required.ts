@@ -3,46 +3,34 @@
  * them, the steps that sentences call wrong with their causes, the findings of a service, the marked events,
  * and the steps that decide (deciding.ts, trails.ts).
  */
-import { isOfFile, isRecord, type Trace, type TypedRecord, typed } from "../../sim/trace-records.ts";
+import { isRecord, typed } from "../../sim/trace-records.ts";
 import type { Report } from "../reruns/recording.ts";
 import type { CausalTrace } from "../trace/causes.ts";
 import { describeRecord } from "../trace/describe.ts";
 import { brief } from "./brief.ts";
-import { fileWorkOf, outagesIn, repliesTo, startOf, stuckClientsIn } from "./deciding.ts";
+import { fileWorkIn, latenessOf, outagesIn, repliesIn, startOf, stuckClientsIn } from "./deciding.ts";
 import type { FaultLine } from "./fault-lines.ts";
-import { strikesOf } from "./faults.ts";
-import { fileLinesOf } from "./file-steps.ts";
+import { fileLines } from "./file-lines.ts";
+import { crashLines, folderLines } from "./file-steps.ts";
 import type { Focus } from "./focus.ts";
 import { hasName, type Line, lineAt } from "./line.ts";
-import { lastLossIn } from "./lost-data.ts";
 import { folded } from "./merge.ts";
 import { messageLines } from "./message-lines.ts";
 import type { Failure } from "./pipeline.ts";
 import { trailsOf } from "./trails.ts";
-import { ms, STEPS_MAX, TEXT_MAX } from "./words.ts";
+import { STEPS_MAX, TEXT_MAX } from "./words.ts";
 
 export type Basis = {
   /** All that may be shown, in the order of the run. */
   readonly lines: readonly Line[];
-  /** Those that must be. */
-  readonly required: ReadonlySet<Line>;
-  readonly marks: ReadonlyMap<Line, string>;
+  /** Those that must be, each with its mark or with "". */
+  readonly required: ReadonlyMap<Line, string>;
   /** Where the trace stops showing a value. */
   readonly endings: readonly string[];
   /** With the objects of the sentence that a monitor rejected. */
   readonly focus: Focus;
   /** Sentences have named the wrong steps and their causes, so other lines would only distract. */
   readonly isEnough: boolean;
-};
-
-type Draft = Pick<Basis, "focus" | "isEnough"> & {
-  readonly all: readonly Line[];
-  readonly before: readonly Line[];
-  /** Each with its mark or with "". */
-  readonly required: Map<Line, string>;
-  /** The line of a violation that is known only by its time. */
-  readonly timed: Line | undefined;
-  readonly isNarrated: boolean;
 };
 
 export const FIRST_WRONG = "first wrong step";
@@ -52,10 +40,7 @@ const FLAWS_MAX = 2;
 /** The causes that are shown: of a rejected step, and of the wrong steps together. */
 const CAUSES_MAX = { rejected: 12, flaws: 18 } as const;
 const OBJECTS_MAX = 4;
-const PENDING_MAX = 6;
 const OF_EVENT_MAX = 4;
-const FILE_CHANGES_MAX = 9;
-const FILE_CHANGE = /^disk\.(open|write|append|sync|syncDir|truncate|rename|unlink)$/;
 
 export function requiredIn(
   all: readonly Line[],
@@ -65,7 +50,7 @@ export function requiredIn(
   causal: CausalTrace,
   isNarrated: boolean,
 ): Basis {
-  const { recording, evidence, end, suspects, findings, marks = [] } = failure;
+  const { recording, evidence, end, findings, marks = [] } = failure;
   const trace = typed(recording.outcome.trace);
   const last = end === null ? undefined : trace[end]!;
   const before = linesBefore(all, faults, stated, failure);
@@ -78,22 +63,12 @@ export function requiredIn(
   const focus = { ...stated, values: [...new Set([...stated.values, ...objects])] };
 
   const required = new Map<Line, string>();
-  const add = adderTo(required);
-  if (last !== undefined)
-    add([rejected ?? violationLine(trace, end!, evidence.sentence !== undefined, focus)], "violation");
-  // An overlap becomes a violation only after its tolerance, so the step is the one with which it began.
-  const ofNamed =
-    evidence.timeUs === undefined || evidence.about === undefined
-      ? []
-      : before.filter(({ host }) => stated.hosts.has(host));
-  const timed =
-    ofNamed.findLast(({ timeUs, sort }) => timeUs === evidence.timeUs && sort !== "message") ??
-    ofNamed.findLast(({ sentence, host }) => sentence && failure.clients?.includes(host));
-  if (last === undefined) add([timed], "violation");
-  add(
-    flaws.slice(0, 1).filter((line) => line !== rejected),
-    FIRST_WRONG,
-  );
+  const add = (lines: readonly (Line | undefined)[], mark = ""): void => {
+    for (const line of lines) if (line) required.set(line, [required.get(line), mark].filter(Boolean).join(", "));
+  };
+  const violation = rejected ?? violationLine(before, focus, failure);
+  add([violation], "violation");
+  if (flaws[0] !== rejected) add([flaws[0]], FIRST_WRONG);
   add([...flaws, ...statedCauses(before, flaws, rejected)]);
   add(before.filter((line) => line.sort === "log" && [last, ...flaws].some((step) => isInEventOf(step, line))));
   if (flaws.length === 0) add([own[0], ...own.slice(-OF_EVENT_MAX)].filter((line) => line?.sort !== "operation"));
@@ -103,70 +78,44 @@ export function requiredIn(
   for (const { event, host, text } of flaws.length === 0 ? marks : [])
     add([before.find((line) => line.event === event && (host ?? line.host) === line.host)], text);
 
-  const folders = (flaws[0]?.sentence ?? evidence).about?.filter((name) => name.endsWith("/")) ?? [];
-  const ofFolders = folderLines(
-    trace.slice(0, Math.ceil(flaws[0]?.at ?? focus.until)),
-    flaws[0]?.host ?? last?.host,
-    folders,
-  );
-  add(ofFolders);
-  // Sentences say what a host stored and loaded, but not what a power loss took from it.
-  const strikes = suspects.flatMap((each) => strikesOf(each, trace));
-  const hasLoss = lastLossIn(trace.slice(0, focus.until)).some((each) => strikes.includes(each));
-  const files = [...before.filter(({ sort }) => sort === "stored"), ...ofFolders];
-  for (const { line, mark } of findings || (isNarrated && !hasLoss) ? [] : fileLinesOf(recording, strikes, focus))
-    add([files.find(({ at }) => Math.ceil(at) === Math.ceil(line.at)) ?? line], mark);
-
-  return withDeciding({ all, before, required, focus, timed, isNarrated, isEnough: flaws.length > 0 }, failure, causal);
-}
-
-function adderTo(required: Map<Line, string>): (lines: readonly (Line | undefined)[], mark?: string) => void {
-  return (lines, mark = "") => {
-    for (const line of lines) if (line) required.set(line, [required.get(line), mark].filter(Boolean).join(", "));
-  };
-}
-
-/** Adds the steps that follow from the violation by rule. */
-function withDeciding(draft: Draft, failure: Failure, causal: CausalTrace): Basis {
-  const { all, before, required, focus, timed, isNarrated, isEnough } = draft;
-  const { recording, evidence, end, findings } = failure;
-  const { trace } = causal;
-  const add = adderTo(required);
-  // Sentences take the place of all messages but these.
+  // Sentences take the place of all messages and files but those that are required.
   const traffic = isNarrated ? [...before, ...messageLines(recording, focus)] : before;
-  const violating = end ?? trace.findIndex(({ event }) => event === timed?.event);
-  if (violating >= 0) add(startOf(violating, traffic, causal));
-  const wrong = focus.calls.find(({ to }) => to === end);
-  const replies = wrong && repliesTo(wrong, traffic);
+  const files = isNarrated ? fileLines(recording, focus.values) : before;
+  const folders = (flaws[0]?.sentence ?? evidence).about?.filter((name) => name.endsWith("/")) ?? [];
+  const untilFlaw = trace.slice(0, Math.ceil(flaws[0]?.at ?? focus.until));
+  add(folderLines(untilFlaw, flaws[0]?.host ?? last?.host, folders, files));
+  add(crashLines(files, failure, focus, isNarrated));
+
+  if (violation) add(startOf(end ?? trace.findIndex(({ event }) => event === violation.event), traffic, causal));
   // Wrong sentences and the findings of a service have their own account of the values and the files.
-  const isAnalysed = isEnough || findings !== undefined;
-  const trails = isAnalysed ? [] : trailsOf(before, focus, causal);
+  const followed = flaws.length > 0 || findings !== undefined ? [] : before;
+  const trails = trailsOf(followed, focus, causal);
   add(trails.flatMap(({ steps }) => steps));
-  const known = [...new Set([...before, ...required.keys()])];
-  const work = isAnalysed || isNarrated ? undefined : fileWorkOf(focus, known, recording, causal);
   const numerous = new Set([
-    ...(replies?.received ?? []),
-    ...(work?.begun ?? []),
+    ...repliesIn(traffic, focus),
+    ...fileWorkIn(followed, focus, causal),
     ...outagesIn(before, causal),
     ...(evidence.sort === "liveness" ? stuckClientsIn(all, focus, causal) : []),
   ]);
-  const grouped = (some: readonly Line[], max: number): Line[] => {
-    const fresh = some.filter((line) => !required.has(line)).sort((x, y) => x.at - y.at);
-    return [...some.filter((line) => required.has(line)), ...(failure.hasAllSteps ? fresh : folded(fresh, max))];
-  };
-  for (const line of grouped(work?.pending ?? [], PENDING_MAX))
-    add([line], line.doneAt! <= focus.until ? `pending until ${ms(trace[line.doneAt! - 1]!.timeUs)}` : "pending");
-  add(grouped([...numerous], STEPS_MAX - required.size));
+  const fresh = [...numerous].filter((line) => !required.has(line)).sort((x, y) => x.at - y.at);
+  const markOf = (line: Line): string => latenessOf(line, focus, causal);
+  add(failure.hasAllSteps ? fresh : folded(fresh, STEPS_MAX - required.size, markOf));
 
-  const isLast = (line: Line): number => Number(line.at === end && required.get(line) === "violation");
-  const rest = before.filter((line) => required.has(line) || !(numerous.has(line) || work?.pending.includes(line)));
-  const lines = [...new Set([...rest, ...required.keys()])].sort(
-    (x, y) => isLast(x) - isLast(y) || x.timeUs - y.timeUs || x.at - y.at,
-  );
-  const kept = new Set(required.keys());
-  add(replies?.late ?? [], "arrives after the call returned");
-  const endings = trails.flatMap(({ ending }) => ending ?? []);
-  return { lines, required: kept, marks: required, endings, focus, isEnough };
+  // The beginning of a file call says nothing unless it is required.
+  const isOptional = (line: Line): boolean => !numerous.has(line) && (line.sort !== "file" || line.file !== undefined);
+  const rest = before.filter((line) => required.has(line) || isOptional(line));
+  const isLast = (line: Line): number => Number(line === violation && line.at === end);
+  const lines = [...new Set([...rest, ...required.keys()])];
+  lines.sort((x, y) => isLast(x) - isLast(y) || x.timeUs - y.timeUs || x.at - y.at);
+  return { lines, required, endings: trails.flatMap(({ ending }) => ending ?? []), focus, isEnough: flaws.length > 0 };
+}
+
+/** An overlap becomes a violation only after its tolerance, so the step is the one with which it began. */
+function timedLine(lines: readonly Line[], { hosts }: Focus, { evidence, clients }: Failure): Line | undefined {
+  if (evidence.timeUs === undefined || evidence.about === undefined) return;
+  const named = lines.filter(({ host }) => hosts.has(host));
+  const timed = named.findLast(({ timeUs, sort }) => timeUs === evidence.timeUs && sort !== "message");
+  return timed ?? named.findLast(({ sentence, host }) => sentence && clients?.includes(host));
 }
 
 /** The lines up to the violation, without those that a fault or a finding says already. */
@@ -229,12 +178,21 @@ function rejectedLine(ofEvent: readonly Line[], { values, hosts }: Focus, failur
   return ofRejected.findLast(({ sentence }) => sentence!.causes !== undefined) ?? best.at(-1) ?? unnamed;
 }
 
-function violationLine(trace: Trace, end: number, isOfMonitor: boolean, { values }: Focus): Line {
-  const record: TypedRecord = trace[end]!;
+function violationLine(lines: readonly Line[], focus: Focus, failure: Failure): Line | undefined {
+  const { recording, evidence, end } = failure;
+  if (end === null) return timedLine(lines, focus, failure);
+  const { trace } = recording.outcome;
+  const record = trace[end]!;
   const details = isRecord(record, "property.violated") ? (record.data.details ?? "") : "";
   const more = details === "" ? "" : `: ${typeof details === "string" ? details : JSON.stringify(details)}`;
-  const text = brief(`${record.host} ${describeRecord(record)}${more}`, TEXT_MAX, values);
-  return lineAt(trace, end, "finding", text, isOfMonitor && more !== "" ? undefined : { isLast: true });
+  const text = brief(`${record.host} ${describeRecord(record)}${more}`, TEXT_MAX, focus.values);
+  return lineAt(
+    trace,
+    end,
+    "finding",
+    text,
+    evidence.sentence !== undefined && more !== "" ? undefined : { isLast: true },
+  );
 }
 
 /** The causes that the flaws name, or else those of the rejected line. */
@@ -244,19 +202,4 @@ function statedCauses(all: readonly Line[], flaws: readonly Line[], rejected: Li
     [...new Set(line?.sentence?.causes)].flatMap((cause) => lineOf.get(cause) ?? []);
   if (flaws.length === 0) return of(rejected).slice(0, CAUSES_MAX.rejected);
   return flaws.flatMap((line) => of(line).slice(0, CAUSES_MAX.flaws / flaws.length));
-}
-
-/** The last changes in these folders, and those before the host last stopped, which its recovery would push out. */
-function folderLines(trace: Trace, host: string | null | undefined, folders: readonly string[]): Line[] {
-  const stop = trace.findLastIndex(
-    (record) => record.host === host && isRecord(record, "host.kill", "host.power-loss"),
-  );
-  const lines = trace.flatMap((record, at) => {
-    if (record.host !== host || !isOfFile(record) || !FILE_CHANGE.test(record.action)) return [];
-    const isWithin = folders.some((each) => `${record.data.path}/`.startsWith(each));
-    return isWithin ? lineAt(trace, at, "file", `${host} ${describeRecord(record)}`) : [];
-  });
-  return [lines.filter(({ at }) => at < stop), lines.filter(({ at }) => at > stop)].flatMap((some) =>
-    some.slice(-FILE_CHANGES_MAX),
-  );
 }

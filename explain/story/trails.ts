@@ -1,5 +1,6 @@
 /** Follows the values of a violation, as far as messages and stored records show them. */
 import { answersBefore, type CausalTrace } from "../trace/causes.ts";
+import { fateOf } from "./file-steps.ts";
 import type { Focus } from "./focus.ts";
 import { type Delivery, hasName, type Line } from "./line.ts";
 import { relevanceOf } from "./relevance.ts";
@@ -11,6 +12,8 @@ type Hop = Delivery & { readonly line: Line };
 
 /** Of the wrong values, and of the lost ones. */
 const VALUES_MAX = 2;
+/** A crash often loses a value on its way from one file to another. */
+const FILES_MAX = 2;
 
 /** A value in the violating record is wrong, unless it is only a call's argument. Any other is lost. */
 export function trailsOf(lines: readonly Line[], focus: Focus, causal: CausalTrace): Trail[] {
@@ -24,6 +27,10 @@ export function trailsOf(lines: readonly Line[], focus: Focus, causal: CausalTra
     ...wrong.slice(0, VALUES_MAX).map((value) => wayOf(value, lines, focus, causal)),
     ...lost.slice(0, VALUES_MAX).map((value) => lossOf(value, lines, focus, causal)),
   ];
+}
+
+function storeOf({ changes, file, host }: Line): string | undefined {
+  return file?.verb === "write" ? host : changes;
 }
 
 /** In the order of their arrivals. */
@@ -46,7 +53,7 @@ function wayOf(value: string, lines: readonly Line[], { until }: Focus, { trace,
     steps.push(
       entry?.line,
       entries.at(-1)?.line,
-      own.find(({ changes }) => changes === host),
+      own.find((line) => storeOf(line) === host),
     );
     if (entry === undefined) {
       const isInput = before < until && clients.has(host);
@@ -68,20 +75,27 @@ function wayOf(value: string, lines: readonly Line[], { until }: Focus, { trace,
 function lossOf(value: string, lines: readonly Line[], focus: Focus, causal: CausalTrace): Trail {
   const { trace, clients } = causal;
   const stores = lines.flatMap((line) => {
-    const { changes: to, data, sort, at } = line;
-    return to && (sort === "stored" || !clients.has(to)) && hasName(data, value) ? { line, to, at } : [];
+    const { data, sort, at, file } = line;
+    const to = storeOf(line);
+    return to && (file || sort === "stored" || !clients.has(to)) && hasName(data, value) ? { line, to, at } : [];
   });
   const places = [...hopsOf(value, lines, focus.until).filter(({ to }) => !clients.has(to)), ...stores];
   const answerer = focus.until < trace.length ? trace[answersBefore(causal, focus.until)[0] ?? -1]?.host : undefined;
-  const place = places.findLast(({ to }) => to === answerer) ?? places.at(-1);
+  const place = places.findLast(({ to }) => (answerer ? to === answerer : focus.hosts.has(to))) ?? places.at(-1);
   if (place === undefined) return { steps: [] };
   const { isNamed } = relevanceOf(lines, focus);
   const later = lines.filter(({ at, host, changes }) => at > place.at && (changes ?? host) === place.to);
   const loss = later.find(({ loses }) => loses === "data" || loses === "memory");
-  const load = loss && later.find(({ at, sort }) => at > loss.at && sort === "stored");
+  const load =
+    loss && later.find(({ at, sort, file }) => at > loss.at && (file ? file.verb === "read" : sort === "stored"));
   const change = later.find((line) => line.changes && isNamed(line));
-  const steps = [place.line, loss, load, change];
+  const writes = stores.flatMap(({ to, line }) => (to === place.to && line.file ? line : []));
+  const copies = [...new Map(writes.map((line) => [line.file!.path, line])).values()].slice(loss ? -FILES_MAX : -1);
+  const fates = copies.flatMap((line) => fateOf(line, lines, loss));
+  const steps = [place.line, loss, load, change, ...fates];
   const seen = `The trace last shows ${value} reaching ${place.to} (#${place.line.event})`;
   if (answerer && answerer !== place.to) return { steps, ending: `${seen}, and never ${answerer}, which answered.` };
-  return loss || change || !answerer ? { steps } : { steps, ending: `${seen}, and no step that drops it.` };
+  return loss || change || fates.length > 0 || !answerer
+    ? { steps }
+    : { steps, ending: `${seen}, and no step that drops it.` };
 }

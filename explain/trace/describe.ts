@@ -116,7 +116,12 @@ function because(reason: unknown): string {
 function operation({ f, key, value, result, error }: Data): string {
   const answer = result === undefined ? "" : ` -> ${show(result)}`;
   const why = error === undefined ? "" : `: ${show(error)}`;
-  return `${[f, key].filter((word) => word !== undefined).join(" ")}${value === null ? "" : ` ${show(value)}`}${answer}${why}`;
+  // A read may have its result in both fields.
+  const argument =
+    value === null || (typeof value === "object" && JSON.stringify(value) === JSON.stringify(result))
+      ? ""
+      : ` ${show(value)}`;
+  return `${[f, key].filter((word) => word !== undefined).join(" ")}${argument}${answer}${why}`;
 }
 
 function rest(fields: Data): string {

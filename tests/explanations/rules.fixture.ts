@@ -10,7 +10,11 @@ export type Demand = { readonly rule: string; readonly event: number; readonly i
 /** `untilUs`: the time of the last repeat that its line stands for. */
 type Step = NonNullable<StoryLine["step"]> & { readonly text: string; readonly untilUs: number };
 /** `trace` ends with the violation. */
-type Run = { readonly trace: readonly TraceRecord[]; readonly steps: readonly Step[] };
+type Run = {
+  readonly trace: readonly TraceRecord[];
+  readonly steps: readonly Step[];
+  readonly notes: readonly string[];
+};
 
 const field = (record: TraceRecord, name: string): unknown => record.data?.[name];
 const has = (text: string, word: unknown): boolean => text.split(/\W+/).includes(String(word));
@@ -29,7 +33,7 @@ export function demandsOn(story: readonly StoryLine[], outcome: RunOutcome): Dem
   });
   const violation = steps.find(({ mark }) => mark.includes("violation"));
   const trace = outcome.trace.filter(({ event }) => event <= (violation?.event ?? Infinity));
-  const run = { trace, steps };
+  const run = { trace, steps, notes: story.flatMap(({ part, text }) => (part === "note" ? text : [])) };
   const downs = trace
     .filter(({ action }) => action === "host.kill" || action === "host.power-loss")
     .map((each) =>
@@ -45,12 +49,10 @@ export function demandsOn(story: readonly StoryLine[], outcome: RunOutcome): Dem
   const ofAny = [...downs, ofStart(run, violation.event)];
   if (result === undefined || !violation.text.includes(" completes ")) return ofAny;
   const call =
-    trace.findLast(
-      (each) =>
-        each.action === "client.invoke" &&
-        each.event < result.event &&
-        field(each, "process") === field(result, "process"),
-    ) ?? result;
+    trace
+      .slice(0, trace.indexOf(result))
+      .findLast((each) => each.action === "client.invoke" && field(each, "process") === field(result, "process")) ??
+    result;
   // Sentences stand for the values and the files of their system.
   const isNarrated = story.some(({ text }) => text.includes("without a sentence"));
   const ofData = isNarrated ? [] : [...ofValues(run, result, evidence), ...ofFiles(run, call)];
@@ -161,16 +163,25 @@ function ofValues(run: Run, result: TraceRecord, { proof }: Evidence): Demand[] 
   const lost = proof.findLast(
     ({ input, callUs }) => isValue(input) && input !== wrong && callUs < result.timeUs,
   )?.input;
-  const [reached] = lost === undefined ? [] : carrying(lost);
-  if (reached === undefined) return demands;
-  return [
-    ...demands,
-    demand(
-      "lost",
-      reached,
-      run.steps.some(({ text }) => has(text, lost) && /appends|writes| to /.test(text)),
-    ),
-  ];
+  return lost === undefined ? demands : [...demands, ...ofLostValue(run, result, lost, carrying(lost))];
+}
+
+/** If the value had reached the host that answered, a step shows it there. Otherwise, a note says where it was last seen. */
+function ofLostValue(run: Run, result: TraceRecord, value: unknown, arrivals: readonly TraceRecord[]): Demand[] {
+  const answer = headOf(run, result.event);
+  const answerer = isArrival(answer) ? sendOf(run, answer)?.host : undefined;
+  const reached = arrivals.findLast(({ host }) => host === answerer);
+  const places = run.steps.filter(({ text }) => has(text, value) && /appends|writes| to /.test(text));
+  if (reached)
+    return [
+      demand(
+        "lost",
+        reached,
+        places.some(({ text }) => has(text, answerer)),
+      ),
+    ];
+  const isNoted = answerer === undefined || run.notes.some((text) => text.includes(`last shows ${value} `));
+  return arrivals.slice(-1).map((each) => demand("lost", each, places.length > 0 && isNoted));
 }
 
 /** Each write that the call began, at its client or with one of its messages. */

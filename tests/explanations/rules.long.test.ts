@@ -82,7 +82,7 @@ test("an item that one participant has lost is blamed on that one's read", async
   const { text } = await explained(workload({ ...list, participants: 3, participant, reads, assert }), [
     call("add", "i70"),
   ]);
-  expect(text).toMatch(/c2 completes list .* <- violation/);
+  expect(text).toMatch(/c2 completes list -> .* <- violation/);
 });
 
 test("the reply that counted is shown, a later one is marked, and a delay names its messages", async () => {
@@ -128,6 +128,20 @@ test("a file call that outlasts its operation is pending", async () => {
   const subject = set({ participant: "./fixtures/appender.cjs", participants: 1 });
   const { text } = await explained(subject, [call("add", "e1", 100_000), call("read", null)]);
   expect(text).toMatch(/begins to open \/app\/lines <- pending.*completes read.*<- violation/s);
+});
+
+test.each([
+  ["overwrite", "writes <4 bytes> to /app/items at offset 0"],
+  ["truncate", "truncates /app/items to 1 byte"],
+  ["replace", "renames /app/items to /app/old.*renames /app/spare to /app/old"],
+])("a value in a binary file is followed to the step that drops it: %s", async (FLAW, step) => {
+  const participant = { file: "./fixtures/records.cjs", env: { FLAW } };
+  const subject = set({ participant, participants: 1, faults: { participants: ["kill"] } });
+  const kill = { kind: "kill", hosts: ["n1"], atUs: 800_000, forUs: 1000 };
+  const { text, story } = await explained(subject, [call("add", "e1", 100_000)], [kill]);
+  expect(text).toMatch(new RegExp(`writes 4 bytes with e1 to /app/items.*restarts.*${step}`, "s"));
+  const steps = story.map(({ text, step }) => `${step?.event} ${text}`);
+  expect(steps).toEqual([...new Set(steps)]);
 });
 
 test("a failure that waits for minutes has the contents of its messages, and reruns", async () => {

@@ -1,14 +1,10 @@
-/** What hosts stored and loaded: the records of `openJournal`, and the text in other files. */
-import { plainText } from "../../runtime/message-text.ts";
+/** The records that hosts appended and loaded with `openJournal`, as lines. */
 import type { Recording } from "../reruns/recording.ts";
 import { brief } from "./brief.ts";
-import { isOfJournal, withPresentNames } from "./file-steps.ts";
 import { type Line, placeOf, shapeOf } from "./line.ts";
 import { TEXT_MAX } from "./words.ts";
 
-const BYTES_MAX = 65_536;
-
-export function storedLines({ journal = [], fileChanges = [] }: Recording, values: readonly string[]): Line[] {
+export function journalLines({ journal = [] }: Recording, values: readonly string[]): Line[] {
   const line = (step: Parameters<typeof placeOf>[0], verb: string, contents: string, where: string): Line => ({
     ...placeOf(step),
     peers: [],
@@ -16,9 +12,9 @@ export function storedLines({ journal = [], fileChanges = [] }: Recording, value
     words: () => `${step.host} ${verb} ${brief(contents, TEXT_MAX, values)} ${where}`,
     data: `${contents} ${where}`,
     shape: `${verb} ${shapeOf(`${contents} ${where}`)}`,
-    changes: verb === "reads" || verb === "finds" ? undefined : step.host,
+    changes: step.host,
   });
-  const records = journal.flatMap((step, i) => {
+  return journal.flatMap((step, i) => {
     const { verb, folder, json = "" } = step.fields;
     const origin = { worded: step };
     const isOutcome = ({ host, fields }: typeof step): boolean =>
@@ -41,15 +37,4 @@ export function storedLines({ journal = [], fileChanges = [] }: Recording, value
       origin,
     };
   });
-  const isJournaled = isOfJournal(journal);
-  const texts = withPresentNames(fileChanges).flatMap((change) => {
-    if (!("bytes" in change) || isJournaled(change)) return [];
-    const { verb, path, bytes, source, stack } = change;
-    const text = bytes && plainText(bytes.subarray(0, BYTES_MAX))?.replace(/\s+/g, " ").trim();
-    if (text === null) return { ...line(change, "finds", "no file", path), source, stack };
-    if (text === undefined) return [];
-    const contents = text || (bytes!.length > 0 ? "white space" : "nothing");
-    return { ...line(change, `${verb}s`, contents, `${verb === "write" ? "to" : "from"} ${path}`), source, stack };
-  });
-  return [...records, ...texts];
 }

@@ -1,0 +1,113 @@
+/** What hosts did to their files, as lines. Text is shown itself, and other data by its size and the values in it. */
+import { messageText, plainText } from "../../runtime/message-text.ts";
+import { counted } from "../../runtime/numbers.ts";
+import { type RecordOf, recordsOf } from "../../sim/trace-records.ts";
+import type { FileCall, FileChange } from "../reruns/file-changes.ts";
+import { kindsIn, type Recording } from "../reruns/recording.ts";
+import { brief } from "./brief.ts";
+import { hasName, type Line, placeOf, shapeOf } from "./line.ts";
+import { isDatabaseServer } from "./lost-data.ts";
+import { cut, listed, TEXT_MAX } from "./words.ts";
+
+/** A system with more kinds of observation is better explained by those than by its traffic and its files. */
+export const KINDS_MAX = 3;
+const OPERATIONS_MAX = 10_000;
+const BYTES_MAX = 65_536;
+
+/** The hosts whose file operations may become steps. Each operation costs a stack trace. */
+export function storingHosts(outcome: Recording["outcome"]): (string | null)[] {
+  const { trace } = outcome;
+  const isFollowed = (count: number): boolean => count <= OPERATIONS_MAX && kindsIn(outcome).size <= KINDS_MAX;
+  const ofDisks = trace.filter(({ action }) => action.startsWith("disk."));
+  const records = [...recordsOf(trace, "host.kill", "host.power-loss"), ...(isFollowed(ofDisks.length) ? ofDisks : [])];
+  return [...new Set(records.map(({ host }) => host))].filter((host) => !isDatabaseServer(trace, host));
+}
+
+/** Each read and change, and the beginning of each asynchronous call. */
+export function fileLines(
+  { outcome, fileChanges = [], fileCalls = [], journal = [] }: Recording,
+  values: readonly string[],
+): Line[] {
+  // A journal loses no record that it has confirmed, so its records stand for its files.
+  const folders = new Set(journal.flatMap(({ host, fields }) => [`${host} /`, `${host} ${fields["folder"]}`]));
+  const isOwn = ({ host, path }: FileChange | FileCall): boolean => !folders.has(`${host} /${path.split("/")[1]}`);
+  const changes = withPresentNames(fileChanges.filter(isOwn));
+  const unsynced = new Set(recordsOf(outcome.trace, "disk.power-loss").flatMap((loss) => unsyncedOf(changes, loss)));
+  return [
+    ...changes.map((file) => ({ ...changeLine(file, values), file, isUnsynced: unsynced.has(file) })),
+    ...fileCalls
+      .filter(isOwn)
+      .map((call) => ({ ...fileLine(call, `begins to ${call.name} ${call.path}`), doneAt: call.doneAt })),
+  ];
+}
+
+function fileLine(step: FileChange | FileCall, text: string, data = text): Line {
+  const { host, source, stack = [] } = step;
+  const words = (): string => `${host} ${text}`;
+  return { ...placeOf(step), peers: [], sort: "file", words, data, shape: shapeOf(text), source, stack };
+}
+
+function changeLine(change: FileChange & { readonly opened?: string }, values: readonly string[]): Line {
+  if (!("bytes" in change)) return fileLine(change, textOf(change), change.path);
+  const { host, verb, path, bytes, opened = path } = change;
+  if (bytes === null) return { ...fileLine(change, `finds no file ${path}`), sort: "stored" };
+  const where = `${verb === "write" ? "to" : "from"} ${path}`;
+  const text = plainText(bytes.subarray(0, BYTES_MAX))?.replace(/\s+/g, " ").trim();
+  if (text !== undefined) {
+    const contents = text || (bytes.length > 0 ? "white space" : "nothing");
+    const words = (): string => `${host} ${verb}s ${brief(contents, TEXT_MAX, values)} ${where}`;
+    const changes = verb === "write" ? host : undefined;
+    return { ...fileLine(change, `${verb}s ${contents} ${where}`), sort: "stored", words, changes };
+  }
+  const raw = Buffer.from(bytes).toString();
+  const carried = values.filter((value) => hasName(raw, value));
+  const what =
+    carried.length > 0
+      ? `${counted(bytes.length, "byte")} with ${listed(carried)}`
+      : cut(messageText(bytes), TEXT_MAX / 2);
+  const name = opened === path ? "" : ` (opened as ${opened})`;
+  const offset = verb === "write" ? ` at offset ${change.offset}` : "";
+  const line = fileLine(change, `${verb}s ${what} ${where}${name}${offset}`, [...carried, path].join(" "));
+  return { ...line, shape: shapeOf(`${verb} ${path}`) };
+}
+
+function textOf(change: FileChange): string {
+  const { verb, path } = change;
+  if (verb === "rename") return `renames ${path} to ${change.to}`;
+  if (verb === "truncate") return `truncates ${path} to ${counted(change.length, "byte")}`;
+  const deed = verb.startsWith("sync") ? "syncs" : verb === "create" || verb === "mkdir" ? "creates" : "removes";
+  return `${deed} ${/dir$/i.test(verb) ? "the directory " : ""}${path}`;
+}
+
+/** Those of the boot that the power loss ended. */
+function unsyncedOf(
+  all: readonly FileChange[],
+  { host, event, data: fate }: RecordOf<"disk.power-loss">,
+): FileChange[] {
+  const own = all.filter((each) => each.host === host && each.event <= event && each.verb !== "read");
+  const changes = own.filter(({ boot }) => boot === own.at(-1)!.boot);
+  const lastSyncs = new Map<string | number, number>();
+  for (const [i, change] of changes.entries())
+    if (change.verb === "sync") lastSyncs.set(change.node, i);
+    else if (change.verb === "syncDir") lastSyncs.set(change.path, i);
+  return changes.filter((change, i) => {
+    const folder = ("to" in change ? change.to : change.path).replace(/\/[^/]*$/, "") || "/";
+    const losses = "node" in change ? fate.sectorsLost + fate.sectorsTorn + fate.lengthsLost : fate.namesLost;
+    const isSynced = (lastSyncs.get("node" in change ? change.node : folder) ?? -1) >= i;
+    return !isSynced && change.verb !== "syncDir" && losses > 0;
+  });
+}
+
+/** The disk knows an open file by the name under which it was opened, also after a rename. */
+function withPresentNames(changes: readonly FileChange[]): FileChange[] {
+  const names = new Map<string, string>();
+  return changes.map((change) => {
+    if (change.verb === "rename")
+      for (const [file, name] of names)
+        if (name === change.path && file.startsWith(`${change.host} `)) names.set(file, change.to);
+    if (!("node" in change)) return change;
+    const file = `${change.host} ${change.boot} ${change.node} ${change.path}`;
+    if (!names.has(file)) names.set(file, change.path);
+    return { ...change, path: names.get(file)!, opened: change.path };
+  });
+}
