@@ -194,7 +194,8 @@ test("no line is wider than 100 columns, whatever is in the run", async () => {
   const wrong = { entry: 0, evidence: { property: "p", lines: [`${long} ${"word ".repeat(200)}`], proof } };
   const story = [{ part: "step", text: `${long} ${long}`, step: { event: 1, timeUs: 1, mark: "violation" } }];
   const lines = explanationLines({ wrong, story } as unknown as Explanation, outcome);
-  expect(lines.length).toBeLessThanOrEqual(14);
+  expect(lines.join("\n")).toContain("Already at the marked step:");
+  expect(lines.length).toBeLessThanOrEqual(15);
   expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(100);
   expect(lines.at(-1)).toContain("<- violation");
 });

@@ -21,19 +21,22 @@ export const HEADINGS: { readonly [part in StoryLine["part"]]?: string } = {
 };
 
 /** `outcome`: the run that is explained. */
-export function explanationLines({ story = [] }: Explanation, outcome: RunOutcome): readonly string[] {
+export function explanationLines({ story = [], wrong }: Explanation, outcome: RunOutcome): readonly string[] {
   const failed = failedIn(outcome);
   // Of the whole history, as in the campaign. A check may name another anomaly in a beginning of it.
   const { evidence } = failed;
   const eventWidth = `#${outcome.result.events}`.length;
   const clients = clientsOf(outcome.trace);
+  const first = sentenceOf(wrong?.evidence ?? evidence);
+  const earlier =
+    first === sentenceOf(evidence) ? [] : [`Already at the marked step: ${withClientNames(first, clients)}`];
   return [
     ...paragraph("", withClientNames(`${failed.name} fails: ${sentenceOf(evidence)}`, clients)),
     ...(evidence.differences ?? []).flatMap(({ text }) => wrapped("  ", text, WIDTH_MAX, "    ")),
     ...operationLines(shownProof(evidence), OPERATIONS_MAX).map((line) =>
       cut(`  ${withClientNames(line.trimStart(), clients)}`, WIDTH_MAX),
     ),
-    ...noteLines(outcome.result).flatMap((line) => paragraph("", line)),
+    ...[...earlier, ...noteLines(outcome.result)].flatMap((line) => paragraph("", line)),
     ...story.flatMap((line, i) => {
       const heading = line.part === story[i - 1]?.part ? undefined : HEADINGS[line.part];
       return [...(heading === undefined ? [] : [heading]), ...printed(line, story, eventWidth)];
@@ -41,10 +44,13 @@ export function explanationLines({ story = [] }: Explanation, outcome: RunOutcom
   ];
 }
 
-/** The call that a model rejects may have begun before the last few of the proof, and must be among those shown. */
+/** The call that a model rejects, and the latest others. Those that have its first argument are preferred. */
 function shownProof({ proof, details }: Evidence): Evidence["proof"] {
   const { failing } = Object(details) as { readonly failing?: number };
-  const last = proof.filter(({ id }) => id !== failing).slice(1 - OPERATIONS_MAX);
+  const [key = null] = [proof.find(({ id }) => id === failing)?.input].flat();
+  const hasKey = ({ input }: Evidence["proof"][number]): number => Number(key !== null && [input].flat().includes(key));
+  const others = proof.filter(({ id }) => id !== failing);
+  const last = others.sort((x, y) => hasKey(x) - hasKey(y)).slice(1 - OPERATIONS_MAX);
   return failing === undefined ? proof : proof.filter((each) => each.id === failing || last.includes(each));
 }
 

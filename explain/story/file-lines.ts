@@ -60,23 +60,28 @@ function changeLine(change: FileChange & { readonly opened?: string }, values: r
     return { ...fileLine(change, `${verb}s ${contents} ${where}`), sort: "stored", words, changes };
   }
   const raw = Buffer.from(bytes).toString();
-  const carried = values.filter((value) => hasName(raw, value));
-  const what =
-    carried.length > 0
-      ? `${counted(bytes.length, "byte")} with ${listed(carried)}`
-      : cut(messageText(bytes), TEXT_MAX / 2);
+  const carried = values.filter((value) => hasValue(raw, value));
+  const summary = cut(messageText(bytes), TEXT_MAX / 4);
+  const isComplete = carried.every((value) => summary.includes(value));
+  const what = isComplete ? summary : `${counted(bytes.length, "byte")} with ${listed(carried)}`;
   const name = opened === path ? "" : ` (opened as ${opened})`;
   const offset = verb === "write" ? ` at offset ${change.offset}` : "";
   const line = fileLine(change, `${verb}s ${what} ${where}${name}${offset}`, [...carried, path].join(" "));
   return { ...line, shape: shapeOf(`${verb} ${path}`) };
 }
 
+/** Binary formats need no separators, so a value such as "v12" may have any neighbours but a further digit. */
+function hasValue(raw: string, value: string): boolean {
+  return /^[a-z][\w-]*\d$/i.test(value) ? new RegExp(`${value}(?!\\d)`).test(raw) : hasName(raw, value);
+}
+
 function textOf(change: FileChange): string {
   const { verb, path } = change;
   if (verb === "rename") return `renames ${path} to ${change.to}`;
   if (verb === "truncate") return `truncates ${path} to ${counted(change.length, "byte")}`;
+  const rest = "flush" in change || "later" in change ? ", but not what has changed since that sync began" : "";
   const deed = verb.startsWith("sync") ? "syncs" : verb === "create" || verb === "mkdir" ? "creates" : "removes";
-  return `${deed} ${/dir$/i.test(verb) ? "the directory " : ""}${path}`;
+  return `${deed} ${/dir$/i.test(verb) ? "the directory " : ""}${path}${rest}`;
 }
 
 /** Those of the boot that the power loss ended. */

@@ -36,7 +36,9 @@ export function fateOf(write: Line, lines: readonly Line[], loss: Line | undefin
     const overwrites = file.verb === "write" && file.offset < end && start < file.offset + file.bytes.length;
     if (overwrites || file.verb === "unlink" || (file.verb === "truncate" && file.length < end))
       return [...steps, line];
-    if (file.verb === "rename" || (file.verb === "sync" && steps.length === 1)) steps.push(line);
+    // A sync that began before the write does not cover it, but the next one does.
+    const isSynced = steps.length > 2 || (steps.length === 2 && !("flush" in steps[1]!.file!));
+    if (file.verb === "rename" || (file.verb === "sync" && !isSynced)) steps.push(line);
     if (file.verb === "rename") path = file.to;
   }
   return loss ? steps.filter(({ at }) => at < loss.at) : [];

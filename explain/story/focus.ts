@@ -5,6 +5,7 @@ import type { TraceRecord } from "../../sim/trace.ts";
 import { isOfClient, recordsOf, type Trace, typed } from "../../sim/trace-records.ts";
 import { wordsIn } from "./carriers.ts";
 import { isNumber } from "./habits.ts";
+import { keyFieldIn, numberKeyOf } from "./key-field.ts";
 import { hasName } from "./line.ts";
 
 export type Focus = {
@@ -12,6 +13,8 @@ export type Focus = {
   readonly values: readonly string[];
   /** Those of the `values` that are keys. */
   readonly keys: readonly string[];
+  /** Those that a model expected in the wrong result, and the amount by which a number is wrong. */
+  readonly expected: readonly string[];
   /** The keys of the other calls, if they have no digits by which to tell them. */
   readonly otherKeys: readonly string[];
   readonly hosts: ReadonlySet<string>;
@@ -50,7 +53,7 @@ export function focusOf(
   const expected = wordsIn(differences.map((each) => each.expected).join(" "));
   const differing = [...actual, ...expected].filter((word) => actual.has(word) !== expected.has(word));
   const missing = differing.filter((word) => names.has(word) && expected.has(word));
-  const { key, operations, expectedValues } = proofOf(evidence, trace[end ?? -1]);
+  const { key, operations, expectedValues } = proofOf(evidence, trace, end);
   const ownKeys = key === undefined ? operations.flatMap((each) => each.key ?? []) : [key];
   const stated = [
     ...namesIn([...about, ...differences.map(({ field }) => field)].join("\n")),
@@ -77,6 +80,7 @@ export function focusOf(
   return {
     values: (values.length > 0 ? values : missing).slice(0, VALUES_MAX),
     keys: ownKeys,
+    expected: expectedValues,
     hosts,
     missing,
     orderedAt: differences.some((each) => partsOf(each.actual) === partsOf(each.expected)) ? hosts : new Set(),
@@ -87,12 +91,16 @@ export function focusOf(
 }
 
 /** The operation that ended with `last` and its key, and then the others that share a key or value with it, the latest first. */
-function proofOf({ proof, details }: Evidence, last: TraceRecord | undefined) {
-  const wrong = proof.findLast(({ returnUs }) => returnUs === last?.timeUs);
-  const key = wrong && keyOf(wrong.key, wrong.input);
+function proofOf({ proof, details }: Evidence, trace: readonly TraceRecord[], end: number | null) {
+  const wrong = proof.findLast(({ returnUs }) => returnUs === trace[end ?? -1]?.timeUs);
+  const number = wrong?.key === undefined ? numberKeyOf(wrong?.input) : undefined;
+  const field = number === undefined ? undefined : keyFieldIn(trace);
+  const key = field ? `${field}:${number}` : wrong && keyOf(wrong.key, wrong.input);
   const { expected = null } = Object(details) as { readonly expected?: unknown };
-  const expectedValues = isLarge(expected) ? [] : wordsOfValue(expected);
-  const wanted = [key ?? [], expectedValues, wrong ? valuesOf(wrong) : []].flat();
+  // A sum is often wrong by the amount of one call.
+  const gap = typeof expected === "number" && typeof wrong?.output === "number" ? Math.abs(expected - wrong.output) : 0;
+  const expectedValues = isLarge(expected) ? [] : wordsOfValue([expected, gap]);
+  const wanted = [field ? `${number}` : (key ?? []), expectedValues, wrong ? valuesOf(wrong) : []].flat();
   const isRelated = (each: Operation): boolean =>
     key === undefined || wanted.some((value) => hasName(JSON.stringify([each.key, each.input, each.output]), value));
   const others = proof.filter((each) => each !== wrong && isRelated(each)).reverse();

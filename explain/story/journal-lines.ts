@@ -1,7 +1,7 @@
 /** The records that hosts appended and loaded with `openJournal`, as lines. */
 import type { Recording } from "../reruns/recording.ts";
 import { brief } from "./brief.ts";
-import { type Line, placeOf, shapeOf } from "./line.ts";
+import { hasName, type Line, placeOf, shapeOf } from "./line.ts";
 import { TEXT_MAX } from "./words.ts";
 
 export function journalLines({ journal = [] }: Recording, values: readonly string[]): Line[] {
@@ -9,7 +9,7 @@ export function journalLines({ journal = [] }: Recording, values: readonly strin
     ...placeOf(step),
     peers: [],
     sort: "stored",
-    words: () => `${step.host} ${verb} ${brief(contents, TEXT_MAX, values)} ${where}`,
+    words: () => `${step.host} ${verb} ${(verb === "loads" ? latestOf : brief)(contents, TEXT_MAX, values)} ${where}`,
     data: `${contents} ${where}`,
     shape: `${verb} ${shapeOf(`${contents} ${where}`)}`,
     changes: step.host,
@@ -37,4 +37,11 @@ export function journalLines({ journal = [] }: Recording, values: readonly strin
       origin,
     };
   });
+}
+
+/** The newest records of a long journal say the most about its state, unless it has a value of the violation. */
+function latestOf(json: string, length: number, values: readonly string[]): string {
+  const whole = brief(json, Infinity, values);
+  const isEnd = whole.length > length && !values.some((value) => hasName(whole, value));
+  return isEnd ? `[… ${whole.slice(-length).replace(/^\S* /, "")}` : brief(json, length, values);
 }

@@ -17,7 +17,7 @@ const FIELD = /"\w+":(?:\d+|"[\w-]*\d[\w-]*")/g;
 const RECORD_MAX = 300;
 const ROUTINE_MIN = 8;
 
-export function relevanceOf(lines: readonly Line[], { values, otherKeys }: Focus): Relevance {
+export function relevanceOf(lines: readonly Line[], { values, keys, otherKeys }: Focus): Relevance {
   const ids = [...new Set(values.flatMap((value) => idsOf(value, lines)))].filter(
     (id) => !values.some((value) => hasName(id, value)),
   );
@@ -25,12 +25,15 @@ export function relevanceOf(lines: readonly Line[], { values, otherKeys }: Focus
     values,
     otherKeys.map((key) => `"${key}"`),
   );
+  const ofOtherKey = patternOf(keys, []);
   const ofOtherId = patternOf(ids, []);
   const named = new Map<Line, readonly string[]>();
   const others = new Set<Line>();
   for (const line of lines) {
     const among = (names: readonly string[]): string[] => names.filter((name) => hasName(line.data, name));
-    if (among(values).length > 0) named.set(line, among(values));
+    const own = among(values);
+    // The same number under another key is another value.
+    if (own.length > 0 && !(own.every(isNumber) && ofOtherKey.test(line.data))) named.set(line, own);
     else if (ofOtherValue.test(line.data)) others.add(line);
     else if (among(ids).length > 0) named.set(line, among(ids));
     else if (ofOtherId.test(line.data)) others.add(line);

@@ -2,6 +2,7 @@
 import { answersBefore, type CausalTrace } from "../trace/causes.ts";
 import { fateOf } from "./file-steps.ts";
 import type { Focus } from "./focus.ts";
+import { isNumber } from "./habits.ts";
 import { type Delivery, hasName, type Line } from "./line.ts";
 import { relevanceOf } from "./relevance.ts";
 
@@ -16,16 +17,21 @@ const VALUES_MAX = 2;
 const FILES_MAX = 2;
 
 /** A value in the violating record is wrong, unless it is only a call's argument. Any other is lost. */
-export function trailsOf(lines: readonly Line[], focus: Focus, causal: CausalTrace): Trail[] {
+export function trailsOf(all: readonly Line[], focus: Focus, causal: CausalTrace): Trail[] {
+  const { isNamed, isOfOtherKey } = relevanceOf(all, focus);
+  const lines = all.filter((line) => line.file || line.loses || !isOfOtherKey(line));
   const { data } = causal.trace[focus.until] ?? {};
   const isIn = (part: unknown, value: string): boolean =>
     hasName(JSON.stringify(part ?? "").replaceAll("\\", ""), value);
   const values = focus.values.filter((value) => /\d/.test(value) && !focus.keys.includes(value));
   const wrong = values.filter((value) => isIn(data?.["result"] ?? data, value));
-  const lost = values.filter((value) => !isIn(data, value));
+  // Other numbers only went into the calculation of the result.
+  const isOperand = (value: string): boolean =>
+    isNumber(value) && focus.expected.length > 0 && !focus.expected.includes(value);
+  const lost = values.filter((value) => !isIn(data, value) && !isOperand(value));
   return [
     ...wrong.slice(0, VALUES_MAX).map((value) => wayOf(value, lines, focus, causal)),
-    ...lost.slice(0, VALUES_MAX).map((value) => lossOf(value, lines, focus, causal)),
+    ...lost.slice(0, VALUES_MAX).map((value) => lossOf(value, lines, focus, causal, isNamed)),
   ];
 }
 
@@ -37,7 +43,7 @@ function storeOf({ changes, file, host }: Line): string | undefined {
 function hopsOf(value: string, lines: readonly Line[], until: number): Hop[] {
   return lines
     .flatMap((line) => line.message?.deliveries.map((each) => ({ ...each, line })) ?? [])
-    .filter(({ at, text }) => at < until && hasName(text, value))
+    .filter(({ at, text, from, to }) => at < until && from !== to && hasName(text, value))
     .sort((x, y) => x.at - y.at);
 }
 
@@ -72,7 +78,13 @@ function wayOf(value: string, lines: readonly Line[], { until }: Focus, { trace,
  * The last step that stored the value, or else delivered it, and the next ones in which that host lost, loaded or
  * replaced data. A host that the wrong result came from counts before the others.
  */
-function lossOf(value: string, lines: readonly Line[], focus: Focus, causal: CausalTrace): Trail {
+function lossOf(
+  value: string,
+  lines: readonly Line[],
+  focus: Focus,
+  causal: CausalTrace,
+  isNamed: (line: Line) => boolean,
+): Trail {
   const { trace, clients } = causal;
   const stores = lines.flatMap((line) => {
     const { data, sort, at, file } = line;
@@ -83,11 +95,15 @@ function lossOf(value: string, lines: readonly Line[], focus: Focus, causal: Cau
   const answerer = focus.until < trace.length ? trace[answersBefore(causal, focus.until)[0] ?? -1]?.host : undefined;
   const place = places.findLast(({ to }) => (answerer ? to === answerer : focus.hosts.has(to))) ?? places.at(-1);
   if (place === undefined) return { steps: [] };
-  const { isNamed } = relevanceOf(lines, focus);
   const later = lines.filter(({ at, host, changes }) => at > place.at && (changes ?? host) === place.to);
   const loss = later.find(({ loses }) => loses === "data" || loses === "memory");
+  const loads = later.filter(
+    ({ at, sort, file }) => loss && at > loss.at && (file ? file.verb === "read" : sort === "stored"),
+  );
   const load =
-    loss && later.find(({ at, sort, file }) => at > loss.at && (file ? file.verb === "read" : sort === "stored"));
+    loads.find(({ data }) => hasName(data, value)) ??
+    loads.find(({ file }) => file?.path === place.line.file?.path) ??
+    loads[0];
   const change = later.find((line) => line.changes && isNamed(line));
   const writes = stores.flatMap(({ to, line }) => (to === place.to && line.file ? line : []));
   const copies = [...new Map(writes.map((line) => [line.file!.path, line])).values()].slice(loss ? -FILES_MAX : -1);

@@ -131,7 +131,7 @@ test("a file call that outlasts its operation is pending", async () => {
 });
 
 test.each([
-  ["overwrite", "writes <4 bytes> to /app/items at offset 0"],
+  ["overwrite", "writes <6 bytes> to /app/items at offset 0"],
   ["truncate", "truncates /app/items to 1 byte"],
   ["replace", "renames /app/items to /app/old.*renames /app/spare to /app/old"],
 ])("a value in a binary file is followed to the step that drops it: %s", async (FLAW, step) => {
@@ -139,7 +139,7 @@ test.each([
   const subject = set({ participant, participants: 1, faults: { participants: ["kill"] } });
   const kill = { kind: "kill", hosts: ["n1"], atUs: 800_000, forUs: 1000 };
   const { text, story } = await explained(subject, [call("add", "e1", 100_000)], [kill]);
-  expect(text).toMatch(new RegExp(`writes 4 bytes with e1 to /app/items.*restarts.*${step}`, "s"));
+  expect(text).toMatch(new RegExp(`writes <6 bytes: k0e1> to /app/items.*restarts.*${step}`, "s"));
   const steps = story.map(({ text, step }) => `${step?.event} ${text}`);
   expect(steps).toEqual([...new Set(steps)]);
 });
