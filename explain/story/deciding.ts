@@ -1,6 +1,7 @@
 /** The steps that follow from a violation by rule. tests/explanations/rules.fixture.ts checks them against the trace. */
 import type { TraceRecord } from "../../sim/trace.ts";
 import { isOfClient, isRecord, recordsOf } from "../../sim/trace-records.ts";
+import type { Recording } from "../reruns/recording.ts";
 import { type CausalTrace, recordsBefore } from "../trace/causes.ts";
 import type { Call, Focus } from "./focus.ts";
 import { type Delivery, hasName, type Line, lineAt } from "./line.ts";
@@ -25,27 +26,42 @@ export function startOf(at: number, lines: readonly Line[], causal: CausalTrace)
     const worded = own.find((line) => line.sentence && hasName(line.sentence.text, sender));
     return worded ? [worded] : delivering(lines, (each) => each.at === start).slice(-1);
   }
-  // The trace does not tell a timer from the first boot from an act of the scenario.
-  if (NO_TIMER.test(action) || cause === 0 || host === null) return own.slice(0, 1);
-  const text = `${host} runs a timer that goes back to #${cause}`;
+  if (NO_TIMER.test(action) || event === 0 || host === null) return own.slice(0, 1);
+  const text = `${host} runs a timer ${cause === 0 ? "of its first boot or of the scenario" : `that goes back to #${cause}`}`;
   return [{ ...lineAt(trace, start, "finding", text), at: start - 0.75 }];
 }
 
-/** The messages that the client received during the call with the wrong result. */
-export function repliesIn(lines: readonly Line[], { calls: [call], until }: Focus): Line[] {
-  return call?.to === until ? delivering(lines, ({ to, at }) => to === call.host && at > call.from && at < until) : [];
+/** For a check of what clients report, such as that they hold a lock: the calls with which the named ones got there. */
+export function reportedCallsIn(lines: readonly Line[], { hosts }: Focus, { reports }: Recording): Call[] {
+  return [...hosts].flatMap((host) => {
+    const last = lines.findLast((line) => line.host === host && line.sentence);
+    const before = last && reports.findLast((each) => each.host === host && each.event < last.event);
+    return before ? { host, from: before.at, to: last.at } : [];
+  });
+}
+
+/** The messages that the clients received during the wrong calls. */
+export function repliesIn(lines: readonly Line[], { wrong }: Focus): Line[] {
+  return delivering(lines, ({ to, at }) => wrong.some((call) => to === call.host && at > call.from && at < call.to));
+}
+
+export function firstRequestOf({ host, from, to }: Call, lines: readonly Line[]): Line | undefined {
+  return lines.find((line) => line.message && line.host === host && line.at >= from && line.at < to);
 }
 
 /** The mark of a message that missed the wrong call, or of a file call that outlasted an operation; otherwise "". */
 export function latenessOf(
   { at, host, message, doneAt = 0 }: Line,
-  { calls, until }: Focus,
+  { calls, wrong, until }: Focus,
   { trace }: CausalTrace,
 ): string {
+  const misses = (call: Call): boolean => {
+    const replies = at > call.from && at < call.to ? message?.deliveries.filter(({ to }) => to === call.host) : [];
+    return !!replies?.length && replies.every((each) => each.at > call.to);
+  };
+  if (wrong.some(misses)) return "arrives after the call returned";
   const [call] = calls;
   if (call === undefined) return "";
-  const replies = call.to === until && at > call.from ? message?.deliveries.filter(({ to }) => to === call.host) : [];
-  if (replies?.length && replies.every((each) => each.at > until)) return "arrives after the call returned";
   const isCrash = (record: TraceRecord): boolean =>
     record.host === host && isRecord(record, "host.kill", "host.power-loss");
   const isOpenAt = (moment: number): boolean =>
@@ -103,7 +119,7 @@ export function stuckClientsIn(all: readonly Line[], { hosts, until }: Focus, { 
     const latest = [...new Map(events.map((line) => [line.peers[0], line])).values()];
     if (first === undefined) return hosts.has(host!) ? latest : [];
     const call = lines.find(({ at, sort }) => at === first && sort === "operation");
-    const request = lines.find((line) => line.at > since[0]! && line.message && line.host === host);
+    const request = firstRequestOf({ host: host!, from: since[0]!, to: until }, lines);
     return [events.findLast(({ at }) => at < first), request, call, ...latest].filter((line) => line !== undefined);
   });
 }

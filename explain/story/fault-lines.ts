@@ -9,8 +9,16 @@ import type { Focus } from "./focus.ts";
 import { hasName, type Line, lineAt } from "./line.ts";
 import { listed, ms } from "./words.ts";
 
-/** `places`: the indexes of the records with which it begins and ends. */
-export type FaultLine = { readonly line: Line; readonly places: readonly number[]; readonly isNeeded: boolean };
+export type FaultLine = {
+  readonly line: Line;
+  /** The indexes of the records with which it begins and ends. */
+  readonly places: readonly number[];
+  /** The next change on the host of an action, whose name alone does not say what it did. */
+  readonly change: Line | undefined;
+  readonly isNeeded: boolean;
+};
+
+type Words = { readonly places: number[]; readonly text: string; readonly actors?: readonly string[] };
 
 const FAULTS_MAX = 5;
 
@@ -32,8 +40,10 @@ export function faultLinesOf(
     some
       .flatMap((suspect) => strikesOf(suspect, outcome.trace))
       .map((strike) => {
-        const { places, text } = wordsOf(outcome, outcome.trace.indexOf(strike));
-        return { line: lineAt(outcome.trace, places[0]!, "fault", text), places, isNeeded: some === suspects };
+        const { places, text, actors = [] } = wordsOf(outcome, outcome.trace.indexOf(strike));
+        const line = lineAt(outcome.trace, places[0]!, "fault", text);
+        const change = lines.find(({ at, changes }) => at > line.at && at < until && actors.includes(changes!));
+        return { line, places, change, isNeeded: some === suspects };
       })
       .filter(({ line }) => line.at < until)
       .sort((x, y) => harm(x) - harm(y))
@@ -42,7 +52,7 @@ export function faultLinesOf(
   );
 }
 
-function wordsOf({ trace, result }: RunOutcome, at: number): { readonly places: number[]; readonly text: string } {
+function wordsOf({ trace, result }: RunOutcome, at: number): Words {
   const record = typed(trace)[at]!;
   if (record.action !== "nemesis.strike") {
     const data = {
@@ -58,7 +68,8 @@ function wordsOf({ trace, result }: RunOutcome, at: number): { readonly places: 
   const planned = result.input.plan!.faults[fault]!;
   const { remarks, lasts } = variantOf(planned);
   const where = listed([...hosts, ...links], 6);
-  if (planned.kind === "action") return { places: [at], text: `the action ${planned.name} begins on ${where}` };
+  if (planned.kind === "action")
+    return { places: [at], text: `the action ${planned.name} begins on ${where}`, actors: hosts };
   const text = `${kind}${where === "" ? "" : ` of ${where}`}`;
   if (lasts === "span" && heal !== undefined)
     return { places: [at, heal.at], text: `${text} until ${ms(heal.timeUs)}${remarks}` };

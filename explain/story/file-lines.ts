@@ -5,6 +5,7 @@ import { type RecordOf, recordsOf } from "../../sim/trace-records.ts";
 import type { FileCall, FileChange } from "../reruns/file-changes.ts";
 import { kindsIn, type Recording } from "../reruns/recording.ts";
 import { brief } from "./brief.ts";
+import { outsideJournals } from "./journal-lines.ts";
 import { hasName, type Line, placeOf, shapeOf } from "./line.ts";
 import { isDatabaseServer } from "./lost-data.ts";
 import { cut, listed, TEXT_MAX } from "./words.ts";
@@ -24,13 +25,9 @@ export function storingHosts(outcome: Recording["outcome"]): (string | null)[] {
 }
 
 /** Each read and change, and the beginning of each asynchronous call. */
-export function fileLines(
-  { outcome, fileChanges = [], fileCalls = [], journal = [] }: Recording,
-  values: readonly string[],
-): Line[] {
-  // A journal loses no record that it has confirmed, so its records stand for its files.
-  const folders = new Set(journal.flatMap(({ host, fields }) => [`${host} /`, `${host} ${fields["folder"]}`]));
-  const isOwn = ({ host, path }: FileChange | FileCall): boolean => !folders.has(`${host} /${path.split("/")[1]}`);
+export function fileLines(recording: Recording, values: readonly string[]): Line[] {
+  const { outcome, fileChanges = [], fileCalls = [] } = recording;
+  const isOwn = outsideJournals(recording);
   const changes = withPresentNames(fileChanges.filter(isOwn));
   const unsynced = new Set(recordsOf(outcome.trace, "disk.power-loss").flatMap((loss) => unsyncedOf(changes, loss)));
   return [

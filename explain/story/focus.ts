@@ -24,6 +24,8 @@ export type Focus = {
   readonly orderedAt: ReadonlySet<string>;
   /** The call with the wrong result first, and then the latest others of the proof. */
   readonly calls: readonly Call[];
+  /** The calls whose results are wrong. */
+  readonly wrong: readonly Call[];
   /** Records from this index on came after the violation. */
   readonly until: number;
 };
@@ -77,6 +79,7 @@ export function focusOf(
   const after = timeUs === undefined ? -1 : trace.findIndex((record) => record.timeUs > timeUs);
   const until = end ?? (after < 0 ? trace.length : after);
   const keys = recordsOf(trace, "client.invoke").flatMap(({ data }) => keyOf(data.key, data.value) ?? []);
+  const calls = callsIn(typed(trace).slice(0, until + 1), operations, end);
   return {
     values: (values.length > 0 ? values : missing).slice(0, VALUES_MAX),
     keys: ownKeys,
@@ -84,7 +87,8 @@ export function focusOf(
     hosts,
     missing,
     orderedAt: differences.some((each) => partsOf(each.actual) === partsOf(each.expected)) ? hosts : new Set(),
-    calls: callsIn(typed(trace).slice(0, until + 1), operations, end),
+    calls,
+    wrong: calls.filter(({ to }) => to === end),
     otherKeys: key === undefined ? [] : [...new Set(keys)].filter((each) => !isName(each) && !values.includes(each)),
     until,
   };
@@ -102,8 +106,9 @@ function proofOf({ proof, details }: Evidence, trace: readonly TraceRecord[], en
   const expectedValues = isLarge(expected) ? [] : wordsOfValue([expected, gap]);
   const wanted = [field ? `${number}` : (key ?? []), expectedValues, wrong ? valuesOf(wrong) : []].flat();
   const isRelated = (each: Operation): boolean =>
-    key === undefined || wanted.some((value) => hasName(JSON.stringify([each.key, each.input, each.output]), value));
-  const others = proof.filter((each) => each !== wrong && isRelated(each)).reverse();
+    wanted.some((value) => hasName(JSON.stringify([each.key, each.input, each.output]), value));
+  const rest = proof.filter((each) => each !== wrong).reverse();
+  const others = key !== undefined || rest.some(isRelated) ? rest.filter(isRelated) : rest;
   return { key, operations: wrong === undefined ? others : [wrong, ...others], expectedValues };
 }
 

@@ -39,6 +39,12 @@ export function journalLines({ journal = [] }: Recording, values: readonly strin
   });
 }
 
+/** A journal loses no record that it has confirmed, so its records stand for its files. */
+export function outsideJournals({ journal = [] }: Recording): (file: { host: string; path: string }) => boolean {
+  const folders = new Set(journal.flatMap(({ host, fields }) => [`${host} /`, `${host} ${fields["folder"]}`]));
+  return ({ host, path }) => !folders.has(`${host} /${path.split("/")[1]}`);
+}
+
 /** The newest records of a long journal say the most about its state, unless it has a value of the violation. */
 function latestOf(json: string, length: number, values: readonly string[]): string {
   const whole = brief(json, Infinity, values);

@@ -65,9 +65,13 @@ export function withRepeats(
 
 /** Required lines are never cut. While there are more than `max`, the largest group of one shape keeps two lines. */
 export function folded(lines: readonly Line[], max: number, markOf: (line: Line) => string): Line[] {
-  const joined = withEchoes(lines, ({ loses }) => loses !== "memory");
-  const keyOf = (line: Line): string =>
-    `${line.host} ${line.peers} ${line.echoes?.map(({ host }) => host)} ${line.shape} ${shapeOf(markOf(line))}`;
+  const joined = withEchoes(lines, ({ sort }) => sort !== "machine");
+  const keyOf = (line: Line): string => {
+    const { host, peers, echoes, message, shape } = line;
+    // Messages that arrived are alike, however late or often they did.
+    const kind = message && !message.isRequest && !message.fates.includes("lost") ? message.shape : shape;
+    return `${host} ${[...new Set(peers)]} ${echoes?.map((each) => each.host)} ${kind} ${shapeOf(markOf(line))}`;
+  };
   const groups = [...groupedBy(joined, keyOf).values()];
   let count = joined.length;
   return groups

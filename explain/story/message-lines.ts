@@ -24,7 +24,7 @@ type Fates = {
 
 const HEAD_MAX = 60;
 const REPLY_MAX = 110;
-/** A message is late if it took this much longer than is usual between its hosts. */
+/** A message is late if it took this much longer than twice the fastest one between its hosts. */
 const LATE_US = 100_000;
 
 export function messageLines(
@@ -73,13 +73,15 @@ export function messageLines(
 }
 
 function fatesOf(trace: readonly TraceRecord[], sent: readonly Message[]): Fates {
-  const usualUs = new Map<string, number>();
-  for (const [link, own] of groupedBy(sent, ({ from, to }) => `${from} ${to}`)) {
-    const timesUs = own.map(({ at, arrivals, record }) => trace[arrivals[0] ?? at]!.timeUs - record.timeUs);
-    usualUs.set(link, timesUs.sort((x, y) => x - y)[own.length >> 1]!);
+  const linkOf = ({ from, to }: Message): string => [from, to].sort().join();
+  // A fault may delay most messages of one direction, which their median would hide.
+  const fastestUs = new Map<string, number>();
+  for (const [link, own] of groupedBy(sent, linkOf)) {
+    const timesUs = own.flatMap(({ arrivals, record }) => arrivals.map((at) => trace[at]!.timeUs - record.timeUs));
+    fastestUs.set(link, timesUs.sort((x, y) => x - y)[0] ?? 0);
   }
-  const isLate = ({ record, from, to }: Message, arrival: number): boolean =>
-    trace[arrival]!.timeUs - record.timeUs > LATE_US + 2 * usualUs.get(`${from} ${to}`)!;
+  const isLate = (message: Message, arrival: number): boolean =>
+    trace[arrival]!.timeUs - message.record.timeUs > LATE_US + 2 * fastestUs.get(linkOf(message))!;
   const of: Fates["of"] = (message) => {
     const [first, second] = message.arrivals;
     // At the end of the run, it may only be on its way.
@@ -89,6 +91,8 @@ function fatesOf(trace: readonly TraceRecord[], sent: readonly Message[]): Fates
   const whyLost = lossReasons(trace);
   const text: Fates["text"] = (message, subject = "") => {
     const times = listed(message.arrivals.map((each) => ms(trace[each]!.timeUs)));
+    // A program that frames its own messages may mishandle one that it reads in several chunks.
+    if (of(message) === null && message.isBegun && !message.isRequest && !message.isReply) return " (arrives in parts)";
     return of(message) === null ? "" : ` (${subject}${times === "" ? whyLost(message) : `arrives at ${times}`})`;
   };
   return { of, text, isLate };

@@ -8,7 +8,16 @@ import type { Report } from "../reruns/recording.ts";
 import type { CausalTrace } from "../trace/causes.ts";
 import { describeRecord } from "../trace/describe.ts";
 import { brief } from "./brief.ts";
-import { fileWorkIn, latenessOf, outagesIn, repliesIn, startOf, stuckClientsIn } from "./deciding.ts";
+import {
+  fileWorkIn,
+  firstRequestOf,
+  latenessOf,
+  outagesIn,
+  repliesIn,
+  reportedCallsIn,
+  startOf,
+  stuckClientsIn,
+} from "./deciding.ts";
 import type { FaultLine } from "./fault-lines.ts";
 import { fileLines } from "./file-lines.ts";
 import { crashLines, folderLines } from "./file-steps.ts";
@@ -60,19 +69,22 @@ export function requiredIn(
   const objects = (rejected?.sentence?.about ?? [])
     .slice(0, OBJECTS_MAX)
     .filter((name) => !all.some(({ host }) => host === name));
-  const focus = { ...stated, values: [...new Set([...stated.values, ...objects])] };
+  const named = { ...stated, values: [...new Set([...stated.values, ...objects])] };
+  const violation = rejected ?? violationLine(before, named, failure);
+  const reported = before.filter(({ at, host }) => at <= (violation?.at ?? 0) && causal.clients.has(host));
+  const focus = end === null ? { ...named, wrong: reportedCallsIn(reported, named, recording) } : named;
 
   const required = new Map<Line, string>();
   const add = (lines: readonly (Line | undefined)[], mark = ""): void => {
     for (const line of lines) if (line) required.set(line, [required.get(line), mark].filter(Boolean).join(", "));
   };
-  const violation = rejected ?? violationLine(before, focus, failure);
   add([violation], "violation");
   if (flaws[0] !== rejected) add([flaws[0]], FIRST_WRONG);
   add([...flaws, ...statedCauses(before, flaws, rejected)]);
   add(before.filter((line) => line.sort === "log" && [last, ...flaws].some((step) => isInEventOf(step, line))));
   if (flaws.length === 0) add([own[0], ...own.slice(-OF_EVENT_MAX)].filter((line) => line?.sort !== "operation"));
   for (const { line, isNeeded } of faults) add([line], isNeeded ? "fault" : "");
+  add(faults.map(({ change }) => change));
   for (const { at, text, mark, origin } of findings?.steps ?? [])
     add([lineAt(trace, at, "finding", text, origin)], mark);
   for (const { event, host, text } of flaws.length === 0 ? marks : [])
@@ -92,6 +104,7 @@ export function requiredIn(
   const trails = trailsOf(followed, focus, causal);
   add(trails.flatMap(({ steps }) => steps));
   const numerous = new Set([
+    ...focus.wrong.flatMap((call) => firstRequestOf(call, before) ?? []),
     ...repliesIn(traffic, focus),
     ...fileWorkIn(followed, focus, causal),
     ...outagesIn(before, causal),
@@ -114,7 +127,7 @@ export function requiredIn(
 function timedLine(lines: readonly Line[], { hosts }: Focus, { evidence, clients }: Failure): Line | undefined {
   if (evidence.timeUs === undefined || evidence.about === undefined) return;
   const named = lines.filter(({ host }) => hosts.has(host));
-  const timed = named.findLast(({ timeUs, sort }) => timeUs === evidence.timeUs && sort !== "message");
+  const timed = named.findLast(({ timeUs, sort }) => timeUs === evidence.timeUs && !/message|receipt/.test(sort));
   return timed ?? named.findLast(({ sentence, host }) => sentence && clients?.includes(host));
 }
 
@@ -126,10 +139,8 @@ function linesBefore(all: readonly Line[], faults: readonly FaultLine[], { until
   // A system may sum up an event in a record that follows the violation.
   const isSummedUp = !all.some((line) => line.at < until && isOwn(line));
   const told = new Set([last?.event, ...faults.map(({ line }) => line.event)]);
-  // What a power loss takes from a journal was never confirmed.
-  const hasFiles = findings === undefined && !recording.journal?.length;
   const isTold = ({ sort, event, loses }: Line): boolean =>
-    sort === "machine" && told.has(event) && loses !== "memory" && !(hasFiles && loses === "data");
+    sort === "machine" && told.has(event) && loses !== "memory" && (findings !== undefined || loses !== "data");
   const taken = new Set([...(findings?.steps ?? []).map(({ at }) => at), ...(findings?.bystanders ?? [])]);
   // The requests of a service stand for its operations and its connections.
   const isImplied = ({ at, sort, isTrouble }: Line): boolean =>

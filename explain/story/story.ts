@@ -25,7 +25,7 @@ import { serviceFindings } from "./service.ts";
 import type { TracedLine } from "./sources.ts";
 import { stallOf, waitingLines } from "./stall.ts";
 import { stepsOf } from "./steps.ts";
-import { failedIn, wrongRecord } from "./violation.ts";
+import { failedIn, refutationIn, wrongRecord } from "./violation.ts";
 import { DECISIVE, ms, STEPS_MAX, stepText } from "./words.ts";
 
 /** The same run without a fault that the failure may depend on. */
@@ -88,6 +88,7 @@ export function storyOf(
     ...steps.filter((line) => line.part !== "note"),
     // Sentences that name a wrong step, or no values, have no use for what the hosts keep doing.
     ...part("end", isNarrated && steps.every((line) => line.part !== "end") ? [] : stall.texts),
+    ...part("note", [refutationIn(outcome, explanation.wrong)]),
     ...steps.filter((line) => line.part === "note"),
     ...part("note", steps.some(({ step }) => step?.mark.includes(DECISIVE)) ? decision.texts : []),
     ...part("note", [...effortNotes(explanation), isSilent ? ADVICE : null]),

@@ -2,9 +2,10 @@
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import { CRASH_LOOP_PROPERTY } from "../../run/stuck/crash-loops.ts";
-import { endOfProof } from "../../run/verdict/first-wrong.ts";
+import { endOfProof, type FirstWrong } from "../../run/verdict/first-wrong.ts";
 import { recordsOf } from "../../sim/trace-records.ts";
-import type { Explanation } from "../reruns/explain.ts";
+import { describeRecord } from "../trace/describe.ts";
+import { ms } from "./words.ts";
 
 /** The first property that failed. */
 export function failedIn({ verdicts }: RunOutcome): { readonly name: string; readonly evidence: Evidence } {
@@ -16,14 +17,24 @@ export function failedIn({ verdicts }: RunOutcome): { readonly name: string; rea
  * The record with which the run became wrong: an answer to a client, a violation, or an uncaught error. Null
  * where something should have happened and did not.
  */
-export function wrongRecord(outcome: RunOutcome, wrong: Explanation["wrong"]): number | null {
-  const { trace, history } = outcome;
+export function wrongRecord(outcome: RunOutcome, wrong: FirstWrong | null): number | null {
   const { evidence } = failedIn(outcome);
-  const named = evidence.entry ?? (evidence.sort === "liveness" ? undefined : wrong?.entry);
+  const named = evidence.entry ?? (wrong && evidence.sort !== "liveness" ? blamedIn(wrong) : undefined);
   const reported = named === undefined ? violationIn(outcome) : undefined;
   if (reported !== undefined) return reported;
   const isOfProof = named === undefined && evidence.sort === "safety" && evidence.timeUs === undefined;
-  const index = isOfProof ? endOfProof(history, evidence)?.entry : named;
+  return recordOf(isOfProof ? endOfProof(outcome.history, evidence)?.entry : named, outcome);
+}
+
+/** The later end of a call with which the marked result became wrong, if there is one. */
+export function refutationIn(outcome: RunOutcome, wrong: FirstWrong | null): string | null {
+  const record = wrong && blamedIn(wrong) < wrong.entry && outcome.trace[recordOf(wrong.entry, outcome) ?? -1];
+  if (!record) return null;
+  const step = `${record.host} ${describeRecord(record)} at ${ms(record.timeUs)} (#${record.event})`;
+  return `Later, ${step}. Until then, that call could have explained the marked result.`;
+}
+
+function recordOf(index: number | undefined, { trace, history }: RunOutcome): number | null {
   const entry = history.find((each) => each.index === index);
   if (entry === undefined) return null;
   // A process may complete several operations at one moment.
@@ -33,6 +44,11 @@ export function wrongRecord(outcome: RunOutcome, wrong: Explanation["wrong"]): n
     (each) => each.timeUs === timeUs && each.data.process === process,
   );
   return records[alike.indexOf(entry)]?.at ?? null;
+}
+
+/** A result may be refuted only when another call ends, which until then could have explained it. */
+function blamedIn({ entry, evidence: { proof, details } }: FirstWrong): number {
+  return Math.min(entry, proof.find(({ id }) => id === Object(details).failing)?.return ?? entry);
 }
 
 /** An error that the scenario tolerates counts only where the system did not recover. */

@@ -47,6 +47,7 @@ export function demandsOn(story: readonly StoryLine[], outcome: RunOutcome): Dem
     return [demand("sort", trace.at(-1)!, evidence.sort === "liveness"), ...downs, ...ofStuckClients(run)];
   const result = trace.findLast(({ event, action }) => event === violation.event && action === "client.ok");
   const ofAny = [...downs, ofStart(run, violation.event)];
+  if (violation.text.includes(" begins to hold")) return [...ofAny, ...ofGrant(run, violation)];
   if (result === undefined || !violation.text.includes(" completes ")) return ofAny;
   const call =
     trace
@@ -147,6 +148,12 @@ function ofReplies(run: Run, call: TraceRecord): Demand[] {
   ];
 }
 
+/** The trace does not say when a call of `acquire` began, but its last request is within it. */
+function ofGrant(run: Run, { event, text }: Step): Demand[] {
+  const asked = lastBefore(run, event, (each) => each.action === "net.send" && text.startsWith(`${each.host} `));
+  return asked === undefined ? [] : ofReplies(run, asked);
+}
+
 /** Only for results that are one value, such as "v3". */
 function ofValues(run: Run, result: TraceRecord, { proof }: Evidence): Demand[] {
   const isValue = (value: unknown): boolean => typeof value === "string" && /^[a-z]+\d+$/.test(value);
@@ -166,22 +173,25 @@ function ofValues(run: Run, result: TraceRecord, { proof }: Evidence): Demand[] 
   return lost === undefined ? demands : [...demands, ...ofLostValue(run, result, lost, carrying(lost))];
 }
 
-/** If the value had reached the host that answered, a step shows it there. Otherwise, a note says where it was last seen. */
+/**
+ * If the value reached the host that answered, a step shows it there, and then a step or a note what became of it.
+ * Otherwise, a note says where it was last seen. The trace has only the beginning of a datagram, so a step may show an
+ * arrival that `arrivals` lacks.
+ */
 function ofLostValue(run: Run, result: TraceRecord, value: unknown, arrivals: readonly TraceRecord[]): Demand[] {
   const answer = headOf(run, result.event);
   const answerer = isArrival(answer) ? sendOf(run, answer)?.host : undefined;
-  const reached = arrivals.findLast(({ host }) => host === answerer);
   const places = run.steps.filter(({ text }) => has(text, value) && /appends|writes| to /.test(text));
-  if (reached)
-    return [
-      demand(
-        "lost",
-        reached,
-        places.some(({ text }) => has(text, answerer)),
-      ),
-    ];
+  const place = places.find(({ text }) => has(text, answerer));
+  const reached = arrivals.findLast(({ host }) => host === answerer);
   const isNoted = answerer === undefined || run.notes.some((text) => text.includes(`last shows ${value} `));
-  return arrivals.slice(-1).map((each) => demand("lost", each, places.length > 0 && isNoted));
+  if (place === undefined)
+    return arrivals.slice(-1).map((each) => demand("lost", each, !reached && places.length > 0 && isNoted));
+  const drops = ({ event, text }: Step): boolean =>
+    event > place.event &&
+    has(text, answerer) &&
+    /restarts|loses|loads|appends|writes|renames|truncates|removes/.test(text);
+  return [demand("lost", reached ?? result, isNoted || run.steps.some(drops))];
 }
 
 /** Each write that the call began, at its client or with one of its messages. */

@@ -6,8 +6,9 @@ import { variantOf } from "../../explain/story/faults.ts";
 import { execute } from "../../run/execute.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
+import { openJournal } from "../../systems/kit/json-journal.ts";
 import { rpc } from "../../systems/kit/rpc.ts";
-import { set, workload } from "../../workloads/index.ts";
+import { lock, set, workload } from "../../workloads/index.ts";
 import { brokenRules } from "./rules.fixture.ts";
 
 const api = rpc(7000, ["add", "list", "ping"]);
@@ -44,6 +45,13 @@ async function watcher(host): Promise<void> {
     await host.timers.sleep(30_000);
     await ping(round).catch(() => {});
     host.observe("watcher", () => ({ round }));
+  }
+}
+
+async function chatter(host): Promise<void> {
+  for (let round = 1; round < 60; round++) {
+    await host.timers.sleep(20_000);
+    await api.client(host, "n3").add({ ["x".repeat(round)]: true });
   }
 }
 
@@ -154,4 +162,62 @@ test("a failure that waits for minutes has the contents of its messages, and rer
   expect(events).toBeGreaterThan(25_000);
   expect(text).toContain('to n1: add("i70")');
   expect(effort.reruns).toBeGreaterThanOrEqual(5);
+});
+
+test("the violation is the result that the heading names, also if only a later one refutes it", async () => {
+  const seat = rpc(7000, ["take"]);
+  const refuse = (host) => (guest) => host.timers.sleep(guest === "slow" ? 200_000 : 0).then(() => false);
+  const subject = workload({
+    server: (host) => seat.serve(host, { take: refuse(host) }),
+    participants: 2,
+    participant: (host) => seat.client(host, "n1"),
+    writes: { take: () => ["quick"] },
+    model: { initial: () => ({ takers: 0 }), take: (state) => state.takers++ === 0 },
+  });
+  const { text } = await explained(subject, [{ ...call("take", "slow"), process: 1 }, call("take", "quick", 50_000)]);
+  expect(text).toMatch(/c1 completes take "quick" -> false <- violation\nLater, c2 completes take "slow" -> false/);
+});
+
+test("each holder of a lock has the replies that it counted", async () => {
+  const votes = rpc(7000, ["vote"]);
+  const server = (host) => votes.serve(host, { vote: () => true });
+  const participant = (host) => ({
+    acquire: () => Promise.all(["n1", "n2"].map((name) => votes.client(host, name).vote(host.name))),
+    release: () => {},
+  });
+  // Their traffic would take all the room.
+  const servers = { n1: server, n2: server, n3: store, n4: chatter };
+  const subject = lock({ servers, participants: 2, participant, overlapUs: 1000 });
+  const calls = [call("hold", 900_000), { ...call("hold", 100_000, 600_000), process: 1 }];
+  const { text, brokenWithout } = await explained(subject, calls);
+  expect(text).toMatch(
+    /c1 to n1: vote.*c1 to n2: vote.*c2 to n1: vote.*c2 to n2: vote.*c2 begins to hold <- violation/s,
+  );
+  expect(brokenWithout("vote")).toContain("reply");
+});
+
+test("an action has its first change, and hosts with journals lose power in one step", async () => {
+  const server = async (host) => {
+    const { append } = await openJournal(host, { apply: () => {}, snapshot: () => [] });
+    const items: string[] = [];
+    api.serve(host, { add: (item) => void items.push(item), list: () => items, ping: () => {} });
+    host.spawn("busy", async () => {
+      for (let round = 1; round < 80; round++) {
+        await append({ ["x".repeat(round)]: true });
+        await host.timers.sleep(20_000);
+      }
+    });
+    return { actions: { reset: () => append({ removed: items.splice(0).length }) } };
+  };
+  const assert = (_, [{ result }]) => result.includes("i70");
+  const faults = { servers: ["power-loss", "kill"] };
+  const subject = workload({ ...list, servers: { n1: server, n2: server }, faults, assert, hasActions: true });
+  const plan = [
+    { kind: "power-loss", hosts: ["n1", "n2"], atUs: 22_000, forUs: 1000 },
+    { kind: "action", name: "reset", hosts: ["n1"], atUs: 900_000, forUs: 1 },
+    { kind: "kill", hosts: ["n2"], atUs: 950_000, forUs: 1000 },
+  ];
+  const { text } = await explained(subject, [call("add", "i70")], plan);
+  expect(text).toContain("n1 loses power (likewise n2)\n");
+  expect(text).toMatch(/the action reset begins on n1 <- fault\nn1 appends \{"removed":1\}/);
 });
