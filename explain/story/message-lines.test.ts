@@ -41,3 +41,8 @@ test("a message that its receiver reads in several chunks says so", () => {
   const trace = [write(1, "whole", 10), read(2, 10), write(3, "split", 20), read(4, 14), read(5, 20)];
   expect(textsOf(trace)).toEqual(["n1 sends whole to n2", "n1 sends split to n2 (arrives in parts)"]);
 });
+
+test("a datagram that a later one overtakes says when it arrives", () => {
+  const trace = [send(1, "n1", "n2", 0), send(2, "n1", "n2", 1), deliver(3, "n1", "n2", 1), deliver(9, "n1", "n2", 0)];
+  expect(textsOf(trace)).toEqual(["n1 sends m0 to n2 (is overtaken, and arrives at 9.000 ms)", "n1 sends m1 to n2"]);
+});

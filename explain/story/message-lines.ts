@@ -4,7 +4,7 @@ import { mayWrite } from "../../servers/kit/statement.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { isRecord } from "../../sim/trace-records.ts";
 import type { Recording } from "../reruns/recording.ts";
-import { lossReasons } from "../trace/breaks.ts";
+import { lossReasons, overtakenAmong } from "../trace/breaks.ts";
 import { type Message, messagesOf } from "../trace/messages.ts";
 import { RPC_HELLO, withRpcCalls } from "../trace/rpc-calls.ts";
 import { brief } from "./brief.ts";
@@ -89,11 +89,17 @@ function fatesOf(trace: readonly TraceRecord[], sent: readonly Message[]): Fates
     return second !== undefined || isLate(message, first) ? "late" : null;
   };
   const whyLost = lossReasons(trace);
+  const overtaken = overtakenAmong(sent);
   const text: Fates["text"] = (message, subject = "") => {
     const times = listed(message.arrivals.map((each) => ms(trace[each]!.timeUs)));
-    // A program that frames its own messages may mishandle one that it reads in several chunks.
-    if (of(message) === null && message.isBegun && !message.isRequest && !message.isReply) return " (arrives in parts)";
-    return of(message) === null ? "" : ` (${subject}${times === "" ? whyLost(message) : `arrives at ${times}`})`;
+    if (of(message) !== null) return ` (${subject}${times === "" ? whyLost(message) : `arrives at ${times}`})`;
+    // Without a library's protocol, the program itself has to cope with chunks and with reordering.
+    if (message.isRequest || message.isReply || times === "") return "";
+    return message.isBegun
+      ? " (arrives in parts)"
+      : overtaken.has(message.at)
+        ? ` (is overtaken, and arrives at ${times})`
+        : "";
   };
   return { of, text, isLate };
 }

@@ -1,5 +1,5 @@
 /** Follows the values of a violation, as far as messages and stored records show them. */
-import { answersBefore, type CausalTrace } from "../trace/causes.ts";
+import { answersBefore, type CausalTrace, recordsBefore } from "../trace/causes.ts";
 import { fateOf } from "./file-steps.ts";
 import type { Focus } from "./focus.ts";
 import { isNumber } from "./habits.ts";
@@ -7,7 +7,7 @@ import { type Delivery, hasName, type Line } from "./line.ts";
 import { relevanceOf } from "./relevance.ts";
 
 /** `ending` says where the trace stops showing the value. */
-export type Trail = { readonly steps: readonly (Line | undefined)[]; readonly ending?: string };
+export type Trail = { readonly steps: readonly (Line | undefined)[]; readonly ending?: string | undefined };
 
 type Hop = Delivery & { readonly line: Line };
 
@@ -48,35 +48,33 @@ function hopsOf(value: string, lines: readonly Line[], until: number): Hop[] {
 }
 
 /** From the violation backwards: how the value first and last reached each host before that host passed it on. */
-function wayOf(value: string, lines: readonly Line[], { until }: Focus, { trace, clients }: CausalTrace): Trail {
+function wayOf(value: string, lines: readonly Line[], { until }: Focus, causal: CausalTrace): Trail {
   const hops = hopsOf(value, lines, until);
+  const answer = new Set(recordsBefore(causal, until));
   const steps: (Line | undefined)[] = [];
-  let host = trace[until]!.host;
-  for (let before = until; ; ) {
-    const entries = hops.filter(({ to, at }) => to === host && at < before);
-    const own = lines.filter((line) => line.host === host && line.at <= before && hasName(line.data, value));
-    const entry = before === until ? entries.at(-1) : entries[0];
-    steps.push(
-      entry?.line,
-      entries.at(-1)?.line,
-      own.find((line) => storeOf(line) === host),
-    );
-    if (entry === undefined) {
-      const isInput = before < until && clients.has(host);
-      if (isInput || hops.length === 0) return { steps };
-      return {
-        steps: [...steps, own[0]],
-        ending: `The trace first shows ${value} at ${host}: no earlier message brings it there.`,
-      };
-    }
-    host = entry.from;
-    before = entry.sentAt;
+  let ending: string | undefined;
+  const senders = new Set([{ from: causal.trace[until]!.host!, sentAt: until }]);
+  for (const { from: host, sentAt } of senders) {
+    const entries = hops.filter(({ to, at }) => to === host && at < sentAt);
+    const own = lines.filter((line) => line.host === host && line.at <= sentAt && hasName(line.data, value));
+    const stores = own.filter((line) => storeOf(line) === host);
+    const first = sentAt === until ? entries.at(-1) : entries[0];
+    // A value that is stored again may replace a newer one. A later copy of its message had no effect.
+    const last = entries.findLast(({ at }) => at < (stores.at(-1)?.at ?? sentAt));
+    // A host that once forwarded the value may have fetched it for this answer.
+    const fetched = entries.findLast(({ at }) => answer.has(at));
+    steps.push(first?.line, stores[0], last?.line, stores.at(-1), fetched?.line);
+    for (const hop of [first, fetched]) if (hop) senders.add(hop);
+    if (first !== undefined || hops.length === 0 || (sentAt < until && causal.clients.has(host))) continue;
+    steps.push(own[0]);
+    ending ??= `The trace first shows ${value} at ${host}: no earlier message brings it there.`;
   }
+  return { steps, ending };
 }
 
 /**
  * The last step that stored the value, or else delivered it, and the next ones in which that host lost, loaded or
- * replaced data. A host that the wrong result came from counts before the others.
+ * replaced data. The hosts that the wrong result came from count before the others.
  */
 function lossOf(
   value: string,
@@ -92,8 +90,13 @@ function lossOf(
     return to && (file || sort === "stored" || !clients.has(to)) && hasName(data, value) ? { line, to, at } : [];
   });
   const places = [...hopsOf(value, lines, focus.until).filter(({ to }) => !clients.has(to)), ...stores];
-  const answerer = focus.until < trace.length ? trace[answersBefore(causal, focus.until)[0] ?? -1]?.host : undefined;
-  const place = places.findLast(({ to }) => (answerer ? to === answerer : focus.hosts.has(to))) ?? places.at(-1);
+  const answerers = focus.until < trace.length ? answersBefore(causal, focus.until).map((at) => trace[at]!.host) : [];
+  const [answerer] = answerers;
+  const place =
+    stores.findLast(({ to }) => to === answerer) ??
+    stores.findLast(({ to }) => answerers.includes(to)) ??
+    places.findLast(({ to }) => (answerer ? to === answerer : focus.hosts.has(to))) ??
+    places.at(-1);
   if (place === undefined) return { steps: [] };
   const later = lines.filter(({ at, host, changes }) => at > place.at && (changes ?? host) === place.to);
   const loss = later.find(({ loses }) => loses === "data" || loses === "memory");
@@ -110,8 +113,7 @@ function lossOf(
   const fates = copies.flatMap((line) => fateOf(line, lines, loss));
   const steps = [place.line, loss, load, change, ...fates];
   const seen = `The trace last shows ${value} reaching ${place.to} (#${place.line.event})`;
-  if (answerer && answerer !== place.to) return { steps, ending: `${seen}, and never ${answerer}, which answered.` };
-  return loss || change || fates.length > 0 || !answerer
-    ? { steps }
-    : { steps, ending: `${seen}, and no step that drops it.` };
+  if (answerer && places.every(({ to }) => to !== answerer))
+    return { steps, ending: `${seen}, and never ${answerer}, which answered.` };
+  return loss || change || fates.length > 0 || !answerer ? { steps } : { steps, ending: `${seen}.` };
 }

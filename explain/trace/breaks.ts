@@ -1,4 +1,4 @@
-/** Why a message never arrived, and which connections replace one that ended. */
+/** Why a message never arrived, which ones were overtaken, and which connections replace one that ended. */
 import type { DropReason } from "../../sim/net/wire.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { type DataOf, recordsOf } from "../../sim/trace-records.ts";
@@ -76,6 +76,18 @@ export function lossReasons(trace: readonly TraceRecord[]): (message: Message) =
     if (isBegun) return `arrives only in part${why}`;
     return why === "" ? `is never read by ${to}` : `never arrives${why}`;
   };
+}
+
+/** The indexes of the datagrams that arrived after a later one on their link. */
+export function overtakenAmong(messages: readonly Message[]): ReadonlySet<number> {
+  const overtaken = new Set<number>();
+  const firstArrivals = new Map<string, number>();
+  for (const { at, from, to, record, arrivals } of messages.toReversed()) {
+    if (record.action !== "net.send" || arrivals.length === 0) continue;
+    if (arrivals[0]! > (firstArrivals.get(`${from} ${to}`) ?? Infinity)) overtaken.add(at);
+    else firstArrivals.set(`${from} ${to}`, arrivals[0]!);
+  }
+  return overtaken;
 }
 
 /** By the index of a `net.open`, when the same process last lost a connection to that peer. */

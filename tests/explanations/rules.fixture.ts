@@ -173,24 +173,36 @@ function ofValues(run: Run, result: TraceRecord, { proof }: Evidence): Demand[] 
   return lost === undefined ? demands : [...demands, ...ofLostValue(run, result, lost, carrying(lost))];
 }
 
+/** The hosts that a result came from: the one that answered, the one that answered that one, and so on. */
+function sourcesOf(run: Run, result: TraceRecord): (string | null)[] {
+  const sources = [];
+  for (let arrival = headOf(run, result.event); isArrival(arrival); ) {
+    const send = sendOf(run, arrival);
+    if (send === undefined || send.host === result.host) break;
+    sources.push(send.host);
+    arrival = headOf(run, send.event);
+  }
+  return sources;
+}
+
 /**
- * If the value reached the host that answered, a step shows it there, and then a step or a note what became of it.
- * Otherwise, a note says where it was last seen. The trace has only the beginning of a datagram, so a step may show an
+ * If the value reached a host that the result came from, a step shows it at one, and then a step or a note what became of
+ * it. Otherwise, a note says where it was last seen. The trace has only the beginning of a datagram, so a step may show an
  * arrival that `arrivals` lacks.
  */
 function ofLostValue(run: Run, result: TraceRecord, value: unknown, arrivals: readonly TraceRecord[]): Demand[] {
-  const answer = headOf(run, result.event);
-  const answerer = isArrival(answer) ? sendOf(run, answer)?.host : undefined;
+  const sources = sourcesOf(run, result);
+  const isOfSource = ({ text }: Step): boolean => sources.some((host) => has(text, host));
   const places = run.steps.filter(({ text }) => has(text, value) && /appends|writes| to /.test(text));
-  const place = places.find(({ text }) => has(text, answerer));
-  const reached = arrivals.findLast(({ host }) => host === answerer);
-  const isNoted = answerer === undefined || run.notes.some((text) => text.includes(`last shows ${value} `));
+  const place = places.find(isOfSource);
+  const reached = arrivals.findLast(({ host }) => host === sources[0]);
+  const isNoted = sources.length === 0 || run.notes.some((text) => text.includes(`last shows ${value} `));
   if (place === undefined)
     return arrivals.slice(-1).map((each) => demand("lost", each, !reached && places.length > 0 && isNoted));
-  const drops = ({ event, text }: Step): boolean =>
-    event > place.event &&
-    has(text, answerer) &&
-    /restarts|loses|loads|appends|writes|renames|truncates|removes/.test(text);
+  const drops = (step: Step): boolean =>
+    step.event > place.event &&
+    isOfSource(step) &&
+    /restarts|loses|loads|appends|writes|renames|truncates|removes/.test(step.text);
   return [demand("lost", reached ?? result, isNoted || run.steps.some(drops))];
 }
 

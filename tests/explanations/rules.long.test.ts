@@ -221,3 +221,66 @@ test("an action has its first change, and hosts with journals lose power in one 
   expect(text).toContain("n1 loses power (likewise n2)\n");
   expect(text).toMatch(/the action reset begins on n1 <- fault\nn1 appends \{"removed":1\}/);
 });
+
+test("an assertion about earlier calls is blamed on the one with which it begins to fail", async () => {
+  const assert = (calls, reads) => {
+    const seen = new Set();
+    for (const { f, args, result } of [...calls, ...reads]) {
+      if (f === "add" && seen.has(args[0])) throw new Error(`${args[0]} was accepted twice, as ${result}`);
+      seen.add(args[0]);
+    }
+  };
+  const { text } = await explained(
+    workload({ ...list, assert }),
+    ["i70", "i71", "i70", "i72"].map((id) => call("add", id)),
+  );
+  expect(text).toMatch(/add\("i70"\).*add\("i70"\).*completes add "i70" -> null <- violation/s);
+  expect(text).not.toMatch(/i72|list/);
+});
+
+test("a lost item is not blamed on the call that added it", async () => {
+  const participant = (host) => ({ add: api.client(host, "n1").add, list: () => [] });
+  const assert = (calls, reads) => {
+    const found = reads.flatMap(({ result }) => result);
+    for (const { args } of calls) if (!found.includes(args[0])) throw new Error(`${args[0]} is lost`);
+  };
+  const { text } = await explained(workload({ ...list, participant, assert }), [call("add", "i70")]);
+  expect(text).toMatch(/completes list -> \[\] <- violation/);
+});
+
+test("values are followed through a front end to the host that stores them", async () => {
+  const register = rpc(7000, ["write", "read"]);
+  const origin = async (host) => {
+    let value = null;
+    const { append } = await openJournal(host, { apply: (record) => void (value = record.value), snapshot: () => [] });
+    register.serve(host, { write: (key, value) => append({ key, value }), read: () => value });
+  };
+  const front = (host) => {
+    const { write, read } = register.client(host, "n2");
+    const repeat = (key, value) => value === "v70" && host.timers.after(200_000, () => write(key, value));
+    const first = (key, value) => write(key, value).then(() => void repeat(key, value));
+    register.serve(host, { write: first, read });
+  };
+  const participant = (host) => register.client(host, "n1");
+  const subject = workload({
+    servers: { n1: front, n2: origin },
+    participants: 1,
+    participant,
+    writes: { write: () => ["k1", "v1"] },
+    reads: { read: () => ["k1"] },
+    model: {
+      initial: () => ({}),
+      write: (state, key, value) => void (state[key] = value),
+      read: (state, key) => state[key] ?? null,
+    },
+  });
+  const { text } = await explained(subject, [
+    call("write", ["k1", "v70"]),
+    call("write", ["k1", "v71"], 50_000),
+    call("read", "k1", 700_000),
+  ]);
+  expect(text).toMatch(
+    /n2 appends .*v70.*n2 appends .*v71.*n1 to n2: write\("k1","v70"\).*n2 appends .*v70.*<- violation/s,
+  );
+  expect(text).not.toContain("last shows");
+});

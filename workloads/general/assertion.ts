@@ -1,5 +1,5 @@
 /** Makes a check of a workload's `assert`, and finds the result that a failure is about. */
-import { type HistoryEvent, pairOperations } from "../../checkers/history.ts";
+import { pairOperations } from "../../checkers/history.ts";
 import { copyOf } from "../../checkers/linearizability/plain/data.ts";
 import { argumentsIn } from "../../checkers/linearizability/plain/model.ts";
 import { withDefaults } from "../../checkers/verdict.ts";
@@ -9,16 +9,18 @@ import type { Check } from "../../run/scenario.ts";
 import type { RecordedCall, WorkloadDefinition } from "./definition.ts";
 
 type Assertion = NonNullable<WorkloadDefinition["assert"]>;
+/** Whether the assertion fails in the same way with other calls and final reads. */
+type Fails = (calls: readonly RecordedCall[], finals: readonly RecordedCall[]) => boolean;
 
 export function asserting(assert: Assertion): Check {
   const name = "assert";
   const check: Check["check"] = ({ history, clients, witness: finalUs }) => {
     if (typeof finalUs !== "number") return unknownVerdict(name, 0, "the assertion needs the workload's own watch");
-    const participantOf = (process: number): string => clients[process % clients.length]!;
-    const all = pairOperations(history).map(
+    const operations = pairOperations(history);
+    const all = operations.map(
       ({ f, input, output, process, isPending, callUs, returnUs }): RecordedCall => ({
         ...copyOf({ f, args: [...argumentsIn(input)], result: isPending ? undefined : output }),
-        participant: participantOf(process),
+        participant: clients[process % clients.length]!,
         isPending,
         startUs: callUs,
         endUs: isPending ? Infinity : returnUs,
@@ -31,30 +33,63 @@ export function asserting(assert: Assertion): Check {
     const { error, message } = failure;
     // These are mistakes in the assertion itself.
     if (error instanceof TypeError || error instanceof ReferenceError) throw error;
-    const reads = witnessesAmong(finals, (some) => failureOf(assert, calls, some)?.message === message);
-    const isWitness = ({ process, timeUs }: HistoryEvent): boolean =>
-      reads.some(({ participant, endUs }) => participant === participantOf(process) && endUs === timeUs);
-    const entries = reads.length === 0 ? history : history.filter(isWitness);
-    const entry = blamedEntry(entries, finalUs, message);
+    const fails: Fails = (some, reads) => failureOf(assert, some, reads)?.message === message;
+    const blamed = blamedCall(calls, finals, fails) ?? blamedRead(calls, finals, fails, message);
     const verdict = invalidVerdict(name, all.length, message.split("\n").filter(Boolean).slice(0, 10));
-    return withDefaults(verdict, entry ? { entry: entry.index } : {});
+    return withDefaults(verdict, blamed ? { entry: operations[all.indexOf(blamed)]!.return } : {});
   };
   return { name, needsFinal: true, check };
 }
 
 /**
- * The single read, or else the reads of one participant, with which the assertion fails in the same way. A lost item is
- * only in the correct results, so the message alone would blame those.
+ * If the assertion fails without looking at a final result: the call with which it begins to fail. Leaving out the final
+ * reads would not tell, because every item is then lost.
  */
-function witnessesAmong(
+function blamedCall(
+  calls: readonly RecordedCall[],
   finals: readonly RecordedCall[],
-  fails: (some: readonly RecordedCall[]) => boolean,
-): readonly RecordedCall[] {
-  if (finals.length < 2) return [];
-  const participants = [...new Set(finals.map(({ participant }) => participant))];
-  const own = participants.map((name) => finals.filter(({ participant }) => participant === name)).find(fails) ?? [];
-  const single = fails([]) ? undefined : own.find((read) => fails([read]));
-  return single === undefined ? own : [single];
+  fails: Fails,
+): RecordedCall | undefined {
+  let isRead = false;
+  const watched = finals.map((read) => ({
+    ...read,
+    get result(): RecordedCall["result"] {
+      isRead = true;
+      return read.result;
+    },
+  }));
+  if (!fails(calls, watched) || isRead || fails([], finals)) return undefined;
+  let wrong = calls.length;
+  for (let right = 0; wrong - right > 1; ) {
+    const middle = (right + wrong) >> 1;
+    if (fails(calls.slice(0, middle), finals)) wrong = middle;
+    else right = middle;
+  }
+  return calls.slice(0, wrong).findLast(({ isPending }) => !isPending);
+}
+
+/**
+ * The single read, or else the reads of one participant, with which the assertion fails. Of those, the first that has a
+ * value of the message. A lost item is only in the correct results, so the message alone would blame those.
+ */
+function blamedRead(
+  calls: readonly RecordedCall[],
+  finals: readonly RecordedCall[],
+  fails: Fails,
+  message: string,
+): RecordedCall | undefined {
+  const own = [...new Set(finals.map(({ participant }) => participant))]
+    .map((name) => finals.filter(({ participant }) => participant === name))
+    .find((reads) => fails(calls, reads));
+  const single = fails(calls, []) ? undefined : own?.find((read) => fails(calls, [read]));
+  const done = (some: readonly RecordedCall[]): RecordedCall[] =>
+    some.filter(({ isPending }) => !isPending).sort((x, y) => x.endUs - y.endUs);
+  const suspects = done(single ? [single] : (own ?? finals));
+  const valuesIn = (text: string): string[] => (text.match(/\w{2,}/g) ?? []).filter((word) => /\d/.test(word));
+  const named = new Set(valuesIn(message));
+  const hasValue = ({ args, result }: RecordedCall): boolean =>
+    valuesIn(JSON.stringify([args, result])).some((word) => named.has(word));
+  return suspects.find(hasValue) ?? suspects.at(-1) ?? done([...calls, ...finals]).at(-1);
 }
 
 function failureOf(
@@ -70,15 +105,4 @@ function failureOf(
   } catch (error) {
     return { message: Object(error).message || String(error), error };
   }
-}
-
-/** The first final read that has a value of an assertion's message, or else the last result. */
-function blamedEntry(history: readonly HistoryEvent[], finalUs: number, message: string): HistoryEvent | undefined {
-  const valuesIn = (text = ""): string[] => (text.match(/\w{2,}/g) ?? []).filter((word) => /\d/.test(word));
-  const named = new Set(valuesIn(message));
-  const results = history.filter(({ type }) => type === "ok");
-  const finals = results.filter(({ timeUs }) => timeUs >= finalUs);
-  const hasValue = ({ value, result }: HistoryEvent): boolean =>
-    valuesIn(JSON.stringify([value, result])).some((word) => named.has(word));
-  return finals.find(hasValue) ?? (finals.length === 0 ? results.findLast(hasValue) : undefined) ?? results.at(-1);
 }
