@@ -57,7 +57,7 @@ function changeLine(change: FileChange & { readonly opened?: string }, values: r
     return { ...fileLine(change, `${verb}s ${contents} ${where}`), sort: "stored", words, changes };
   }
   const raw = Buffer.from(bytes).toString();
-  const carried = values.filter((value) => hasValue(raw, value));
+  const carried = values.filter((value) => hasValue(raw, value) && !values.some((each) => value === `"${each}"`));
   const summary = cut(messageText(bytes), TEXT_MAX / 4);
   const isComplete = carried.every((value) => summary.includes(value));
   const what = isComplete ? summary : `${counted(bytes.length, "byte")} with ${listed(carried)}`;

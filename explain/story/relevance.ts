@@ -50,7 +50,10 @@ export function withoutIdling(lines: readonly Line[], focus: Focus, isKept: (lin
   const { isNamed } = relevanceOf(lines, focus);
   const unnamed = lines.filter((line) => /message|observation/.test(line.sort) && !isNamed(line));
   const routines = groupedBy(unnamed, ({ host, peers, shape }) => `${host} ${peers} ${shape}`);
-  const periodic = new Set([...routines.values()].filter(isPeriodic).flat());
+  // With a timer for each connection, a heartbeat has uneven intervals, but always the same contents.
+  const copies = groupedBy(unnamed, ({ host, data }) => `${host} ${data}`);
+  const heartbeats = [...copies.values()].filter((own) => own.length >= ROUTINE_MIN).map((own) => own.slice(1));
+  const periodic = new Set([...[...routines.values()].filter(isPeriodic), ...heartbeats].flat());
   const last = lines.findLast(
     (line) => line.sort === "fault" || line.loses || (line.changes && (isKept(line) || !periodic.has(line))),
   );

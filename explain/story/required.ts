@@ -196,7 +196,10 @@ function violationLine(lines: readonly Line[], focus: Focus, failure: Failure): 
   const record = trace[end]!;
   const details = isRecord(record, "property.violated") ? (record.data.details ?? "") : "";
   const more = details === "" ? "" : `: ${typeof details === "string" ? details : JSON.stringify(details)}`;
-  const text = brief(`${record.host} ${describeRecord(record)}${more}`, TEXT_MAX, focus.values);
+  // The completion of a read may have its result in the place of its argument.
+  const call = record.data?.["result"] === undefined ? undefined : trace[focus.wrong[0]?.from ?? -1];
+  const shown = call ? { ...record, data: { ...record.data, value: call.data!["value"] } } : record;
+  const text = brief(`${record.host} ${describeRecord(shown)}${more}`, TEXT_MAX, focus.values);
   return lineAt(
     trace,
     end,

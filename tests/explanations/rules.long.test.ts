@@ -284,3 +284,19 @@ test("values are followed through a front end to the host that stores them", asy
   );
   expect(text).not.toContain("last shows");
 });
+
+test.each([
+  ["an earlier read", 1, /completes find "i70" -> false <- violation/],
+  ["one of two final reads that are compared", 0, /completes find "i9" -> false <- violation/],
+])("an assertion is blamed on the function that it names: %s", async (_, isEarly, violation) => {
+  const participant = (host) => ({ ...api.client(host, "n1"), find: () => false });
+  const assert = (calls, finals) => {
+    const items = finals.find(({ f }) => f === "list")?.result;
+    const missed = calls.find(({ f }) => f === "find");
+    if (missed) throw new Error(`find missed ${missed.args[0]}`);
+    if (items?.includes("i70") && finals.some(({ f }) => f === "find")) throw new Error("find lacks i70");
+  };
+  const reads = { list: () => [], find: () => ["i9"] };
+  const calls = [call("add", "i70"), ...(isEarly ? [call("find", "i70")] : [])];
+  expect((await explained(workload({ ...list, participant, reads, assert }), calls)).text).toMatch(violation);
+});

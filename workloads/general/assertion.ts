@@ -9,8 +9,15 @@ import type { Check } from "../../run/scenario.ts";
 import type { RecordedCall, WorkloadDefinition } from "./definition.ts";
 
 type Assertion = NonNullable<WorkloadDefinition["assert"]>;
-/** Whether the assertion fails in the same way with other calls and final reads. */
-type Fails = (calls: readonly RecordedCall[], finals: readonly RecordedCall[]) => boolean;
+
+type Failure = {
+  readonly calls: readonly RecordedCall[];
+  readonly finals: readonly RecordedCall[];
+  /** Whether the assertion fails in the same way with other calls and final reads. */
+  readonly fails: (calls: readonly RecordedCall[], finals: readonly RecordedCall[]) => boolean;
+  /** The words of its message. */
+  readonly words: ReadonlySet<string>;
+};
 
 export function asserting(assert: Assertion): Check {
   const name = "assert";
@@ -33,8 +40,9 @@ export function asserting(assert: Assertion): Check {
     const { error, message } = failure;
     // These are mistakes in the assertion itself.
     if (error instanceof TypeError || error instanceof ReferenceError) throw error;
-    const fails: Fails = (some, reads) => failureOf(assert, some, reads)?.message === message;
-    const blamed = blamedCall(calls, finals, fails) ?? blamedRead(calls, finals, fails, message);
+    const fails: Failure["fails"] = (some, reads) => failureOf(assert, some, reads)?.message === message;
+    const found = { calls, finals, fails, words: new Set(wordsIn(message)) };
+    const blamed = blamedCall(found) ?? blamedRead(found);
     const verdict = invalidVerdict(name, all.length, message.split("\n").filter(Boolean).slice(0, 10));
     return withDefaults(verdict, blamed ? { entry: operations[all.indexOf(blamed)]!.return } : {});
   };
@@ -42,54 +50,55 @@ export function asserting(assert: Assertion): Check {
 }
 
 /**
- * If the assertion fails without looking at a final result: the call with which it begins to fail. Leaving out the final
- * reads would not tell, because every item is then lost.
+ * The call with which the assertion begins to fail, whatever the final reads return. Without those reads every item is
+ * lost, so it must either not look at their results, or name that call as a read.
  */
-function blamedCall(
-  calls: readonly RecordedCall[],
-  finals: readonly RecordedCall[],
-  fails: Fails,
-): RecordedCall | undefined {
+function blamedCall({ calls, finals, fails, words }: Failure): RecordedCall | undefined {
   let isRead = false;
-  const watched = finals.map((read) => ({
-    ...read,
-    get result(): RecordedCall["result"] {
+  const watched = finals.map((read) => {
+    const get = (): RecordedCall["result"] => {
       isRead = true;
       return read.result;
-    },
-  }));
-  if (!fails(calls, watched) || isRead || fails([], finals)) return undefined;
+    };
+    return Object.defineProperty({ ...read }, "result", { get });
+  });
+  if (!fails(calls, watched) || !fails(calls, []) || fails([], [])) return undefined;
   let wrong = calls.length;
   for (let right = 0; wrong - right > 1; ) {
     const middle = (right + wrong) >> 1;
-    if (fails(calls.slice(0, middle), finals)) wrong = middle;
+    if (fails(calls.slice(0, middle), [])) wrong = middle;
     else right = middle;
   }
-  return calls.slice(0, wrong).findLast(({ isPending }) => !isPending);
+  const call = calls.slice(0, wrong).findLast(({ isPending }) => !isPending);
+  return !isRead || finals.some(({ f }) => f === call?.f && words.has(f)) ? call : undefined;
 }
 
 /**
- * The single read, or else the reads of one participant, with which the assertion fails. Of those, the first that has a
- * value of the message. A lost item is only in the correct results, so the message alone would blame those.
+ * One of the final reads that the failure needs, of one participant if possible. The message only chooses among those: a
+ * lost item is in the correct results alone.
  */
-function blamedRead(
-  calls: readonly RecordedCall[],
-  finals: readonly RecordedCall[],
-  fails: Fails,
-  message: string,
-): RecordedCall | undefined {
-  const own = [...new Set(finals.map(({ participant }) => participant))]
-    .map((name) => finals.filter(({ participant }) => participant === name))
-    .find((reads) => fails(calls, reads));
-  const single = fails(calls, []) ? undefined : own?.find((read) => fails(calls, [read]));
+function blamedRead({ calls, finals, fails, words }: Failure): RecordedCall | undefined {
+  const own =
+    [...new Set(finals.map(({ participant }) => participant))]
+      .map((name) => finals.filter(({ participant }) => participant === name))
+      .find((reads) => fails(calls, reads)) ?? finals;
+  const isNeeded = (_: RecordedCall, i: number): boolean => !fails(calls, own.toSpliced(i, 1));
+  const isNamed = ({ f }: RecordedCall): boolean => words.has(f);
+  const hasValue = ({ args, result }: RecordedCall): boolean =>
+    wordsIn(JSON.stringify([args, result])).some((word) => /\d/.test(word) && words.has(word));
+  const suspects = preferring(preferring(own, isNeeded), isNamed);
   const done = (some: readonly RecordedCall[]): RecordedCall[] =>
     some.filter(({ isPending }) => !isPending).sort((x, y) => x.endUs - y.endUs);
-  const suspects = done(single ? [single] : (own ?? finals));
-  const valuesIn = (text: string): string[] => (text.match(/\w{2,}/g) ?? []).filter((word) => /\d/.test(word));
-  const named = new Set(valuesIn(message));
-  const hasValue = ({ args, result }: RecordedCall): boolean =>
-    valuesIn(JSON.stringify([args, result])).some((word) => named.has(word));
-  return suspects.find(hasValue) ?? suspects.at(-1) ?? done([...calls, ...finals]).at(-1);
+  return done(suspects).find(hasValue) ?? done(suspects).at(-1) ?? done([...calls, ...finals]).at(-1);
+}
+
+function preferring<T>(all: readonly T[], isBetter: (each: T, i: number) => boolean): readonly T[] {
+  const better = all.filter(isBetter);
+  return better.length > 0 ? better : all;
+}
+
+function wordsIn(text: string): string[] {
+  return text.match(/\w{2,}/g) ?? [];
 }
 
 function failureOf(
