@@ -7,6 +7,7 @@ import type { Call, Focus } from "./focus.ts";
 import { type Delivery, hasName, type Line, lineAt } from "./line.ts";
 import { ms } from "./words.ts";
 
+const CHAIN_MAX = 3;
 const NO_TIMER = /^(net\.(?!send|write)|host\.(boot|resume)|action\.|client\.invoke|nemesis\.)/;
 
 /** The delivery or timer that started the event of a record. Work that waits for the disk belongs to what began it. */
@@ -43,6 +44,12 @@ export function reportedCallsIn(lines: readonly Line[], { hosts }: Focus, { repo
 /** The messages that the clients received during the wrong calls. */
 export function repliesIn(lines: readonly Line[], { wrong }: Focus): Line[] {
   return delivering(lines, ({ to, at }) => wrong.some((call) => to === call.host && at > call.from && at < call.to));
+}
+
+/** The last messages that caused one another, up to this record. A reply may be meant for an earlier request. */
+export function chainTo(end: number, lines: readonly Line[], causal: CausalTrace): Line[] {
+  const arrivals = recordsBefore(causal, end).filter((at) => isRecord(causal.trace[at], "net.deliver", "net.data"));
+  return delivering(lines, ({ at }) => arrivals.slice(0, CHAIN_MAX).includes(at));
 }
 
 export function firstRequestOf({ host, from, to }: Call, lines: readonly Line[]): Line | undefined {

@@ -9,6 +9,7 @@ import type { CausalTrace } from "../trace/causes.ts";
 import { describeRecord } from "../trace/describe.ts";
 import { brief } from "./brief.ts";
 import {
+  chainTo,
   fileWorkIn,
   firstRequestOf,
   latenessOf,
@@ -105,6 +106,7 @@ export function requiredIn(
   add(trails.flatMap(({ steps }) => steps));
   const numerous = new Set([
     ...focus.wrong.flatMap((call) => firstRequestOf(call, before) ?? []),
+    ...(end === null ? [] : chainTo(end, followed, causal)),
     ...repliesIn(traffic, focus),
     ...fileWorkIn(followed, focus, causal),
     ...outagesIn(before, causal),

@@ -20,7 +20,9 @@ const FILES_MAX = 2;
 export function trailsOf(all: readonly Line[], focus: Focus, causal: CausalTrace): Trail[] {
   const { isNamed, isOfOtherKey } = relevanceOf(all, focus);
   const lines = all.filter((line) => line.file || line.loses || !isOfOtherKey(line));
-  const { data } = causal.trace[focus.until] ?? {};
+  const record = causal.trace[focus.until]?.data;
+  // A call that found nothing has lost what it asked for.
+  const data = record?.["result"] === null ? undefined : record;
   const isIn = (part: unknown, value: string): boolean =>
     hasName(JSON.stringify(part ?? "").replaceAll("\\", ""), value);
   const values = focus.values.filter((value) => /\d/.test(value) && !focus.keys.includes(value));

@@ -17,7 +17,8 @@ type Run = {
 };
 
 const field = (record: TraceRecord, name: string): unknown => record.data?.[name];
-const has = (text: string, word: unknown): boolean => text.split(/\W+/).includes(String(word));
+const spaced = (text: unknown): string => ` ${String(text).replace(/\W+/g, " ")} `;
+const has = (text: string, word: unknown): boolean => spaced(text).includes(spaced(word));
 const contentOf = (send: TraceRecord): string =>
   ["content", "messages", "requests", "responses"].map((name) => field(send, name)).join("");
 const isArrival = (record: TraceRecord): boolean =>
@@ -56,7 +57,9 @@ export function demandsOn(story: readonly StoryLine[], outcome: RunOutcome): Dem
     result;
   // Sentences stand for the values and the files of their system.
   const isNarrated = story.some(({ text }) => text.includes("without a sentence"));
-  const ofData = isNarrated ? [] : [...ofValues(run, result, evidence), ...ofFiles(run, call)];
+  const answers = answersOf(run, result).slice(0, 3).filter(contentOf);
+  const ofChain = answers.map((send) => demand("chain", send, isShown(run, send)));
+  const ofData = isNarrated ? [] : [...ofChain, ...ofValues(run, result, evidence), ...ofFiles(run, call)];
   return [...ofAny, ...ofReplies(run, call), ...ofData];
 }
 
@@ -173,16 +176,16 @@ function ofValues(run: Run, result: TraceRecord, { proof }: Evidence): Demand[] 
   return lost === undefined ? demands : [...demands, ...ofLostValue(run, result, lost, carrying(lost))];
 }
 
-/** The hosts that a result came from: the one that answered, the one that answered that one, and so on. */
-function sourcesOf(run: Run, result: TraceRecord): (string | null)[] {
-  const sources = [];
+/** The messages that a result came from: the reply, the message that caused it, and so on. */
+function answersOf(run: Run, result: TraceRecord): TraceRecord[] {
+  const sends = [];
   for (let arrival = headOf(run, result.event); isArrival(arrival); ) {
     const send = sendOf(run, arrival);
     if (send === undefined || send.host === result.host) break;
-    sources.push(send.host);
+    sends.push(send);
     arrival = headOf(run, send.event);
   }
-  return sources;
+  return sends;
 }
 
 /**
@@ -191,7 +194,7 @@ function sourcesOf(run: Run, result: TraceRecord): (string | null)[] {
  * arrival that `arrivals` lacks.
  */
 function ofLostValue(run: Run, result: TraceRecord, value: unknown, arrivals: readonly TraceRecord[]): Demand[] {
-  const sources = sourcesOf(run, result);
+  const sources = answersOf(run, result).map(({ host }) => host);
   const isOfSource = ({ text }: Step): boolean => sources.some((host) => has(text, host));
   const places = run.steps.filter(({ text }) => has(text, value) && /appends|writes| to /.test(text));
   const place = places.find(isOfSource);

@@ -1,52 +1,10 @@
 /** A small failure for each rule that the golden explanations hardly reach. */
 import { expect, test } from "vitest";
-import { localLaboratory } from "../../campaign/shrink/local-laboratory.fixture.ts";
-import { explainIn } from "../../explain/explain-run.ts";
 import { variantOf } from "../../explain/story/faults.ts";
-import { execute } from "../../run/execute.ts";
-import type { RunOutcome } from "../../run/result.ts";
-import type { Scenario } from "../../run/scenario.ts";
 import { openJournal } from "../../systems/kit/json-journal.ts";
 import { rpc } from "../../systems/kit/rpc.ts";
 import { lock, set, workload } from "../../workloads/index.ts";
-import { brokenRules } from "./rules.fixture.ts";
-
-const api = rpc(7000, ["add", "list", "ping"]);
-const call = (f: string, value: unknown, afterUs = 0) => ({ process: 0, afterUs, f, value });
-
-async function explained(scenario: Scenario, calls: unknown[], faults: unknown[] = []) {
-  const settings = { chaosUs: 1_000_000, latencyUs: 1000, isSteady: true, healing: "all" };
-  const input = { seed: "1", settings, workload: calls, plan: { format: 1, faults } };
-  const outcome = await execute(scenario, input, { isTracing: true });
-  expect(outcome.result.verdict, JSON.stringify(outcome.result.properties)).toBe("failed");
-  const run = { outcome, scenario, execute, as: { scenario: { name: scenario.name, file: null } } };
-  const traced: RunOutcome[] = [];
-  const options = { signal: new AbortController().signal, onTraced: (each: RunOutcome) => traced.push(each) };
-  const { story, effort } = (await explainIn(localLaboratory(execute, scenario), run, options))!;
-  const text = story.map(({ text, step }) => (step?.mark ? `${text} <- ${step.mark}` : text)).join("\n");
-  expect(traced[0]!.result.digest).toBe(outcome.result.digest);
-  expect(brokenRules(story, traced[0]!)).toEqual([]);
-  const brokenWithout = (part: string): string =>
-    `${brokenRules(
-      story.filter(({ text }) => !text.includes(part)),
-      traced[0]!,
-    )}`;
-  return { text, story, effort, brokenWithout, events: outcome.result.events };
-}
-
-function store(host): void {
-  const items: string[] = [];
-  api.serve(host, { add: (item) => void items.push(item), list: () => items, ping: () => {} });
-}
-
-async function watcher(host): Promise<void> {
-  const { ping } = api.client(host, "n1");
-  for (let round = 1; ; round++) {
-    await host.timers.sleep(30_000);
-    await ping(round).catch(() => {});
-    host.observe("watcher", () => ({ round }));
-  }
-}
+import { api, call, explained, list, store } from "./small.fixture.ts";
 
 async function chatter(host): Promise<void> {
   for (let round = 1; round < 60; round++) {
@@ -54,44 +12,6 @@ async function chatter(host): Promise<void> {
     await api.client(host, "n3").add({ ["x".repeat(round)]: true });
   }
 }
-
-const list = {
-  servers: { n1: store, n2: watcher },
-  participants: 1,
-  participant: (host) => ({ ...api.client(host, "n1") }),
-  writes: { add: (_, { unique }) => [`i${unique}`] },
-  reads: { list: () => [] },
-  assert(_, [{ result }]) {
-    if (result.indexOf("i70") !== result.lastIndexOf("i70")) throw new Error("i70 is in the list twice");
-  },
-};
-
-test("a failed assertion ends with the read that shows it, and has no idle traffic", async () => {
-  const { text, story, brokenWithout } = await explained(workload(list), [call("add", "i70"), call("add", "i70")]);
-  expect(text).toMatch(/to n1: add\("i70"\).*to n1: add\("i70"\).*completes list .*i70.*i70.* <- violation/s);
-  expect(text).not.toMatch(/ping|watcher/);
-  expect(story.filter(({ part }) => part === "end")).toEqual([]);
-  expect(brokenWithout("list()")).toMatch(/start.*reply/);
-});
-
-test("an item that one participant has lost is blamed on that one's read", async () => {
-  const participant = (host) => {
-    const client = api.client(host, "n1");
-    return {
-      add: client.add,
-      size: () => 0,
-      list: async () => (await client.list()).slice(host.name === "c2" ? 1 : 0),
-    };
-  };
-  const assert = (_, reads) => {
-    if (reads.some(({ f, result }) => f === "list" && !result.includes("i70"))) throw new Error("i70 is lost");
-  };
-  const reads = { ...list.reads, size: () => [] };
-  const { text } = await explained(workload({ ...list, participants: 3, participant, reads, assert }), [
-    call("add", "i70"),
-  ]);
-  expect(text).toMatch(/c2 completes list -> .* <- violation/);
-});
 
 test("the reply that counted is shown, a later one is marked, and a delay names its messages", async () => {
   const participant = (host) => {
@@ -222,32 +142,6 @@ test("an action has its first change, and hosts with journals lose power in one 
   expect(text).toMatch(/the action reset begins on n1 <- fault\nn1 appends \{"removed":1\}/);
 });
 
-test("an assertion about earlier calls is blamed on the one with which it begins to fail", async () => {
-  const assert = (calls, reads) => {
-    const seen = new Set();
-    for (const { f, args, result } of [...calls, ...reads]) {
-      if (f === "add" && seen.has(args[0])) throw new Error(`${args[0]} was accepted twice, as ${result}`);
-      seen.add(args[0]);
-    }
-  };
-  const { text } = await explained(
-    workload({ ...list, assert }),
-    ["i70", "i71", "i70", "i72"].map((id) => call("add", id)),
-  );
-  expect(text).toMatch(/add\("i70"\).*add\("i70"\).*completes add "i70" -> null <- violation/s);
-  expect(text).not.toMatch(/i72|list/);
-});
-
-test("a lost item is not blamed on the call that added it", async () => {
-  const participant = (host) => ({ add: api.client(host, "n1").add, list: () => [] });
-  const assert = (calls, reads) => {
-    const found = reads.flatMap(({ result }) => result);
-    for (const { args } of calls) if (!found.includes(args[0])) throw new Error(`${args[0]} is lost`);
-  };
-  const { text } = await explained(workload({ ...list, participant, assert }), [call("add", "i70")]);
-  expect(text).toMatch(/completes list -> \[\] <- violation/);
-});
-
 test("values are followed through a front end to the host that stores them", async () => {
   const register = rpc(7000, ["write", "read"]);
   const origin = async (host) => {
@@ -274,7 +168,7 @@ test("values are followed through a front end to the host that stores them", asy
       read: (state, key) => state[key] ?? null,
     },
   });
-  const { text } = await explained(subject, [
+  const { text, brokenWithout } = await explained(subject, [
     call("write", ["k1", "v70"]),
     call("write", ["k1", "v71"], 50_000),
     call("read", "k1", 700_000),
@@ -283,20 +177,5 @@ test("values are followed through a front end to the host that stores them", asy
     /n2 appends .*v70.*n2 appends .*v71.*n1 to n2: write\("k1","v70"\).*n2 appends .*v70.*<- violation/s,
   );
   expect(text).not.toContain("last shows");
-});
-
-test.each([
-  ["an earlier read", 1, /completes find "i70" -> false <- violation/],
-  ["one of two final reads that are compared", 0, /completes find "i9" -> false <- violation/],
-])("an assertion is blamed on the function that it names: %s", async (_, isEarly, violation) => {
-  const participant = (host) => ({ ...api.client(host, "n1"), find: () => false });
-  const assert = (calls, finals) => {
-    const items = finals.find(({ f }) => f === "list")?.result;
-    const missed = calls.find(({ f }) => f === "find");
-    if (missed) throw new Error(`find missed ${missed.args[0]}`);
-    if (items?.includes("i70") && finals.some(({ f }) => f === "find")) throw new Error("find lacks i70");
-  };
-  const reads = { list: () => [], find: () => ["i9"] };
-  const calls = [call("add", "i70"), ...(isEarly ? [call("find", "i70")] : [])];
-  expect((await explained(workload({ ...list, participant, reads, assert }), calls)).text).toMatch(violation);
+  expect(brokenWithout("n1 to n2")).toContain("chain");
 });
