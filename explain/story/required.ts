@@ -67,13 +67,7 @@ export function requiredIn(
   const own = before.filter((line) => isInEventOf(last, line));
   const rejected = isNarrated ? rejectedLine(own, stated, failure) : undefined;
   const flaws = before.filter(({ sentence }) => sentence?.isWrong).slice(0, FLAWS_MAX);
-  const objects = (rejected?.sentence?.about ?? [])
-    .slice(0, OBJECTS_MAX)
-    .filter((name) => !all.some(({ host }) => host === name));
-  const named = { ...stated, values: [...new Set([...stated.values, ...objects])] };
-  const violation = rejected ?? violationLine(before, named, failure);
-  const reported = before.filter(({ at, host }) => at <= (violation?.at ?? 0) && causal.clients.has(host));
-  const focus = end === null ? { ...named, wrong: reportedCallsIn(reported, named, recording) } : named;
+  const { violation, focus } = violationAmong(all, before, rejected, stated, failure, causal);
 
   const required = new Map<Line, string>();
   const add = (lines: readonly (Line | undefined)[], mark = ""): void => {
@@ -123,6 +117,25 @@ export function requiredIn(
   const lines = [...new Set([...rest, ...required.keys()])];
   lines.sort((x, y) => isLast(x) - isLast(y) || x.timeUs - y.timeUs || x.at - y.at);
   return { lines, required, endings: trails.flatMap(({ ending }) => ending ?? []), focus, isEnough: flaws.length > 0 };
+}
+
+/** The step of the violation, and the focus with the objects and the calls that this step adds. */
+function violationAmong(
+  all: readonly Line[],
+  before: readonly Line[],
+  rejected: Line | undefined,
+  stated: Focus,
+  failure: Failure,
+  { clients }: CausalTrace,
+): { readonly violation: Line | undefined; readonly focus: Focus } {
+  const objects = (rejected?.sentence?.about ?? [])
+    .slice(0, OBJECTS_MAX)
+    .filter((name) => !all.some(({ host }) => host === name));
+  const focus = { ...stated, values: [...new Set([...stated.values, ...objects])] };
+  const violation = rejected ?? violationLine(before, focus, failure);
+  if (failure.end !== null) return { violation, focus };
+  const reported = before.filter(({ at, host }) => at <= (violation?.at ?? 0) && clients.has(host));
+  return { violation, focus: { ...focus, wrong: reportedCallsIn(reported, focus, failure.recording) } };
 }
 
 /** An overlap becomes a violation only after its tolerance, so the step is the one with which it began. */
