@@ -28,8 +28,12 @@ export function explanationLines({ story = [], wrong }: Explanation, outcome: Ru
   const eventWidth = `#${outcome.result.events}`.length;
   const clients = clientsOf(outcome.trace);
   const first = sentenceOf(wrong?.evidence ?? evidence);
+  // A beginning of the history may word the same operations differently.
+  const isOther = wrong?.evidence.proof.some(({ call }) => !evidence.proof.some((each) => each.call === call));
   const earlier =
-    first === sentenceOf(evidence) ? [] : [`Already at the marked step: ${withClientNames(first, clients)}`];
+    first === sentenceOf(evidence) || !isOther
+      ? []
+      : [`Already at the marked step: ${withClientNames(first, clients)}`];
   return [
     ...paragraph("", withClientNames(`${failed.name} fails: ${sentenceOf(evidence)}`, clients)),
     ...(evidence.differences ?? []).flatMap(({ text }) => wrapped("  ", text, WIDTH_MAX, "    ")),

@@ -78,6 +78,7 @@ test("shows all sentences of a small run, and counts what it leaves out", async 
         263.004 ms  #6  n1 gives seat 4 to ann
         264.004 ms  #7  n1 sells its last seat
         264.004 ms  #7  n1 gives seat 5 to di
+        265.004 ms  #8  n1 runs a timer of its first boot or of the scenario
         265.004 ms  #8  n1 gives seat 1 to eve  <- violation
     Left out: the messages and observations without a sentence. \`explain --all\` lists them."
   `);
@@ -104,6 +105,7 @@ test("shows the difference, and the last change and final value of an object tha
         262.004 ms  #5  n1 gives seat 3 to cy
         263.004 ms  #6  n1 gives seat 4 to ann
         264.004 ms  #7  n1 gives seat 5 to di
+        265.004 ms  #8  n1 runs a timer of its first boot or of the scenario
         265.004 ms  #8  n1 gives seat 1 to eve  <- violation
     At the end of the run:
       free list at n1: seats 1 4 5 (since 262.004 ms)
@@ -148,6 +150,7 @@ test("a wrong step and its causes take the place of other steps, and a legend is
   expect(stepsOf(found)).toEqual([
     "n1 gives S1 to ann",
     "n1 gives S4 to ann <- first wrong step",
+    "n1 runs a timer of its first boot or of the scenario",
     "n1 gives S1 to eve <- violation",
   ]);
   expect(found.text.match(/S is a seat/g)).toHaveLength(1);
