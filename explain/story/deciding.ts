@@ -49,7 +49,8 @@ export function repliesIn(lines: readonly Line[], { wrong }: Focus): Line[] {
 /** The last messages that caused one another, up to this record. A reply may be meant for an earlier request. */
 export function chainTo(end: number, lines: readonly Line[], causal: CausalTrace): Line[] {
   const arrivals = recordsBefore(causal, end).filter((at) => isRecord(causal.trace[at], "net.deliver", "net.data"));
-  return delivering(lines, ({ at }) => arrivals.slice(0, CHAIN_MAX).includes(at));
+  const latest = arrivals.slice(0, CHAIN_MAX);
+  return delivering(lines, ({ at }) => latest.includes(at));
 }
 
 export function firstRequestOf({ host, from, to }: Call, lines: readonly Line[]): Line | undefined {

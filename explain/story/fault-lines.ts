@@ -40,9 +40,10 @@ export function faultLinesOf(
     some
       .flatMap((suspect) => strikesOf(suspect, outcome.trace))
       .map((strike) => {
-        const { places, text, actors = [] } = wordsOf(outcome, outcome.trace.indexOf(strike));
+        const { places, text, actors } = wordsOf(outcome, outcome.trace.indexOf(strike));
         const line = lineAt(outcome.trace, places[0]!, "fault", text);
-        const change = lines.find(({ at, changes }) => at > line.at && at < until && actors.includes(changes!));
+        const change =
+          actors && lines.find(({ at, changes }) => at > line.at && at < until && actors.includes(changes!));
         return { line, places, change, isNeeded: some === suspects };
       })
       .filter(({ line }) => line.at < until)

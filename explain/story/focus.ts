@@ -108,7 +108,7 @@ function proofOf({ proof, details }: Evidence, trace: readonly TraceRecord[], en
   const isRelated = (each: Operation): boolean =>
     wanted.some((value) => hasName(JSON.stringify([each.key, each.input, each.output]), value));
   const rest = proof.filter((each) => each !== wrong).reverse();
-  // Without a key, only an expected value tells the operation that is lost from the unrelated ones.
+  // Without a key, only an expected value distinguishes the lost operation from unrelated ones.
   const isKnown = key !== undefined || (expectedValues.length > 0 && rest.some(isRelated));
   const others = isKnown ? rest.filter(isRelated) : rest;
   return { key, operations: wrong === undefined ? others : [wrong, ...others], expectedValues };

@@ -105,7 +105,7 @@ test("each holder of a lock has the replies that it counted", async () => {
     acquire: () => Promise.all(["n1", "n2"].map((name) => votes.client(host, name).vote(host.name))),
     release: () => {},
   });
-  // Their traffic would take all the room.
+  // The ranking alone would show only the traffic of n3 and n4.
   const servers = { n1: server, n2: server, n3: store, n4: chatter };
   const subject = lock({ servers, participants: 2, participant, overlapUs: 1000 });
   const calls = [call("hold", 900_000), { ...call("hold", 100_000, 600_000), process: 1 }];

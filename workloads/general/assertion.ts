@@ -86,10 +86,10 @@ function blamedRead({ calls, finals, fails, words }: Failure): RecordedCall | un
   const isNamed = ({ f }: RecordedCall): boolean => words.has(f);
   const hasValue = ({ args, result }: RecordedCall): boolean =>
     wordsIn(JSON.stringify([args, result])).some((word) => /\d/.test(word) && words.has(word));
-  const suspects = preferring(preferring(own, isNeeded), isNamed);
   const done = (some: readonly RecordedCall[]): RecordedCall[] =>
     some.filter(({ isPending }) => !isPending).sort((x, y) => x.endUs - y.endUs);
-  return done(suspects).find(hasValue) ?? done(suspects).at(-1) ?? done([...calls, ...finals]).at(-1);
+  const suspects = done(preferring(preferring(own, isNeeded), isNamed));
+  return suspects.find(hasValue) ?? suspects.at(-1) ?? done([...calls, ...finals]).at(-1);
 }
 
 function preferring<T>(all: readonly T[], isBetter: (each: T, i: number) => boolean): readonly T[] {
