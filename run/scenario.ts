@@ -103,6 +103,8 @@ export type RunData<S extends SettingsSpec = SettingsSpec> = ScenarioContext<S> 
   readonly witness?: unknown;
   /** What the simulation knows about the order of the calls. It is for `linearizable` alone, and its form may change. */
   readonly insight?: unknown;
+  /** Set if the run is traced. Only then is the evidence's `entry` read. The verdict must not depend on it. */
+  readonly isTraced?: boolean;
 };
 
 /** Verifies the history after a run. `check` must be synchronous. */

@@ -17,6 +17,7 @@ export type Checkable = {
   readonly lacksFinal?: boolean;
   /** See `RunOptions.isCheckedBriefly`. */
   readonly isBrief?: boolean;
+  readonly isTraced?: boolean;
 };
 
 /** `skipped` are the checks that lacked the final operations. */
@@ -30,6 +31,7 @@ export function checkHistory(checkable: Checkable): Checked {
   const stepsMax = Math.floor(limits.checkerStepsMax / scenario.checks.length);
   const witness = catching(checked.runErrors, () => watch.witness?.());
   const seen = witness === undefined || witness === null ? {} : { witness };
+  const optional = { ...seen, ...(insight ? { insight } : {}), ...(checkable.isTraced && { isTraced: true }) };
   for (const { name, check, needsFinal = scenario.checksNeedFinal ?? true } of scenario.checks) {
     if (soughtProperty !== null && soughtProperty !== name) continue;
     if (needsFinal && lacksFinal === true) {
@@ -38,7 +40,7 @@ export function checkHistory(checkable: Checkable): Checked {
     }
     // Each check has a list of its own: one that sorts it in place must not disturb the next.
     const within = (steps: number): ReturnType<typeof check> =>
-      check({ ...context, history: [...history], stepsMax: steps, ...seen, ...(insight ? { insight } : {}) });
+      check({ ...context, history: [...history], stepsMax: steps, ...optional });
     const brief = isBrief ? catching([], () => within(Math.ceil(BRIEF_SHARE * stepsMax))) : null;
     // The evidence of a violation can depend on the budget, and a replay must show the same.
     const verdict =

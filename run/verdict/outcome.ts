@@ -78,6 +78,7 @@ function checkableOf(run: Run, history: Ending["history"]): Checkable {
     insight: run.order && !run.checked && insightOf(scenario, context, { hints: run.order.hints(), firstFaultUs }),
     limits: { checkerStepsMax: Math.ceil(limits.checkerStepsMax * (options.stepsShare ?? 1)) },
     isBrief: options.isCheckedBriefly === true,
+    isTraced: options.isTracing === true,
     soughtProperty: options.soughtProperty ?? null,
     lacksFinal: !run.hasReadFinally && !run.isStopped && hasFinalOperations(scenario, context),
   };

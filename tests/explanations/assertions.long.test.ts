@@ -1,5 +1,6 @@
 /** Which result a failed `assert` is blamed on. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { execute } from "../../run/execute.ts";
 import { workload } from "../../workloads/index.ts";
 import { api, call, explained, list } from "./small.fixture.ts";
 
@@ -9,6 +10,13 @@ test("a failed assertion ends with the read that shows it, and has no idle traff
   expect(text).not.toMatch(/ping|watcher/);
   expect(story.filter(({ part }) => part === "end")).toEqual([]);
   expect(brokenWithout("list()")).toMatch(/start.*reply/);
+});
+
+test("a run without a trace calls a failing assertion only once", async () => {
+  const assert = vi.fn(() => false);
+  const { result } = await execute(workload({ ...list, assert }), { seed: "1", workload: [call("add", "i70")] });
+  expect(result.verdict).toBe("failed");
+  expect(assert).toHaveBeenCalledOnce();
 });
 
 test("an item that one participant has lost is blamed on that one's read", async () => {

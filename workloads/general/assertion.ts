@@ -21,7 +21,7 @@ type Failure = {
 
 export function asserting(assert: Assertion): Check {
   const name = "assert";
-  const check: Check["check"] = ({ history, clients, witness: finalUs }) => {
+  const check: Check["check"] = ({ history, clients, witness: finalUs, isTraced }) => {
     if (typeof finalUs !== "number") return unknownVerdict(name, 0, "the assertion needs the workload's own watch");
     const operations = pairOperations(history);
     const all = operations.map(
@@ -40,10 +40,12 @@ export function asserting(assert: Assertion): Check {
     const { error, message } = failure;
     // These are mistakes in the assertion itself.
     if (error instanceof TypeError || error instanceof ReferenceError) throw error;
+    const verdict = invalidVerdict(name, all.length, message.split("\n").filter(Boolean).slice(0, 10));
+    // The search calls the assertion once for each final read, which campaigns and shrinking need not pay for.
+    if (!isTraced) return verdict;
     const fails: Failure["fails"] = (some, reads) => failureOf(assert, some, reads)?.message === message;
     const found = { calls, finals, fails, words: new Set(wordsIn(message)) };
     const blamed = blamedCall(found) ?? blamedRead(found);
-    const verdict = invalidVerdict(name, all.length, message.split("\n").filter(Boolean).slice(0, 10));
     return withDefaults(verdict, blamed ? { entry: operations[all.indexOf(blamed)]!.return } : {});
   };
   return { name, needsFinal: true, check };
