@@ -5,13 +5,12 @@ import { isOfClient, isRecord, type Trace, typed } from "../../sim/trace-records
 import type { Recording, Report } from "../reruns/recording.ts";
 import { reconnectionsIn } from "../trace/breaks.ts";
 import { describeRecord } from "../trace/describe.ts";
-import { unsyncedBefore } from "../trace/unsynced.ts";
 import { brief } from "./brief.ts";
 import type { Fact } from "./facts.ts";
 import { fileLines } from "./file-lines.ts";
 import type { Focus } from "./focus.ts";
 import { habitsOf } from "./habits.ts";
-import { journalLines, outsideJournals } from "./journal-lines.ts";
+import { journalLines } from "./journal-lines.ts";
 import { type Line, lineAt, placeOf, shapeOf } from "./line.ts";
 import { messageLines } from "./message-lines.ts";
 import { isChange, type Step, stepsOf } from "./steps.ts";
@@ -37,15 +36,10 @@ export function linesOf(recording: Recording, focus: Named, isNarrated = false):
   const isPlain = ({ kind }: Report): boolean =>
     !isNarrated && !worded.has(kind) && !OWN_KINDS.includes(kind) && !kind.endsWith(".journal-replaced");
   const plain = reports.filter(isPlain);
-  const { steps } = stepsOf({ outcome, reports: plain }, habitsOf(plain));
-  const isOwnFile = outsideJournals(recording);
-  const isHarmless = ({ record, at }: Fact): boolean => {
-    const lost = isRecord(record, "disk.power-loss") ? unsyncedBefore(outcome.trace, at!) : [];
-    return lost.length > 0 && !lost.some(({ path }) => isOwnFile({ host: record!.host!, path }));
-  };
+  const { steps } = stepsOf({ ...recording, reports: plain }, habitsOf(plain));
   const own = [
     ...sentenceLines(recording),
-    ...steps.flatMap((step) => stepLine(step, focus.values, isHarmless) ?? []),
+    ...steps.flatMap((step) => stepLine(step, focus.values) ?? []),
     ...(isNarrated ? [] : [...journalLines(recording, focus.values), ...fileLines(recording, focus.values)]),
   ];
   // What a server reports or stores says more about its state than the requests that it gets.
@@ -88,11 +82,11 @@ function sentenceLines({ reports }: Recording): Line[] {
 }
 
 /** What a host observed or logged in one event, or what happened to its machine. */
-function stepLine(whole: Step, values: readonly string[], isHarmless: (fact: Fact) => boolean): Line | null {
+function stepLine(whole: Step, values: readonly string[]): Line | null {
   // The checksum of a reply is there only to compare runs.
   const isChecksum = ({ record }: Fact): boolean =>
     isRecord(record, "host.log") && record.data.message.startsWith(REPLY_OF);
-  const facts = whole.facts.filter((fact) => !isChecksum(fact) && !isHarmless(fact));
+  const facts = whole.facts.filter((fact) => !isChecksum(fact));
   const { event, timeUs, host } = whole;
   // What a program prints at its first start is the same in every run.
   if (facts.length === 0 || (timeUs === 0 && facts.every(({ sort }) => sort === "notice"))) return null;

@@ -8,6 +8,7 @@ import { ownType } from "../trace/rpc-calls.ts";
 import { destroysData, unsyncedAt } from "../trace/unsynced.ts";
 import { type Fact, FactReader, notice } from "./facts.ts";
 import type { Habit } from "./habits.ts";
+import { outsideJournals } from "./journal-lines.ts";
 
 export type Step = {
   readonly event: number;
@@ -27,11 +28,13 @@ const OF_MACHINE = /^(host\.(kill|power-loss|pause|resume|wipe|stop|upgrade)|dis
 
 /** The steps up to and with the record `end`, and the reader, which knows the state of each host at that point. */
 export function stepsOf(
-  { outcome, reports }: Recording,
+  recording: Recording,
   habits: ReadonlyMap<string, Habit>,
-  end: number = outcome.trace.length,
+  end: number = recording.outcome.trace.length,
 ): { readonly steps: readonly Step[]; readonly reader: FactReader } {
+  const { outcome, reports } = recording;
   const trace = typed(outcome.trace);
+  const isOwnFile = outsideJournals(recording);
   const reader = new FactReader(habits);
   const steps: Step[] = [];
   const restarted = new Set<string>();
@@ -64,7 +67,7 @@ export function stepsOf(
       stepAt(record, host).sent.push({ type, to: data.to });
     } else if (isOfClient(record)) stepAt(record, host).operation = record;
     else {
-      const fact = noticeOf(trace, at);
+      const fact = noticeOf(trace, at, (path) => isOwnFile({ host, path }));
       if (fact !== null) stepAt(record, host).facts.push({ record, at, ...fact });
       if (action === "host.boot" && fact !== null) restarted.add(host);
     }
@@ -73,7 +76,7 @@ export function stepsOf(
 }
 
 /** What the record says of a machine, its disk or its log; null for any other record. */
-export function noticeOf(trace: readonly TraceRecord[], at: number): Fact | null {
+function noticeOf(trace: readonly TraceRecord[], at: number, isOwnFile: (path: string) => boolean): Fact | null {
   const record = typed(trace)[at]!;
   const { action, data } = record;
   // A fault has a line of its own, so it is not given as the reason.
@@ -91,8 +94,10 @@ export function noticeOf(trace: readonly TraceRecord[], at: number): Fact | null
   }
   if (action === "disk.power-loss") {
     const names = `${counted(data.namesLost, "change")} of file names, whose directory was not synced`;
-    const what = unsyncedAt(trace, at) || (data.namesLost > 0 ? ` (${names})` : "");
-    return destroysData(data) ? notice(action, `loses unsynced data${what}`) : null;
+    const own = unsyncedAt(trace, at, isOwnFile);
+    const isOfJournalsAlone = own === "" && unsyncedAt(trace, at) !== "";
+    const what = own || (data.namesLost > 0 ? ` (${names})` : "");
+    return destroysData(data) && !isOfJournalsAlone ? notice(action, `loses unsynced data${what}`) : null;
   }
   const hasFailed = isOfFile(record) && ["EIO", "ENOSPC"].includes(record.data.result);
   return hasFailed ? notice(`${action} fails`, describeRecord(record)) : null;

@@ -5,6 +5,8 @@ import { isOfFile, type RecordOf } from "../../sim/trace-records.ts";
 const CHANGES: readonly string[] = ["disk.write", "disk.append", "disk.truncate", "disk.rename", "disk.unlink"];
 const UNSYNCED_MAX = 2;
 
+type IsWanted = (path: string) => boolean;
+
 export function destroysData({
   sectorsLost,
   sectorsTorn,
@@ -15,8 +17,8 @@ export function destroysData({
 }
 
 /** " (not synced: write of /wal at 5.000 ms, …)", or "" if `unsyncedBefore` finds nothing. */
-export function unsyncedAt(trace: readonly TraceRecord[], at: number): string {
-  const texts = unsyncedBefore(trace, at).map(
+export function unsyncedAt(trace: readonly TraceRecord[], at: number, isWanted?: IsWanted): string {
+  const texts = unsyncedBefore(trace, at, isWanted).map(
     (change) => `${change.verb} of ${change.path} at ${(trace[change.at]!.timeUs / 1000).toFixed(3)} ms`,
   );
   return texts.length === 0 ? "" : ` (not synced: ${texts.join(", ")})`;
@@ -32,7 +34,11 @@ export type Unsynced = {
 };
 
 /** The last changes to a host's disk that no sync had followed by this record, the latest first. */
-export function unsyncedBefore(trace: readonly TraceRecord[], at: number): readonly Unsynced[] {
+export function unsyncedBefore(
+  trace: readonly TraceRecord[],
+  at: number,
+  isWanted: IsWanted = () => true,
+): readonly Unsynced[] {
   const { host } = trace[at]!;
   const synced = new Set<string>();
   const found = new Map<string, Unsynced>();
@@ -46,7 +52,7 @@ export function unsyncedBefore(trace: readonly TraceRecord[], at: number): reado
     if (action === "disk.sync" || action === "disk.syncDir") synced.add(path);
     const isOfName = action === "disk.rename" || action === "disk.unlink";
     const needs = isOfName ? path.replace(/\/[^/]*$/, "") || "/" : path;
-    if (CHANGES.includes(action) && !synced.has(needs) && !found.has(needs))
+    if (CHANGES.includes(action) && !synced.has(needs) && !found.has(needs) && isWanted(path))
       found.set(needs, { at: i, verb: action.slice("disk.".length), path, needs, isOfName });
   }
   return [...found.values()];

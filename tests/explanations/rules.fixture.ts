@@ -111,10 +111,10 @@ function isShown(run: Run, send: TraceRecord): boolean {
     .some((each) => stepsAt(run, each).some(({ text }) => text.includes(` to ${field(each, "to")}: `)));
 }
 
-/** The first record of an event, or of the event that began the disk's work. */
+/** The first record of a host in an event, or of the event that began the disk's work. */
 function headOf(run: Run, event: number): TraceRecord {
   const own = run.trace.slice(firstAt(run, event), firstAt(run, event + 1));
-  const head = own.find(({ action }) => action !== "nemesis.effect")!;
+  const head = own.find(({ action }) => !action.startsWith("nemesis.")) ?? own[0]!;
   return head.action.startsWith("disk.") && head.cause > 0 ? headOf(run, head.cause) : head;
 }
 

@@ -142,6 +142,44 @@ test("an action has its first change, and hosts with journals lose power in one 
   expect(text).toMatch(/the action reset begins on n1 <- fault\nn1 appends \{"removed":1\}/);
 });
 
+test("busy journals do not hide that a power loss takes data from another file", async () => {
+  const server = async (host) => {
+    for (const folder of ["/first", "/second"]) {
+      const { append } = await openJournal(host, { folder, apply: () => {}, snapshot: () => [] });
+      host.spawn(folder, async () => {
+        await host.timers.sleep(500_000 - (host.clock.monotonicUs() % 500_000));
+        for (let round = 1; round < 40; round++) await append({ round });
+      });
+    }
+    await host.disk.mkdir("/own").catch(() => {});
+    const file = await host.disk.open("/own/items", { create: true });
+    const text = new TextDecoder().decode(await file.read({ offset: 0, length: 100 }));
+    const items: string[] = text.match(/i\d+/g) ?? [];
+    const add = async (item) => {
+      items.push(item);
+      await file.append(new TextEncoder().encode(item));
+    };
+    api.serve(host, { add, list: () => items, ping: () => {} });
+  };
+  const assert = (_, [{ result }]) => result.includes("i70");
+  const subject = workload({ ...list, servers: { n1: server }, faults: { servers: ["power-loss"] }, assert });
+  const plan = [{ kind: "power-loss", hosts: ["n1"], atUs: 503_000, forUs: 1000 }];
+  const { text } = await explained(subject, [call("add", "i70", 100_000)], plan);
+  expect(text).toMatch(/loses unsynced data \(not synced: append of \/own\/items at [\d.]+ ms\)/);
+});
+
+test("an error during recovery starts with the restart", async () => {
+  const server = async (host) => {
+    await host.disk.mkdir("/own");
+    store(host);
+  };
+  const subject = workload({ ...list, servers: { n1: server }, faults: { servers: ["kill"] } });
+  const plan = [{ kind: "kill", hosts: ["n1"], atUs: 500_000, forUs: 1000 }];
+  const { text, brokenWithout } = await explained(subject, [call("add", "i70")], plan);
+  expect(text).toMatch(/n1 restarts.*EEXIST.* <- violation/s);
+  expect(brokenWithout("restarts")).toMatch(/start/);
+});
+
 test("values are followed through a front end to the host that stores them", async () => {
   const register = rpc(7000, ["write", "read"]);
   const origin = async (host) => {
