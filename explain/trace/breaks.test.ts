@@ -28,3 +28,14 @@ test("a crash is not blamed for a reply whose receiver had closed the connection
   const trace = records.map(([host, action, data], event) => ({ host, action, data, event }));
   expect(lossReasons(trace)(messagesOf(trace).at(-1))).toBe("is only partly read by c1, which closes its connection");
 });
+
+test("a sender's loss of power is not blamed for a message that had arrived", () => {
+  const records = [
+    write(400, 400, REPLY),
+    ["n1", "net.segment", { port: 80, fromPort: 5, ack: 401 }],
+    ["n1", "host.power-loss", {}],
+    ["c1", "host.power-loss", {}],
+  ];
+  const trace = records.map(([host, action, data], event) => ({ host, action, data, event }));
+  expect(lossReasons(trace)(messagesOf(trace).at(-1))).toBe("arrives, but is never read by c1: c1 crashes");
+});

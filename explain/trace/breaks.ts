@@ -50,7 +50,8 @@ export function lossReasons(trace: readonly TraceRecord[]): (message: Message) =
         (action === "net.close" || action === "net.end" || action === "net.blackhole") &&
         `${data.port} ${data.peerPort}` === (host === from ? `${port} ${peerPort}` : `${peerPort} ${port}`);
       if (action === "net.blackhole" && isOfConnection) causes.add("blackhole");
-      if (place < at) continue;
+      // A sender that loses power resets nothing, so what has arrived can still be read.
+      if (place < at || (isReceived && host === from && action === "host.power-loss")) continue;
       if (action === "net.segment") {
         // The first sequence number is that of the SYN.
         if (isReceived || host !== from || data.port !== port || data.fromPort !== peerPort || data.ack <= position)
