@@ -33,3 +33,9 @@ test("a power loss names the changes that no sync had followed", () => {
   expect(unsyncedAt(trace, 4)).toBe(" (not synced: write of /d/wal at 4.000 ms, rename of /d/new at 3.000 ms)");
   expect(unsyncedAt(trace, 2)).toBe("");
 });
+
+test("a power loss says since when a file has had unsynced changes", () => {
+  const actions = ["write", "sync", "write", "write", "write", "power-loss"];
+  const trace = actions.map((action, i) => record(i + 1, "n1", `disk.${action}`, { path: "/wal", result: "ok" }));
+  expect(unsyncedAt(trace, 5)).toBe(" (not synced: write of /wal at 5.000 ms and others since 3.000 ms)");
+});

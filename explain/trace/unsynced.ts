@@ -18,15 +18,19 @@ export function destroysData({
 
 /** " (not synced: write of /wal at 5.000 ms, …)", or "" if `unsyncedBefore` finds nothing. */
 export function unsyncedAt(trace: readonly TraceRecord[], at: number, isWanted?: IsWanted): string {
-  const texts = unsyncedBefore(trace, at, isWanted).map(
-    (change) => `${change.verb} of ${change.path} at ${(trace[change.at]!.timeUs / 1000).toFixed(3)} ms`,
-  );
+  const timeOf = (i: number): string => `${(trace[i]!.timeUs / 1000).toFixed(3)} ms`;
+  const texts = unsyncedBefore(trace, at, isWanted).map((change) => {
+    const [first, last] = [timeOf(change.firstAt), timeOf(change.at)];
+    return `${change.verb} of ${change.path} at ${last}${first === last ? "" : ` and others since ${first}`}`;
+  });
   return texts.length === 0 ? "" : ` (not synced: ${texts.join(", ")})`;
 }
 
 /** A change to a disk, and the file or directory whose sync would have made it durable. */
 export type Unsynced = {
   readonly at: number;
+  /** The earliest change that needs the same sync. */
+  readonly firstAt: number;
   readonly verb: string;
   readonly path: string;
   readonly needs: string;
@@ -42,7 +46,7 @@ export function unsyncedBefore(
   const { host } = trace[at]!;
   const synced = new Set<string>();
   const found = new Map<string, Unsynced>();
-  for (let i = at - 1; i >= 0 && found.size < UNSYNCED_MAX; i--) {
+  for (let i = at - 1; i >= 0; i--) {
     const record = trace[i]!;
     if (record.host !== host) continue;
     if (record.action === "disk.power-loss") break;
@@ -52,8 +56,9 @@ export function unsyncedBefore(
     if (action === "disk.sync" || action === "disk.syncDir") synced.add(path);
     const isOfName = action === "disk.rename" || action === "disk.unlink";
     const needs = isOfName ? path.replace(/\/[^/]*$/, "") || "/" : path;
-    if (CHANGES.includes(action) && !synced.has(needs) && !found.has(needs) && isWanted(path))
-      found.set(needs, { at: i, verb: action.slice("disk.".length), path, needs, isOfName });
+    if (!CHANGES.includes(action) || synced.has(needs) || !isWanted(path)) continue;
+    const latest = found.get(needs) ?? { at: i, verb: action.slice("disk.".length), path, needs, isOfName };
+    found.set(needs, { ...latest, firstAt: i });
   }
-  return [...found.values()];
+  return [...found.values()].slice(0, UNSYNCED_MAX);
 }
