@@ -1,5 +1,6 @@
 /** A message or a record within a given length. */
 import { cutAround } from "./exchanges.ts";
+import { hasName } from "./line.ts";
 import { unquoted } from "./words.ts";
 
 const QUOTED_MAX = 64;
@@ -13,6 +14,15 @@ export function brief(text: string, length: number, values: readonly string[], e
   const plain = plainOf(text, values);
   const isCut = plain.length > length && earlier !== undefined;
   return cutAround(isCut ? withoutSame(plain, plainOf(earlier, values), length, values) : plain, length, values);
+}
+
+/** The newest records of a long journal or file say the most about its state, unless it has a value of the violation. */
+export function latestOf(text: string, length: number, values: readonly string[]): string {
+  const whole = brief(text, Infinity, values);
+  const isEnd = whole.length > length && !values.some((value) => hasName(whole, value));
+  return isEnd
+    ? `${/^[[{]/.exec(whole)?.[0] ?? ""}… ${whole.slice(-length).replace(/^\S* /, "")}`
+    : brief(text, length, values);
 }
 
 /** Long ids are cut. Long JSON loses its quotes, and gets spaces at which its line can break. */

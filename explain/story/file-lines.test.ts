@@ -45,3 +45,8 @@ test("a long journal shows the violation's value, or else its newest records", (
   expect(textsOf(journalLines({ journal }, ["v40"]))[0]).toContain("v40");
   expect(textsOf(journalLines({ journal }, []))[0]).toMatch(/^n1 loads \[… .*v89\}\] from \/journal$/);
 });
+
+test("a long file that is read without the violation's value shows its newest records", () => {
+  const log = Array.from({ length: 90 }, (_, i) => `put v${i + 10}`).join("\n");
+  expect(textsOf(linesOf(write(log, { verb: "read" })))[0]).toMatch(/^n1 reads … .*put v99 from \/new$/);
+});

@@ -4,7 +4,7 @@ import { counted } from "../../runtime/numbers.ts";
 import { type RecordOf, recordsOf } from "../../sim/trace-records.ts";
 import type { FileCall, FileChange } from "../reruns/file-changes.ts";
 import { kindsIn, type Recording } from "../reruns/recording.ts";
-import { brief } from "./brief.ts";
+import { brief, latestOf } from "./brief.ts";
 import { outsideJournals } from "./journal-lines.ts";
 import { hasName, type Line, placeOf, shapeOf } from "./line.ts";
 import { isDatabaseServer } from "./lost-data.ts";
@@ -52,7 +52,8 @@ function changeLine(change: FileChange & { readonly opened?: string }, values: r
   const text = plainText(bytes.subarray(0, BYTES_MAX))?.replace(/\s+/g, " ").trim();
   if (text !== undefined) {
     const contents = text || (bytes.length > 0 ? "white space" : "nothing");
-    const words = (): string => `${host} ${verb}s ${brief(contents, TEXT_MAX, values)} ${where}`;
+    const shortened = verb === "read" && bytes.length <= BYTES_MAX ? latestOf : brief;
+    const words = (): string => `${host} ${verb}s ${shortened(contents, TEXT_MAX, values)} ${where}`;
     const changes = verb === "write" ? host : undefined;
     return { ...fileLine(change, `${verb}s ${contents} ${where}`), sort: "stored", words, changes };
   }

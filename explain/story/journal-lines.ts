@@ -1,7 +1,7 @@
 /** The records that hosts appended and loaded with `openJournal`, as lines. */
 import type { Recording } from "../reruns/recording.ts";
-import { brief } from "./brief.ts";
-import { hasName, type Line, placeOf, shapeOf } from "./line.ts";
+import { brief, latestOf } from "./brief.ts";
+import { type Line, placeOf, shapeOf } from "./line.ts";
 import { TEXT_MAX } from "./words.ts";
 
 export function journalLines({ journal = [] }: Recording, values: readonly string[]): Line[] {
@@ -43,11 +43,4 @@ export function journalLines({ journal = [] }: Recording, values: readonly strin
 export function outsideJournals({ journal = [] }: Recording): (file: { host: string; path: string }) => boolean {
   const folders = new Set(journal.flatMap(({ host, fields }) => [`${host} /`, `${host} ${fields["folder"]}`]));
   return ({ host, path }) => !folders.has(`${host} /${path.split("/")[1]}`);
-}
-
-/** The newest records of a long journal say the most about its state, unless it has a value of the violation. */
-function latestOf(json: string, length: number, values: readonly string[]): string {
-  const whole = brief(json, Infinity, values);
-  const isEnd = whole.length > length && !values.some((value) => hasName(whole, value));
-  return isEnd ? `[… ${whole.slice(-length).replace(/^\S* /, "")}` : brief(json, length, values);
 }
