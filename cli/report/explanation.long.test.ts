@@ -169,7 +169,7 @@ test("a system that reports nothing is explained by its messages, with the step 
                            at systems/lessons/stale-read.ts:NN
        2093.774 ms  #21  c1 completes read "v70"
        2093.774 ms  #22  c2 completes read -> null  <- violation
-    The trace last shows v70 reaching n2 (#9), and never n3, which answered.
+    The trace last shows v70 at n2 (#9), and never at n3, which answered.
     Timing decides at 2089.000 ms: 20 of 20 reruns fail if they keep that step, 7 if not."
   `);
   const [file, line] = explanation.story!.findLast(({ step }) => step?.source)!.step!.source!.split(":");

@@ -114,8 +114,9 @@ function lossOf(
   const copies = [...new Map(writes.map((line) => [line.file!.path, line])).values()].slice(loss ? -FILES_MAX : -1);
   const fates = copies.flatMap((line) => fateOf(line, lines, loss));
   const steps = [place.line, loss, load, change, ...fates];
-  const seen = `The trace last shows ${value} reaching ${place.to} (#${place.line.event})`;
+  const last = places.reduce((x, y) => (y.to === x.to && y.at > x.at ? y : x), place);
+  const seen = `The trace last shows ${value} at ${last.to} (#${last.line.event})`;
   if (answerer && places.every(({ to }) => to !== answerer))
-    return { steps, ending: `${seen}, and never ${answerer}, which answered.` };
+    return { steps, ending: `${seen}, and never at ${answerer}, which answered.` };
   return loss || change || fates.length > 0 || !answerer ? { steps } : { steps, ending: `${seen}.` };
 }
