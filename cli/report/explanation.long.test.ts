@@ -183,7 +183,7 @@ test("the writes of one event are joined into lines", async () => {
     for (const text of ["goroutine ", "1", "\n", "\n", "exit\n"]) process.stderr.write(text);
   };
   const { trace } = await execute({ ...counterScenario(true), node: () => node }, counterInput(), { isTracing: true });
-  const said = trace.flatMap(({ host }, at) => (host === "n1" ? (noticeOf(trace, at)?.head ?? []) : []));
+  const said = trace.flatMap(({ host }, at) => (host === "n1" ? (noticeOf(trace, at, () => true)?.head ?? []) : []));
   expect(said).toEqual(["prints: goroutine 1", "prints: exit"]);
 });
 

@@ -76,7 +76,7 @@ export function stepsOf(
 }
 
 /** What the record says of a machine, its disk or its log; null for any other record. */
-function noticeOf(trace: readonly TraceRecord[], at: number, isOwnFile: (path: string) => boolean): Fact | null {
+export function noticeOf(trace: readonly TraceRecord[], at: number, isOwnFile: (path: string) => boolean): Fact | null {
   const record = typed(trace)[at]!;
   const { action, data } = record;
   // A fault has a line of its own, so it is not given as the reason.
