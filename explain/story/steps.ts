@@ -93,11 +93,12 @@ export function noticeOf(trace: readonly TraceRecord[], at: number, isOwnFile: (
     return text === "" ? null : { ...notice(label, describeRecord(whole)), record: whole };
   }
   if (action === "disk.power-loss") {
-    const names = `${counted(data.namesLost, "change")} of file names, whose directory was not synced`;
+    if (!destroysData(data)) return null;
     const own = unsyncedAt(trace, at, isOwnFile);
     const isOfJournalsAlone = own === "" && unsyncedAt(trace, at) !== "";
-    const what = own || (data.namesLost > 0 ? ` (${names})` : "");
-    return destroysData(data) && !isOfJournalsAlone ? notice(action, `loses unsynced data${what}`) : null;
+    if (isOfJournalsAlone) return null;
+    const names = `${counted(data.namesLost, "change")} of file names, whose directory was not synced`;
+    return notice(action, `loses unsynced data${own || (data.namesLost > 0 ? ` (${names})` : "")}`);
   }
   const hasFailed = isOfFile(record) && ["EIO", "ENOSPC"].includes(record.data.result);
   return hasFailed ? notice(`${action} fails`, describeRecord(record)) : null;
