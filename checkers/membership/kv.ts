@@ -58,6 +58,8 @@ export class KvMonitor implements Monitor<MembershipRecords> {
    */
   readonly #harmed: Map<string, number> = new Map();
   readonly #forgivenUs: Map<string, number> = new Map();
+  /** What such nodes have written since the harm. An answer for it may arrive after they have booted again. */
+  readonly #unpromised: Map<string, KvRecord[]> = new Map();
   /** Key and clock of what was acknowledged. */
   readonly #acknowledged: Set<string> = new Set();
   /** The first record of each clock, by key and number of operations. */
@@ -72,6 +74,7 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     this.#promised.delete(host);
     this.#harmed.set(host, incarnation);
     this.#forgivenUs.set(host, timeUs);
+    this.#unpromised.set(host, []);
   }
 
   observe(timeUs: number, record: KvRecord): void {
@@ -84,7 +87,8 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     }
     boot.held.set(key, { clock, hash });
     this.taken(record);
-    if (!this.#harmed.has(host)) this.#promisesOf(host).set(key, clock);
+    if (this.#harmed.has(host)) this.#unpromised.get(host)!.push(record);
+    else this.#promisesOf(host).set(key, clock);
     const other = this.#firstLike(record);
     if (other.hash !== hash) {
       const name = `${JSON.stringify(key)} ${told(clock)}`;
@@ -204,11 +208,12 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     return promised;
   }
 
-  /** An answer may come after a crash: then what was promised counts. */
+  /** An answer may come after a crash: then what an earlier boot had on its disk counts. */
   #holds(host: string, key: string, clock: KvClock): boolean {
     const held = this.#boots.get(host)?.held.get(key)?.clock;
     const promised = this.#promised.get(host)?.get(key);
-    return (held !== undefined && covers(held, clock)) || (promised !== undefined && covers(promised, clock));
+    if ([held, promised].some((each) => each !== undefined && covers(each, clock))) return true;
+    return (this.#unpromised.get(host) ?? []).some((each) => each.key === key && covers(each.clock, clock));
   }
 
   #violate(timeUs: number, host: string, message: string, differences?: readonly Difference[]): void {
