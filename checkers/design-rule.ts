@@ -12,6 +12,8 @@ export type Slack = {
 export type AddedObligations = {
   /** Also checks the obligations that 0.9.0 added. Without it, an older repro fails exactly as it was recorded. */
   readonly hasAddedObligations?: boolean;
+  /** Also checks the obligations that 0.10.0 made of design rules, most of which bound progress. */
+  readonly hasProgressBounds?: boolean;
 };
 
 export type RuleSet = Slack & AddedObligations;

@@ -162,8 +162,9 @@ export function hasSlack({ designRules }: WatchOptions): boolean {
 
 /** An ordinary entry of the corpus may be old too. Its design rules only warn, so it needs today's obligations. */
 export function ruleSetOf({ world }: Control, options: WatchOptions): RuleSet {
-  const hasAddedObligations = behavioursOn(world).addsObligations || options.onDeparture !== undefined;
-  return { hasSlack: hasSlack(options), hasAddedObligations };
+  const { addsObligations, boundsProgress } = behavioursOn(world);
+  const hasAddedObligations = addsObligations || options.onDeparture !== undefined;
+  return { hasSlack: hasSlack(options), hasAddedObligations, hasProgressBounds: boundsProgress };
 }
 
 type Finding = { readonly comparison: Comparison; readonly timeUs: number };

@@ -155,6 +155,18 @@ const CORRECTIONS = {
       hasEdition09: 'The edition "0.9" has its own checks and draws. Otherwise it runs as "0.8" does.',
     },
   },
+  hasFixes010: {
+    release: "0.10.0",
+    isCommon: true,
+    behaviours: {
+      // The core's monitors.
+      boundsProgress: "The core's monitors have obligations that bound progress, and one for the proxy's breaker.",
+      // The core's draws.
+      // Raft groups.
+      // Membership.
+      // CRDT documents.
+    },
+  },
 } as const;
 
 /**
