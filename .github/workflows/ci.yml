@@ -27,6 +27,7 @@ jobs:
       - run: .ci/run ${{ inputs.all && '--all' || '' }} --shard ${{ matrix.shard }}/${{ strategy.job-total }}
         env:
           SEEDBED_SOAK: ${{ inputs.all && '1' || '0' }}
+          SEEDBED_TEST_TURN: ${{ github.run_number }}
       - uses: actions/upload-artifact@v7
         if: failure()
         with: { name: "campaigns-${{ matrix.shard }}", path: .seedbed, include-hidden-files: true, if-no-files-found: ignore }

@@ -59,6 +59,6 @@ export class Audit implements Reporter {
 }
 
 /** The name that vitest matches patterns against. */
-function fullNameOf({ name, parent }: TestCase | TestSuite): string {
+export function fullNameOf({ name, parent }: TestCase | TestSuite): string {
   return parent.type === "module" ? name : `${fullNameOf(parent)} ${name}`;
 }

@@ -1,6 +1,7 @@
 /** With SEEDBED_TEST_RECORD=1, this reporter writes the duration of each file that passed into the schedule. */
-import type { Reporter, TestSpecification, Vitest } from "vitest/node";
-import { type Entry, readSchedule, writeSchedule } from "./schedule.ts";
+import type { Reporter, TestModule, TestSpecification, Vitest } from "vitest/node";
+import { fullNameOf } from "./audit.ts";
+import { type Entry, isLong, readSchedule, writeSchedule } from "./schedule.ts";
 
 export class CostRecorder implements Reporter {
   #files: readonly TestSpecification[] = [];
@@ -18,12 +19,31 @@ export class CostRecorder implements Reporter {
     const entries = new Map(readSchedule().map((entry) => [entry.file, entry]));
     for (const { testModule, testNamePattern } of this.#files) {
       if (testModule?.state() !== "passed") continue;
-      const { setupDuration, collectDuration, duration } = testModule.diagnostic();
-      const seconds = Math.ceil((setupDuration + collectDuration + duration) / 100) / 10;
       const file = testModule.relativeModuleId;
-      const entry: Entry = entries.get(file) ?? { file, when: "push", seconds, needs: [], partSeconds: 0, names: [] };
-      entries.set(file, { ...entry, ...(testNamePattern ? { partSeconds: seconds } : { seconds }) });
+      const when = isLong(file) ? "turn" : "push";
+      const entry: Entry = entries.get(file) ?? { file, when, seconds: 0, needs: [], partSeconds: 0, names: [] };
+      const { ranSeconds, partSeconds } = measure(testModule, entry);
+      // If only the part ran, the whole file is known to cost at least as much.
+      const seconds = testNamePattern ? Math.max(entry.seconds, ranSeconds) : ranSeconds;
+      entries.set(file, { ...entry, seconds, partSeconds: entry.names.length > 0 ? partSeconds : 0 });
     }
     writeSchedule([...entries.values()]);
   }
+}
+
+/** The part has the set-up and the hooks of its file, and none of the other tests. */
+function measure(module: TestModule, { names }: Entry): { readonly ranSeconds: number; readonly partSeconds: number } {
+  const { setupDuration, collectDuration, duration } = module.diagnostic();
+  let partMs = 0;
+  let testsMs = 0;
+  for (const test of module.children.allTests()) {
+    const ms = test.diagnostic()?.duration ?? 0;
+    testsMs += ms;
+    if (names.some((name) => fullNameOf(test).includes(name))) partMs += ms;
+  }
+  const loadMs = setupDuration + collectDuration;
+  // Concurrent tests overlap, so their sum can exceed the duration of the file.
+  const withHooksMs = Math.min(duration, partMs + Math.max(0, duration - testsMs));
+  const inSeconds = (ms: number): number => Math.max(1, Math.ceil(ms / 100)) / 10;
+  return { ranSeconds: inSeconds(loadMs + duration), partSeconds: inSeconds(loadMs + withHooksMs) };
 }

@@ -23,11 +23,13 @@ test("rows are read as they were written, also from a file that was saved on Win
 });
 
 test.each([
-  ["a.long.test.ts\tnever\t1", "expected push, part or deferred"],
+  ["a.long.test.ts\tnever\t1", "expected push, turn or deferred"],
   ["a.long.test.ts\tpush", "expected a cost"],
-  ["a.long.test.ts\tpart\t2\t\t\tname", "expected a cost"],
-  ["a.long.test.ts\tpart\t2\t\t1", "has names"],
-  ["a.long.test.ts\tpush\t2\t\t1\tname", "has names"],
+  ["a.long.test.ts\tturn\t2\t\t\tname", "expected a cost"],
+  ["a.long.test.ts\tturn\t2\t\t1", "has names"],
+  ["a.long.test.ts\tdeferred\t2\t\t1\tname", "has no part"],
+  ["a.long.test.ts\tpush\t2\t\t3\tname", "cannot cost more"],
+  ["a.test.ts\tturn\t1", "quick tests run on each push"],
   ["a.test.ts\tdeferred\t1", "quick tests run on each push"],
 ])("the row %j is refused", (row, message) => {
   expect(() => parseSchedule(`header\n${row}`)).toThrow(message);

@@ -4,12 +4,13 @@ import * as path from "node:path";
 
 export type Entry = {
   readonly file: string;
-  readonly when: "push" | "part" | "deferred";
+  /** On every push, on the pushes that budget.ts chooses, or only with `--all`. */
+  readonly when: "push" | "turn" | "deferred";
   /** The duration of the whole file. */
   readonly seconds: number;
   /** What a machine may lack, as SEEDBED_TEST_MAY_LACK names it. The file then skips tests. */
   readonly needs: readonly string[];
-  /** Only for "part": the tests whose full names contain one of `names` run on each push, and take `partSeconds`. */
+  /** With `names`, a push runs only the tests whose full names contain one of them, which take `partSeconds`. */
   readonly partSeconds: number;
   readonly names: readonly string[];
 };
@@ -32,12 +33,13 @@ export function parseSchedule(text: string): Entry[] {
   return rows.slice(1).map((row) => {
     const [file = "", when, seconds, needs = "", partSeconds, ...names] = row.trim().split("\t");
     const problem = (what: string): Error => new Error(`schedule.tsv: ${file}: ${what}.`);
-    if (when !== "push" && when !== "part" && when !== "deferred") throw problem("expected push, part or deferred");
-    const costs = when === "part" ? [seconds, partSeconds] : [seconds];
+    if (when !== "push" && when !== "turn" && when !== "deferred") throw problem("expected push, turn or deferred");
+    const costs = names.length > 0 ? [seconds, partSeconds] : [seconds];
     if (!costs.every((cost) => Number(cost) > 0)) throw problem("expected a cost in seconds");
-    if ((when === "part") !== names.length > 0 || names.includes(""))
-      throw problem("a part, and only a part, has names");
-    if (when !== "push" && !file.endsWith(".long.test.ts")) throw problem("quick tests run on each push");
+    if ((partSeconds !== undefined && names.length === 0) || names.includes("")) throw problem("a part has names");
+    if (when === "deferred" && names.length > 0) throw problem("a deferred file has no part");
+    if (Number(partSeconds) > Number(seconds)) throw problem("a part cannot cost more than its file");
+    if ((when !== "push" || names.length > 0) && !isLong(file)) throw problem("quick tests run on each push");
     const numbers = { seconds: Number(seconds), partSeconds: Number(partSeconds ?? 0) };
     return { file, when, ...numbers, needs: needs.split(" ").filter(Boolean), names };
   });
@@ -50,8 +52,13 @@ export function formatSchedule(entries: readonly Entry[]): string {
   return `${[HEADER, ...rows.sort()].join("\n")}\n`;
 }
 
-export function secondsOnPush({ when, seconds, partSeconds }: Entry): number {
-  return { push: seconds, part: partSeconds, deferred: 0 }[when];
+export function isLong(file: string): boolean {
+  return file.endsWith(".long.test.ts");
+}
+
+/** What the file costs in a push that runs it. */
+export function secondsOnPush({ seconds, partSeconds, names }: Entry): number {
+  return names.length > 0 ? partSeconds : seconds;
 }
 
 /** Deals out the items, the most costly first, each to the shard that has the least so far. */

@@ -1,18 +1,18 @@
 // Runs the table of verdicts (table.mjs) against a built or installed package, and exits with 1 if a cell is wrong.
 //
-//   node tests/verdicts/main.mjs PACKAGE [--grep REGEXP] [--sample N --seed TEXT] [--list] [--without-go] [--stress]
+//   node tests/verdicts/main.mjs PACKAGE [--grep REGEXP] [--sample N --turn T] [--list] [--without-go] [--stress]
 //
 // `--stress` takes the place of the edition, for a release that has none.
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { createHash } from "node:crypto";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
+import { sampleOf } from "../schedule/sample.mjs";
 import { stage } from "./stage.mjs";
 
 const [text, flag] = [{ type: "string" }, { type: "boolean" }];
-const options = { grep: text, sample: text, seed: text, list: flag, "without-go": flag, stress: flag };
+const options = { grep: text, sample: text, turn: text, list: flag, "without-go": flag, stress: flag };
 const { values, positionals } = parseArgs({ options, allowPositionals: true });
 if (positionals.length !== 1) throw new Error("Name the folder of the package, such as node_modules/seedbed.");
 process.env.SEEDBED_TEST_HANG_MS = "300";
@@ -26,10 +26,8 @@ const all = await cellsOf({
   hasGo: !values["without-go"],
 });
 
-const rankOf = ({ name }) => createHash("sha256").update(`${values.seed} ${name}`).digest().readUInt32BE();
 const matching = all.filter(({ name }) => new RegExp(values.grep ?? "").test(name));
-const sample = matching.toSorted((x, y) => rankOf(x) - rankOf(y)).slice(0, Number(values.sample ?? Infinity));
-const cells = matching.filter((cell) => sample.includes(cell));
+const cells = sampleOf(matching, { count: Number(values.sample ?? Infinity), turn: Number(values.turn ?? 0) });
 let wrong = 0;
 for (const { name, expected, decide } of cells) {
   if (values.list) {

@@ -1,9 +1,10 @@
-/** A seeded sample of the table of verdicts (table.mjs), against the built package. The soak runs all of it. */
+/** A rotating sample of the table of verdicts (table.mjs), against the built package. The soak runs all of it. */
 import { spawnSync } from "node:child_process";
 import * as path from "node:path";
 import { expect, inject, test } from "vitest";
 import "../cli/compiled.ts";
 import { plainEnv } from "../package/pack.ts";
+import { currentTurn } from "../schedule/commits.ts";
 import { has } from "../setup/programs.ts";
 import { sweep } from "../sweep.ts";
 
@@ -11,7 +12,7 @@ const TIMEOUT_MS = sweep(1_200_000, 3_600_000);
 
 function expectRight(words: readonly string[], cells: number): void {
   const installed = path.resolve(inject("compiledMain")!, "../../..");
-  const sample = sweep(["--sample", `${cells}`, "--seed", "push"], []);
+  const sample = sweep(["--sample", `${cells}`, "--turn", `${currentTurn()}`], []);
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
     [path.join(import.meta.dirname, "main.mjs"), installed, ...words, ...sample],

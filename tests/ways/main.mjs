@@ -1,25 +1,25 @@
 // Runs the table of the ways to run against a built or installed package, and exits with 1 if a cell is wrong.
 //
-//   node tests/ways/main.mjs PACKAGE [--grep REGEXP] [--sample N --seed TEXT] [--list]
+//   node tests/ways/main.mjs PACKAGE [--grep REGEXP] [--sample N --turn T] [--list]
 //
 // The flags select rows. The project of a row with a wrong cell is kept, with a log of its commands and their output.
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { parseArgs } from "node:util";
+import { sampleOf } from "../schedule/sample.mjs";
 import { cellsOf, runRow } from "./cells.mjs";
 import { Project } from "./project.mjs";
-import { nameOf, rankOf, rowsOf } from "./rows.mjs";
+import { nameOf, rowsOf } from "./rows.mjs";
 
 const text = { type: "string" };
-const options = { grep: text, sample: text, seed: text, list: { type: "boolean" } };
+const options = { grep: text, sample: text, turn: text, list: { type: "boolean" } };
 const { values, positionals } = parseArgs({ options, allowPositionals: true });
 if (positionals.length !== 1) throw new Error("Name the folder of the package, such as node_modules/seedbed.");
 
 const all = rowsOf().map((row, index) => ({ row, name: `${index + 1}: ${nameOf(row)}` }));
 const matching = all.filter(({ name }) => new RegExp(values.grep ?? "").test(name));
-const ranked = matching.toSorted((x, y) => rankOf(`${values.seed} ${x.name}`) - rankOf(`${values.seed} ${y.name}`));
-const rows = matching.filter((each) => ranked.indexOf(each) < Number(values.sample ?? Infinity));
+const rows = sampleOf(matching, { count: Number(values.sample ?? Infinity), turn: Number(values.turn ?? 0) });
 const counts = { right: 0, WRONG: 0, blocked: 0 };
 
 /** A cell is blocked if it needs what a wrong cell should have made. */

@@ -1,16 +1,17 @@
-/** A seeded sample of the table of the ways to run (rows.mjs), against the built package. The soak runs all of it. */
+/** A rotating sample of the table of the ways to run (rows.mjs), against the built package. The soak runs all of it. */
 import { spawnSync } from "node:child_process";
 import * as path from "node:path";
 import { expect, inject, test } from "vitest";
 import "../cli/compiled.ts";
 import { plainEnv } from "../package/pack.ts";
+import { currentTurn } from "../schedule/commits.ts";
 import { sweep } from "../sweep.ts";
 
 const TIMEOUT_MS = sweep(1_200_000, 3_600_000);
 
 test("no way to run fails a correct system or loses a failure", { timeout: TIMEOUT_MS }, () => {
   const installed = path.resolve(inject("compiledMain")!, "../../..");
-  const sample = sweep(["--sample", "2", "--seed", "push-740"], []);
+  const sample = sweep(["--sample", "2", "--turn", `${currentTurn()}`], []);
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
     [path.join(import.meta.dirname, "main.mjs"), installed, ...sample],

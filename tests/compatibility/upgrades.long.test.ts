@@ -1,0 +1,14 @@
+import { spawnSync } from "node:child_process";
+import { expect, test } from "vitest";
+import { temporaryFolder } from "../cli/seedbed.ts";
+import { repository } from "../docs/pages.ts";
+import { plainEnv } from "../package/pack.ts";
+
+const TIMEOUT_MS = 900_000;
+
+test("the servers upgrade from the previous release under faults", { timeout: TIMEOUT_MS }, () => {
+  const flags = ["--workers", "1", "--out", temporaryFolder()];
+  const options = { cwd: repository, env: plainEnv(), encoding: "utf8", timeout: TIMEOUT_MS } as const;
+  const { status, stdout, stderr } = spawnSync(".ci/upgrades", flags, options);
+  expect(status, `${stdout}\n${stderr}`).toBe(0);
+});
