@@ -76,7 +76,14 @@ export {
 } from "./run/scenario.ts";
 export type { EventMapping, Observation, ObservedChange, PlainValue, TraceMapping } from "./tla/index.ts";
 export type { Sentence, Sentences, Wording } from "./run/definition/sentences.ts";
-export { type Setting, SettingError, type Settings, type SettingsSpec, type SettingValue } from "./run/settings.ts";
+export {
+  type Combination,
+  type Setting,
+  SettingError,
+  type Settings,
+  type SettingsSpec,
+  type SettingValue,
+} from "./run/settings.ts";
 export type { Hold, Script, ScriptResponse } from "./run/script/script.ts";
 export { type Cluster, cluster, type ScriptOptions, type StartNode, scripted } from "./run/script/scripted.ts";
 export type { HeldMessage, NetworkMessage } from "./sim/net/held.ts";

@@ -4,7 +4,7 @@
  * refuse to start.
  */
 import { MINORITY_LAYER } from "../nemesis/draw/fitted/late.ts";
-import { ABANDONED_LAYER } from "../nemesis/draw/lasting-chains.ts";
+import { ABANDONED_LAYER, LOST_LEADER_LAYER } from "../nemesis/draw/lasting-chains.ts";
 import { isSpared } from "../nemesis/reach.ts";
 import { behavioursOf, behavioursOn } from "../sim/behaviours.ts";
 import type { Control } from "../sim/control.ts";
@@ -33,6 +33,10 @@ export function chooseOutsiders({ scenario, context, control: { world }, nemesis
   const consumer = world.consumer("healing");
   const hostsOf = (layer: string): string[] =>
     nemesis.resolved().faults.flatMap((it) => (it.layer === layer ? (it.struck?.hosts ?? []) : []));
+  const ifRecoverable = (outsiders: string[]): string[] =>
+    watch.canRecover?.(context.nodes.filter((node) => !outsiders.includes(node))) === false ? [] : outsiders;
+  const lost = hostsOf(LOST_LEADER_LAYER);
+  if (lost.length > 0) return ifRecoverable(lost);
   const abandoned = hostsOf(ABANDONED_LAYER);
   const absent = [...hostsOf(MINORITY_LAYER), ...abandoned];
   // If any replica may lose its disk, one that has is a late joiner, and must finish its transfer with another peer.
@@ -50,8 +54,7 @@ export function chooseOutsiders({ scenario, context, control: { world }, nemesis
       (x, y) =>
         Number(harmed.has(y.node)) - Number(harmed.has(x.node)) || x.rank - y.rank || (x.node < y.node ? -1 : 1),
     );
-  const outsiders = ranked.slice(0, nodes.length - (Math.floor(nodes.length / 2) + 1)).map(({ node }) => node);
-  return watch.canRecover?.(context.nodes.filter((node) => !outsiders.includes(node))) === false ? [] : outsiders;
+  return ifRecoverable(ranked.slice(0, nodes.length - (Math.floor(nodes.length / 2) + 1)).map(({ node }) => node));
 }
 
 /** Where nodes are clients, the first one that runs takes over the operations of those that stay down. */

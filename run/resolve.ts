@@ -13,6 +13,7 @@ import { installGuards } from "../runtime/guards.ts";
 import type { PlannedOperation, Scenario, ScenarioContext } from "./scenario.ts";
 import { requireOperations } from "./definition/return-checks.ts";
 import { guarded } from "./definition/checked-scenario.ts";
+import { drawSeed } from "./definition/draw-seed.ts";
 import { policyOf } from "./definition/fault-policy.ts";
 import { ScenarioError } from "./definition/scenario-error.ts";
 import { HOSTS_MAX } from "./definition/setting-rules.ts";
@@ -120,7 +121,8 @@ const drawnWorkloads: WeakMap<ScenarioContext, readonly PlannedOperation[]> = ne
 
 function workloadOf(scenario: Scenario, input: RunInput, context: ScenarioContext): readonly PlannedOperation[] {
   if (input.workload === undefined) {
-    const drawn = drawnWorkloads.get(context) ?? scenario.operations(new Random(input.seed, "workload"), context);
+    const random = new Random(drawSeed(scenario, input.seed, context.settings), "workload");
+    const drawn = drawnWorkloads.get(context) ?? scenario.operations(random, context);
     drawnWorkloads.set(context, drawn);
     return drawn;
   }
@@ -190,7 +192,7 @@ function drawPlan(scenario: Scenario, input: RunInput, context: ScenarioContext)
   const { seed, strategy = "swarm" } = input;
   if (!STRATEGIES.includes(strategy))
     throw new UsageError(`strategy: there is no ${quoted(strategy)} (known are ${STRATEGIES.join(", ")}).`);
-  const random = new Random(seed, "plan");
+  const random = new Random(drawSeed(scenario, seed, context.settings), "plan");
   if (scenario.plan !== undefined) return scenario.plan(random, context);
   const { hasFaults } = context.settings;
   if (!hasFaults && !scenario.faults.kinds.includes("upgrade")) return { format: 1, faults: [] };
@@ -205,7 +207,8 @@ export function patternsOf(given: Scenario, seed: string): Pattern[] {
   const context = contextOf(settingsOf(scenario, { seed }), scenario);
   if (scenario.plan !== undefined || !context.settings.hasFaults) return [];
   const options = seedOptions(scenario, { seed }, context);
-  return drawPatterns(new Random(seed, "plan"), options, PATTERNS).map(({ pattern }) => pattern);
+  const random = new Random(drawSeed(scenario, seed, context.settings), "plan");
+  return drawPatterns(random, options, PATTERNS).map(({ pattern }) => pattern);
 }
 
 function seedOptions(scenario: Scenario, { seed, aim }: RunInput, context: ScenarioContext): GenerateOptions {

@@ -21,7 +21,7 @@ import { requireScenario } from "./definition/scenario-schema.ts";
 import type { Sentences } from "./definition/sentences.ts";
 import { type ReleasedFields, type Service, withReleasedFields } from "./service.ts";
 import type { ResourceBounds } from "./leaks.ts";
-import type { NoSettings, Settings, SettingsSpec } from "./settings.ts";
+import type { Combination, NoSettings, Settings, SettingsSpec } from "./settings.ts";
 import { withAbsoluteFolders } from "./specification/specification-files.ts";
 import type { StateReaders } from "./states.ts";
 
@@ -332,6 +332,13 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   readonly checksLeaks?: boolean | ResourceBounds | ((context: ScenarioContext<S>) => ResourceBounds);
   /** If true, every third run of a campaign aims faults at the least-hit points (docs/simulation/nemesis.md). */
   readonly aimsFaults?: boolean;
+  /**
+   * If true, the settings, plan and workload of a seed also depend on the name, so that similar scenarios of one
+   * campaign try different runs. Default: false.
+   */
+  readonly drawsIndependently?: boolean;
+  /** Combinations of settings, each of which an early run of a campaign gets (docs/campaigns/ci.md). Default: none. */
+  readonly covers?: readonly Combination[];
 };
 
 type Optional = "client" | "operations" | "checks";

@@ -1,6 +1,7 @@
 /** Settings: the parameters of a scenario, chosen by the seed or fixed by `--set`. */
 import { showValue, suggestion } from "../nemesis/issue.ts";
 import { Random } from "../sim/random.ts";
+import { type Drawing, drawSeed } from "./definition/draw-seed.ts";
 import { fitFeatures, type Given } from "./definition/features.ts";
 import { isGiven } from "./definition/optional-parts.ts";
 import { LATENCIES, type LatencyPreset } from "./definition/latencies.ts";
@@ -69,6 +70,9 @@ export type Setting =
 
 export type SettingsSpec = { readonly [name: string]: Setting };
 
+/** Settings that one run has together. Each may have any of its listed values. */
+export type Combination = { readonly [name: string]: readonly SettingValue[] };
+
 /** A setting is unknown or has an invalid value. */
 export class SettingError extends Error {
   constructor(message: string) {
@@ -109,8 +113,7 @@ export type SettingsOverride<S extends SettingsSpec> = {
 };
 
 /** What declares settings: a scenario, whatever else it is. */
-type Declaration = {
-  readonly name: string;
+type Declaration = Drawing & {
   readonly settings?: SettingsSpec;
   readonly nodeNames?: readonly string[];
   readonly client?: unknown;
@@ -154,13 +157,14 @@ export function resolveSettings(
   const fixedValues = lacksClient(scenario) ? others : held;
   const settings: Record<string, SettingValue> = {};
   const runNumber = Number(/\/(\d+)$/.exec(seed)?.[1]);
+  const ownSeed = drawSeed(scenario, seed, held);
   for (const [name, setting] of Object.entries(spec)) {
     const fixed = fixedValues[name];
     const preset = name === "latencyUs" ? latencyPreset(fixed) : undefined;
     const ofRun = fixed === undefined && setting.kind !== "integer" ? setting.inRuns?.[runNumber] : undefined;
     settings[name] =
       fixed === undefined || preset !== undefined
-        ? (ofRun ?? drawSetting(preset ?? setting, new Random(seed, `settings/${name}`)))
+        ? (ofRun ?? drawSetting(preset ?? setting, new Random(ownSeed, `settings/${name}`)))
         : checkCommon(name, checkSetting(name, setting, fixed));
   }
   const conflict = fitFeatures(settings, spec, (name) => fixedValues[name] !== undefined, given);

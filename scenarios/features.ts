@@ -56,11 +56,6 @@ export function lastingChains(
   return settings.healing === "core" ? { longCuts, abandoned: { transfers, perMillion: 200_000 } } : { longCuts };
 }
 
-/** For a system whose nodes recover from a lost disk. With `healing: core`, that node would only stay down. */
-export function lastWipe(settings: Settings): FaultChains {
-  return behavioursOf(settings).wipesLast && settings.healing === "all" ? { lastWipePerMillion: 200_000 } : {};
-}
-
 /** Adds storms to a share of the seeds. Declaring `chaosUs` avoids long runs, which short timeouts make needless. */
 export function withStorms(main: Scenario): Scenario {
   const settings = { chaosUs: { ...COMMON_SETTINGS.chaosUs }, ...main.settings, storm: CORE_STORMS };

@@ -82,3 +82,52 @@ test("seeds of 0.8.0 draw none of these chains", () => {
   const isLasting = (fault) => isAbandoning(fault) || isAtHandover(fault) || fault.hosts?.includes("almost-quorum");
   for (const scenario of [kv, crdtSets]) expect(inputsOf(scenario, { hasFixes09: false }, isLasting)).toEqual([]);
 });
+
+test.each([
+  ["endsWithKill", "kill"],
+  ["endsWithPowerLoss", "power-loss"],
+  ["endsWithDiskRot", "disk-rot"],
+  ["endsWithRollback", "disk-rollback"],
+  ["endsWithWipe", "wipe"],
+])("with %s, all other faults end before the loss", async (name, kind) => {
+  const isLast = ({ layer }) => layer === "last-loss";
+  const inputs = inputsOf(crdtSets, { [name]: true }, isLast);
+  expect(inputs).toHaveLength(30);
+  for (const { plan } of inputs) {
+    const lossUs = Math.min(...plan.faults.filter(isLast).map(({ atUs }) => atUs));
+    for (const { atUs, when, forUs } of plan.faults.filter((fault) => !isLast(fault)))
+      expect((atUs ?? when.beforeUs + (when.delayUs ?? 0)) + forUs).toBeLessThanOrEqual(lossUs);
+  }
+  for (const input of inputs) {
+    const { result } = await execute(crdtSets, input);
+    expect(result.verdict).toBe("held");
+    const isOnlyOne = input.plan.faults.filter((fault) => fault.kind === kind).length === 1;
+    if (isOnlyOne && result.faults[kind]?.effective === 1) return;
+  }
+  expect.fail("the loss never had an effect");
+});
+
+test.each(["joint-appended", "final-committed"])("a leader that stops at %s alone stays down", async (state) => {
+  const isAtState = ({ layer, when }) => layer === "lost-leader" && when.name === state;
+  let hosts = [];
+  const watch = (control, ...rest) => {
+    hosts = control.hosts;
+    return kv.watch(control, ...rest);
+  };
+  for (const input of inputsOf(kv, { losesLeader: true }, isAtState)) {
+    const { result } = await execute({ ...kv, watch }, input);
+    expect(result.verdict).toBe("held");
+    const down = hosts.filter(({ isHeldDown }) => isHeldDown).map(({ name }) => name);
+    const { struck } = result.input.plan.faults.find(isAtState);
+    if (struck !== undefined && down.length > 0) return expect(down).toEqual(struck.hosts);
+  }
+  expect.fail("no leader was lost");
+});
+
+test("the scenarios of the core draw different runs from one seed, except for a baseline of 0.9.0", () => {
+  const draws = (scenario, settings) => resolveInput(scenario, { seed: "1", settings }).settings.chaosUs;
+  const twin = { ...crdtSets, name: "crdt-twin" };
+  expect(draws(twin, {})).not.toBe(draws(crdtSets, {}));
+  expect(draws(twin, { hasFixes010: false })).toBe(draws(crdtSets, { hasFixes010: false }));
+  expect(draws({ ...twin, drawsIndependently: false }, {})).toBe(draws(crdtSets, { hasFixes010: false }));
+});

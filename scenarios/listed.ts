@@ -29,14 +29,20 @@ export const BUILT_IN = {
   leftOut: [],
 } as const;
 
+/** The core has many scenarios with the same settings and faults, which one campaign runs together. */
+export const CORE: typeof BUILT_IN & { readonly drawsIndependently: true } = { ...BUILT_IN, drawsIndependently: true };
+
 /**
  * Returns the function by which a scenario takes its listing: `scenario({ ...listed("kv"), … })`.
  * The index of a system imports its scenarios only when they are loaded, so this import cycle is harmless.
  */
-export function listingIn(scenarios: readonly Listed[]): (name: string) => Listing & typeof BUILT_IN {
+export function listingIn(
+  scenarios: readonly Listed[],
+  common: typeof BUILT_IN = BUILT_IN,
+): (name: string) => Listing & typeof BUILT_IN {
   return (name) => {
     const found = scenarios.find((each) => each.name === name);
     if (found === undefined) throw new RangeError(`the scenario "${name}" is not in the index.ts of its folder`);
-    return { name, title: found.title, default: found.default, ...BUILT_IN };
+    return { name, title: found.title, default: found.default, ...common };
   };
 }

@@ -162,6 +162,9 @@ const CORRECTIONS = {
       // The core's monitors.
       boundsProgress: "The core's monitors have obligations that bound progress, and one for the proxy's breaker.",
       // The core's draws.
+      drawsByName: "A scenario with `drawsIndependently` mixes its name into the draws of its input.",
+      endsWithLoss: "Some runs of the core end with each kind of loss, after all other faults have ended.",
+      losesLeaders: "In some runs, the leader of a changing Raft group stops for good.",
       // Raft groups.
       // Membership.
       // CRDT documents.

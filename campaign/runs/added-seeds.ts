@@ -14,7 +14,13 @@ import type { RunInput } from "../../run/result.ts";
 import type { Given } from "../../run/definition/features.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { ScenarioError } from "../../run/definition/scenario-error.ts";
-import { coveredSettings, resolveSettings, type SettingValue, settingsSpec } from "../../run/settings.ts";
+import {
+  type Combination,
+  coveredSettings,
+  resolveSettings,
+  type SettingValue,
+  settingsSpec,
+} from "../../run/settings.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import type { Cataloged } from "../catalog.ts";
 import type { RunLine } from "../store/run-line.ts";
@@ -29,14 +35,18 @@ export const ADDED_SEEDS_MAX: number = 20;
 const NUMBERS_MAX = 100_000_000;
 /** A time limit may end a campaign at any point, so only its first seeds count as covering a value. */
 const EARLY_SEEDS = 20;
+/** A scenario asks for its `covers` because a campaign of a minute must have them. */
+const EARLIEST_SEEDS = 4;
+/** A campaign with fewer seeds is a quick look, which the runs for `covers` would dominate. */
+const COVERING_SEEDS_MIN = 8;
 /** Enough to find a value that one seed in a hundred draws. */
 const CANDIDATES_MAX = 1_000;
 
 /** What distinguishes the kinds of runs without faults. */
 const CALM_SETTINGS = ["hasFaults", "healing", "hasBursts", "isOpenLoop"];
 
-/** Settings that one run of a campaign should have together. */
-type Wish = { readonly [name: string]: SettingValue };
+/** Settings that one of the first `seedsMax` runs of a campaign should have together. */
+type Wish = { readonly settings: Combination; readonly seedsMax: number };
 
 export type Covering = {
   /** The scenario's own seeds, as far as they are known beforehand. */
@@ -52,16 +62,22 @@ export type Covering = {
 
 /** A range asks for exact seeds, so its summary only names the values that it lacks. */
 function wishesOf(scenario: Scenario, covering: Covering): Wish[] {
-  const covered = covering.isRange ? [] : coveredSettings(scenario);
-  const ofValues = covered.flatMap(({ name, values }) => values.map((value) => ({ [name]: value })));
-  return [...ofValues, ...calmWishes(scenario, covering)];
+  const early = (settings: Combination): Wish => ({ settings, seedsMax: EARLY_SEEDS });
+  const calm = calmWishes(scenario, covering).map(early);
+  if (covering.isRange) return calm;
+  const ofValues = coveredSettings(scenario).flatMap(({ name, values }) =>
+    values.map((value) => ({ [name]: [value] })),
+  );
+  const covers = covering.seeds.length >= COVERING_SEEDS_MIN ? (scenario.covers ?? []) : [];
+  const declared = covers.map((settings) => ({ settings, seedsMax: EARLIEST_SEEDS }));
+  return [...ofValues.map(early), ...calm, ...declared];
 }
 
 /**
  * An edition promises runs without faults, but its `inRuns` apply only to seeds that end in those numbers. A campaign
  * gets the kinds of such runs that as many counted seeds would have, and at least the first.
  */
-function calmWishes(scenario: Scenario, { seeds, fixed }: Covering): Wish[] {
+function calmWishes(scenario: Scenario, { seeds, fixed }: Covering): Combination[] {
   const hasEdition = scenario.leftOut?.some(({ unless }) => unless === CALLS_SUCCEED);
   if (!hasEdition || !canRunWithoutFaults(scenario)) return [];
   const spec = settingsSpec(scenario);
@@ -74,29 +90,39 @@ function calmWishes(scenario: Scenario, { seeds, fixed }: Covering): Wish[] {
     .filter((number, i) => i === 0 || number < seeds.length)
     .map((number) => {
       const names = CALM_SETTINGS.filter((name) => inRuns(name)[number] !== undefined);
-      return Object.fromEntries(names.map((name) => [name, inRuns(name)[number]!]));
+      return Object.fromEntries(names.map((name) => [name, [inRuns(name)[number]!]]));
     });
-  return [{ hasFaults: false }, ...wishes];
+  return [{ hasFaults: [false] }, ...wishes];
 }
 
 /** The runs for the wishes that neither `--set` overrides nor an early seed fulfils. */
 export function coveringRuns(entry: Cataloged, covering: Covering): PlannedRun[] {
   const { seeds, prefix, fixed, given, inputOf } = covering;
-  const isFree = (wish: Wish): boolean => Object.keys(wish).every((name) => fixed[name] === undefined);
+  const isFree = ({ settings }: Wish): boolean => Object.keys(settings).every((name) => fixed[name] === undefined);
+  requireCoveredSettings(entry.scenario);
   const open = new Set(wishesOf(entry.scenario, covering).filter(isFree));
-  const fulfil = (seed: string): boolean => {
+  const fulfil = (seed: string, position = 0): boolean => {
     const settings = resolveSettings(entry.scenario, seed, fixed, given);
-    const met = [...open].filter((wish) => Object.keys(wish).every((name) => settings[name] === wish[name]));
+    const isMet = (wish: Wish): boolean =>
+      position < wish.seedsMax &&
+      Object.entries(wish.settings).every(([name, values]) => values.includes(settings[name]!));
+    const met = [...open].filter(isMet);
     for (const wish of met) open.delete(wish);
     return met.length > 0;
   };
-  for (let i = 0; i < Math.min(seeds.length, EARLY_SEEDS) && open.size > 0; i++) fulfil(seeds.at(i));
+  for (let i = 0; i < Math.min(seeds.length, EARLY_SEEDS) && open.size > 0; i++) fulfil(seeds.at(i), i);
   const runs: PlannedRun[] = [];
   for (let i = 0; i < CANDIDATES_MAX && open.size > 0; i++) {
     const seed = `${prefix}/cover/${i}`;
     if (fulfil(seed)) runs.push({ entry, input: inputOf(entry, seed), isCorpus: false, origin: "covering" });
   }
   return runs;
+}
+
+/** No seed could fulfil a misspelt combination, and the campaign would pass without it. */
+function requireCoveredSettings(scenario: Scenario): void {
+  for (const [name, values] of (scenario.covers ?? []).flatMap((combination) => Object.entries(combination)))
+    for (const value of values) resolveSettings(scenario, "0", { [name]: value });
 }
 
 /** What the runs of one scenario say about its faults. */

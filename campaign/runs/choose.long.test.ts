@@ -98,3 +98,21 @@ test.each([
   await chooseRuns(choice, null, (text) => notices.push(text));
   expect(notices.filter((text) => text.includes("storm"))).toEqual(expected);
 });
+
+test("a campaign begins with each loss in each mode of replication, unless it is only a quick look", async () => {
+  const choice = { scenarios: ["crdt-sets", "crdt-maps"], isAll: false, base: "b", settings: {}, kinds: null };
+  const endings = async (count: number): Promise<Set<string>> => {
+    const { runs } = await chooseRuns({ ...choice, seeds: { kind: "counted", count } }, null, () => {});
+    const early = [...runs].filter(({ input, isCorpus }) => !isCorpus && /cover|\/[0-3]$/.test(input.seed));
+    return new Set(
+      early.flatMap(({ entry, input }) => {
+        const { settings, plan } = resolveInput(entry.scenario, input);
+        const loss = plan.faults.filter(({ layer }) => layer === "last-loss").map(({ kind }) => kind);
+        const mode = String(settings["type"]).startsWith("keyed") ? "keyed" : settings["mode"];
+        return loss.length === 0 ? [] : `${mode} ${loss.sort()}`;
+      }),
+    );
+  };
+  expect((await endings(8)).size).toBe(15);
+  expect((await endings(4)).size).toBeLessThan(15);
+});

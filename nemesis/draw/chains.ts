@@ -55,6 +55,13 @@ export type FaultChains = {
   readonly handovers?: readonly string[];
   /** The share of plans in which a node loses its disk just before healing, so that no later write can repair it. */
   readonly lastWipePerMillion?: number;
+  /** The last fault of the run is this one, at one node. All other faults end well before it. */
+  readonly lastLoss?: "kill" | "power-loss" | "disk-rot" | "disk-rollback" | "wipe";
+  /**
+   * The plan draws one of these. The node that reaches the state `crashAt` crashes, and its last messages are lost. With
+   * `healing: core`, it alone stays down. From the state `cutAt` on, one peer does not hear the node that reached it.
+   */
+  readonly lostLeader?: readonly { readonly crashAt: string; readonly cutAt?: string }[];
   /** The share of plans with a failover chain, and of the other plans with another chain. Default: 400,000. */
   readonly perMillion?: number;
 };

@@ -2,6 +2,7 @@
 import type { Random } from "../../sim/random.ts";
 import type { Fault, Plan } from "../plan.ts";
 import { withoutSpared } from "../reach.ts";
+import { endingBy } from "./last-loss.ts";
 import { inOrder } from "./order.ts";
 import { PATTERNS, type Pattern } from "./patterns.ts";
 import { type GenerateOptions, stageOf } from "./stage.ts";
@@ -25,7 +26,7 @@ export function drawPatterns(random: Random, options: GenerateOptions, patterns:
     fault.kind === "duplicate" && stage.profile.loadMax !== undefined ? { ...fault, copiesMax: COPIES_MAX } : fault;
   let all: Drawn[] = [];
   for (const pattern of patterns) {
-    const { name, group, needs = () => true, draw, displaces, isRequired, stream = name } = pattern;
+    const { name, group, needs = () => true, draw, displaces, endsEarlier, isRequired, stream = name } = pattern;
     if (stage.intensityPerMille === 0 && !isRequired) continue;
     if (groups.has(group) || !needs(stage, groups, random)) continue;
     const soFar = all.map(({ fault }) => fault);
@@ -35,7 +36,15 @@ export function drawPatterns(random: Random, options: GenerateOptions, patterns:
     if (group !== undefined) groups.add(group);
     const faults = isRequired ? drawn.faults : withoutSpared(drawn.faults, stage.spared, stage.nodes);
     all = all.filter((earlier) => earlier.pattern.isKept || !displaces?.(earlier.fault, drawn));
+    if (endsEarlier && drawn.calmFromUs !== null) all = allEndingBy(all, drawn.calmFromUs, stage.startUs);
     all.push(...faults.map((fault) => ({ fault: bounded(fault), pattern })));
   }
   return all;
+}
+
+function allEndingBy(all: readonly Drawn[], endUs: number, startUs: number): Drawn[] {
+  return all.flatMap(({ fault, pattern }) => {
+    const shorter = endingBy(fault, endUs, startUs);
+    return shorter === null ? [] : { fault: shorter, pattern };
+  });
 }

@@ -7,6 +7,8 @@ import type { Stage } from "./stage.ts";
 
 /** Healing prefers to keep down the host that a fault of this layer has hit. */
 export const ABANDONED_LAYER = "abandoned-transfer";
+/** Healing keeps down the host that the crash of this layer has hit, and no other. */
+export const LOST_LEADER_LAYER = "lost-leader";
 
 const HANDOVER_PER_MILLION = 600_000;
 const SUCCESSOR_AWAY_US = { min: 200_000, max: 1_000_000 };
@@ -38,6 +40,27 @@ export function drawAbandoned(random: Random, { abandoned }: FaultChains, stage:
   const isLate = abandoned.hasLateJoiners === true && kinds.includes("wipe") && random.chance(500_000);
   const absence: Fault = isLate ? { kind: "wipe", hosts: [target], atUs: outage.atUs!, forUs: outage.forUs } : outage;
   return { faults: [absence, crash], calmFromUs: afterUs };
+}
+
+/** The peers are left with different parts of what the node was doing, and no other fault changes that. */
+export function drawLostLeader(random: Random, { lostLeader = [] }: FaultChains, stage: Stage): Chain | null {
+  const { nodes, kinds, startUs, endUs } = stage;
+  if (lostLeader.length === 0 || nodes.length < 3 || !kinds.includes("kill") || !kinds.includes("partition"))
+    return null;
+  const { crashAt, cutAt } = random.pick(lostLeader);
+  // The state may be rare, so most of the chaos phase is left for it.
+  const afterUs = startUs + random.below(Math.ceil((endUs - startUs) / 3));
+  const from = (name: string): { when: When; forUs: number } => ({
+    when: { on: "state", name, count: 1, afterUs },
+    forUs: endUs,
+  });
+  const faults: Fault[] = [
+    { kind: "partition", shape: "isolate", hosts: ["trigger"], ...from(crashAt) },
+    { kind: "kill", hosts: ["trigger"], ...from(crashAt), layer: LOST_LEADER_LAYER },
+  ];
+  if (cutAt !== undefined)
+    faults.push({ kind: "partition", shape: "link", links: ["trigger>another"], ...from(cutAt) });
+  return { faults, calmFromUs: afterUs };
 }
 
 export function drawOutlastingCut(random: Random, { longCuts }: FaultChains, stage: Stage): Chain | null {

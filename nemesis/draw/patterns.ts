@@ -21,7 +21,14 @@ import { CONDITION_DRAWS, type Condition, drawExtended, isConditionOn } from "./
 import { lateMessages, lateWithRetries, minorityFailover } from "./fitted/late.ts";
 import { drawFitted, drawLastingHarm, longAbsence } from "./fitted/fitted.ts";
 import { isMesh } from "./fitted/hosts.ts";
-import { drawAbandoned, drawFailedHandover, drawLastWipe, drawOutlastingCut } from "./lasting-chains.ts";
+import { drawLastLoss } from "./last-loss.ts";
+import {
+  drawAbandoned,
+  drawFailedHandover,
+  drawLastWipe,
+  drawLostLeader,
+  drawOutlastingCut,
+} from "./lasting-chains.ts";
 import { jobKills } from "./job-kills.ts";
 import { drawRollout } from "./rollout.ts";
 import { type Stage, whileBusy } from "./stage.ts";
@@ -41,6 +48,8 @@ export type Pattern = {
   readonly draw: (random: Random, stage: Stage, earlier: readonly Fault[]) => readonly Fault[] | Chain | null;
   /** Whether it removes this fault of an earlier row. Default: none. */
   readonly displaces?: (fault: Fault, drawn: Chain) => boolean;
+  /** It shortens the faults of all earlier rows, so that they end by the `calmFromUs` of its chain. */
+  readonly endsEarlier?: true;
   /** The scenario has asked for it, so no later row displaces it. */
   readonly isKept?: true;
   /** A run cannot pass without it, so neither `spared` nor an intensity of 0 applies. */
@@ -66,6 +75,7 @@ export const PATTERNS: readonly Pattern[] = [
   { name: "long-cut", needs: isLearnedMesh, draw: (random, it) => drawLongCut(random, whileBusy(it)) },
 
   // `faults.episodes`
+  { ...lastingChain("lost-leader", drawLostLeader), needs: (it) => it.storm === undefined },
   lastingChain("abandoned-transfer", drawAbandoned),
   lastingChain("outlasting-cut", drawOutlastingCut),
   chain("damage", drawDamage),
@@ -128,6 +138,9 @@ export const PATTERNS: readonly Pattern[] = [
   soleCondition("quiet-period"),
   soleCondition("missed-bulk"),
   STRANDED_BULK,
+
+  // `faults.episodes`, after all faults that it must outlast.
+  { name: "last-loss", draw: drawLastLoss, endsEarlier: true },
 
   ROLLOUT,
 ];

@@ -39,6 +39,8 @@ const OWN = [
   "copyingRunsPerMillion",
   "checksLeaks",
   "aimsFaults",
+  "drawsIndependently",
+  "covers",
   "checksNeedFinal",
   "optionalMonitors",
   "acceptedGaps",
@@ -59,7 +61,7 @@ type Definition = Omit<Composition, "faults"> & { readonly faults?: Partial<Faul
 /** The fields that `compose` merges itself. A new field of scenarios is among them, unless it is listed here. */
 type Derived = Omit<
   ScenarioDefinition,
-  | ("name" | "title" | "default") // the composition's own
+  | ("name" | "title" | "default" | "drawsIndependently" | "covers") // the composition's own
   | ((typeof SHARED)[number] | "nodeNames") // sharedFields
   | ("client" | "operations" | "livenessOperations" | "finalOperations") // clientsOf
   | "checksNeedFinal" // checksOf

@@ -1,6 +1,7 @@
 /** Validates what the functions `faults.episodes` and `faults.timing` of a scenario return. */
 import { z } from "zod";
 import type { FaultChains } from "../../nemesis/draw/chains.ts";
+import { LOSSES } from "../../nemesis/draw/last-loss.ts";
 import { describeIssue, formatPath, showValue, valueAt } from "../../nemesis/issue.ts";
 import type { Timing } from "../../nemesis/draw/timing.ts";
 import { ScenarioError } from "./scenario-error.ts";
@@ -22,6 +23,8 @@ const episodesSchema = z.strictObject({
   abandoned: z.strictObject({ transfers: names.min(1), perMillion, hasLateJoiners: z.boolean().optional() }).optional(),
   handovers: names.optional(),
   lastWipePerMillion: perMillion.optional(),
+  lastLoss: z.enum(LOSSES).optional(),
+  lostLeader: z.array(z.strictObject({ crashAt: names.element, cutAt: names.element.optional() })).optional(),
   longCuts: z
     .strictObject({ boundUs: durationUs, perMillion, states: names.optional(), side: names.element.optional() })
     .optional(),

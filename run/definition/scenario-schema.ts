@@ -127,6 +127,8 @@ const scenarioSchema = z.strictObject({
     )
     .optional(),
   aimsFaults: z.boolean().optional(),
+  drawsIndependently: z.boolean().optional(),
+  covers: z.array(z.record(text, choices.min(1))).optional(),
 });
 
 type Shape = z.infer<typeof scenarioSchema>;

@@ -15,7 +15,7 @@ import { balancerTcp } from "./tcp.ts";
 import { CORE_DISK_POINTS, feature, lastingChains, withOtherProgram, withStorms } from "../features.ts";
 import { withOldClocks } from "../untidy.ts";
 import { floorsOf } from "../floors.ts";
-import { BUILT_IN } from "../listed.ts";
+import { CORE } from "../listed.ts";
 
 /** Longer than two rounds of anti-entropy after the longest way back into an overlay. */
 const REST_US = 3_500_000;
@@ -59,7 +59,7 @@ function balancerScenario(variant: {
   return scenario({
     name: variant.name,
     title: variant.title,
-    ...BUILT_IN,
+    ...CORE,
     checksLeaks: { files: 1, sockets: 8, timers: 16 },
     settings: { ...BALANCER_SETTINGS, ...(!variant.isGrey && { hasSlowBackend }) },
     node: balancerNode,

@@ -36,9 +36,10 @@ import {
 } from "../../run/scenario.ts";
 import type { NoSettings, Settings, SettingsSpec } from "../../run/settings.ts";
 import { unite } from "../../run/compose/faults.ts";
-import { CORE_DISK_POINTS, lastWipe } from "../features.ts";
+import { CORE_DISK_POINTS } from "../features.ts";
 import { floorsOf } from "../floors.ts";
-import { BUILT_IN } from "../listed.ts";
+import { lastLoss, olderLastWipe } from "../last-losses.ts";
+import { CORE } from "../listed.ts";
 import { withAnyOrder } from "./any-order.ts";
 import { awkwardCalls } from "./awkward.ts";
 import { runSecondReplica } from "./second-replica.ts";
@@ -93,6 +94,7 @@ export type CrdtFamily<S extends SettingsSpec> = {
   readonly kinds?: readonly FaultKind[];
   /** Whether `apply` takes operations in any order, also for a type without `isDeltaOp`. */
   readonly appliesAnyOrder?: boolean;
+  readonly covers?: Scenario["covers"];
 };
 
 /**
@@ -122,7 +124,8 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
   return scenario({
     name: family.name,
     title: family.title,
-    ...BUILT_IN,
+    ...CORE,
+    covers: family.covers ?? [],
     checksLeaks: { files: 2, sockets: 3, timers: 3 },
     settings: { ...crdtSettings(names), ...family.settings, storm: CORE_STORMS },
     node: (name, context) => async (host) => {
@@ -197,7 +200,8 @@ function episodesOf({ isKeyed }: StoreKind, settings: CrdtContext["settings"]): 
     perMillion: 700_000,
     hasLateJoiners: true,
   };
-  return { recovery, transfers, ...lastWipe(settings), ...(healing !== "all" && { abandoned }) };
+  const last = { ...olderLastWipe(settings), ...lastLoss(settings) };
+  return { recovery, transfers, ...last, ...(healing !== "all" && { abandoned }) };
 }
 
 function storeOptions(name: string, { nodes, settings }: CrdtContext): Omit<StoreOptions, "trimming"> {

@@ -17,6 +17,8 @@ import { type CrdtType, crdtScenario, KINDS_WITH_WALL_CLOCK, type PlannedCall } 
 import { CROWDED_KEYS } from "./crowded-keys.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
+import { LOSSES } from "../../nemesis/draw/last-loss.ts";
+import { lossesInModes } from "../last-losses.ts";
 
 const SETTINGS = {
   keys: { kind: "integer", min: 1, max: 4, about: "keys of the map" },
@@ -52,6 +54,8 @@ const member = (random: Random): string => `m${random.below(MEMBERS)}`;
 export const crdtMaps: Scenario = crdtScenario({
   ...listed("crdt-maps"),
   settings: SETTINGS,
+  // Objects by key are replicated in a third mode, whatever the setting `mode` is.
+  covers: lossesInModes(LOSSES, [{ type: ["keyed-lww", "keyed-sets", "keyed-counters"] }]),
   kinds: KINDS_WITH_WALL_CLOCK,
   types: {
     "keyed-lww": {

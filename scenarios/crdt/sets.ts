@@ -12,6 +12,8 @@ import { SET_KINDS } from "../../systems/crdt-store/sets.ts";
 import { type CrdtType, crdtScenario, KINDS_WITH_WALL_CLOCK, type PlannedCall } from "./base.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
+import { LOSSES } from "../../nemesis/draw/last-loss.ts";
+import { lossesInModes } from "../last-losses.ts";
 
 const SETTINGS = {
   members: { kind: "integer", min: 1, max: 6, about: "distinct set members that clients add and remove" },
@@ -42,6 +44,8 @@ export const crdtSets: Scenario = crdtScenario({
   ...listed("crdt-sets"),
   kinds: KINDS_WITH_WALL_CLOCK,
   settings: SETTINGS,
+  // All scenarios of stores share the code of these modes.
+  covers: lossesInModes(LOSSES, [{ mode: ["deltas"] }, { mode: ["operations"] }]),
   types: {
     "or-set": { kind: SET_KINDS["or-set"]!, spec: orSetSpec, ...members, ofReads: ["remove"], weight: 4 },
     "2p-set": {

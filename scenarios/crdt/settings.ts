@@ -1,6 +1,7 @@
 /** The settings that all scenarios of replicated data types have; each family adds its own. */
 import type { ScenarioContext } from "../../run/scenario.ts";
 import { type Feature, HEALING_ALL, outsiders } from "../features.ts";
+import { lossFeatures } from "../last-losses.ts";
 import { PACE_SETTING } from "../pace.ts";
 
 /** Small limits drawn at random make rare paths common: dropped deltas, whole states, snapshots. */
@@ -136,6 +137,7 @@ export function crdtSettings(types: readonly string[]): CrdtSettings {
     ...OWN_SETTINGS,
     pace: PACE_SETTING,
     hasOutsiders: outsiders(300_000, { nodes: [3, 4, 5, 6], copies: [1, 0] }),
+    ...lossFeatures({ kill: 40_000, "power-loss": 60_000, "disk-rot": 60_000, "disk-rollback": 60_000, wipe: 220_000 }),
     type: { kind: "choice", of: types, isCovered: true, about: "the CRDT type under test" },
   };
 }

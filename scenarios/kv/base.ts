@@ -15,6 +15,7 @@ import { bootUsOf } from "../untidy.ts";
 import { foundersOf, type KV_FEATURES, type KvFeatures, specificationOf, watchFeatures } from "./features.ts";
 import { operateGroup } from "./group-operator.ts";
 import { ALMOST_QUORUM, kvLastingChains, withLongCuts } from "./long-cuts.ts";
+import { lostLeaderChain } from "./lost-leader.ts";
 import { operate } from "./operator.ts";
 import { firstPositionOf, raftOptions } from "../raft/options.ts";
 import { type Strays, sendStrays } from "../raft/strays.ts";
@@ -25,9 +26,10 @@ import { withStoreMonitor } from "./store-watch.ts";
 import { asKv, kvKeys, kvOperations } from "./workload.ts";
 import { drillStorage } from "./storage.ts";
 import { type Check, type PlannedOperation, type Scenario, type Specification, scenario } from "../../run/scenario.ts";
-import { CORE_DISK_POINTS } from "../features.ts";
+import { CORE_DISK_POINTS, type Feature } from "../features.ts";
 import { floorsOf } from "../floors.ts";
-import { BUILT_IN } from "../listed.ts";
+import { lastLoss } from "../last-losses.ts";
+import { CORE } from "../listed.ts";
 
 const RAFT_PORT = 7000;
 export const CLIENT_PORT = 7001;
@@ -58,10 +60,11 @@ export type KvVariant = {
   readonly title: string;
   readonly default: boolean;
   readonly kinds: readonly FaultKind[];
-  readonly settings?: KvSettingsOverride & Partial<typeof KV_FEATURES>;
+  readonly settings?: KvSettingsOverride & Partial<typeof KV_FEATURES> & { readonly losesLeader?: Feature };
   readonly intensityPerMille?: number;
   readonly storms?: boolean;
   readonly hasLastingChains?: boolean;
+  readonly covers?: Scenario["covers"];
   readonly plan?: KvScenario["plan"];
   /** For a scenario without features: to call watchRaft, and watch more. */
   readonly watch?: typeof watchFeatures;
@@ -83,7 +86,8 @@ export function kvScenario(variant: KvVariant): Scenario {
   return scenario({
     name: variant.name,
     title: variant.title,
-    ...BUILT_IN,
+    ...CORE,
+    covers: variant.covers ?? [],
     checksLeaks: kvResources,
     aimsFaults: variant.plan === undefined,
     default: variant.default,
@@ -141,6 +145,8 @@ export function kvScenario(variant: KvVariant): Scenario {
       episodes: (settings) => ({
         ...episodesOf(settings, variant),
         ...(variant.hasLastingChains && kvLastingChains(settings, featuresOf(settings).hasMembershipChanges === true)),
+        ...lostLeaderChain(settings),
+        ...lastLoss(settings),
         damage: damageOf(featuresOf(settings)),
         lateCopiesUs: LATE_COPIES_US,
       }),

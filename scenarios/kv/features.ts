@@ -9,6 +9,7 @@ import { membershipSpecification } from "../raft/membership-specification.ts";
 import { raftOptions } from "../raft/options.ts";
 import { RAFT_SPECIFICATION, withLeaseReads, withRepairs } from "../raft/specification.ts";
 import { watchRaft } from "../raft/watch.ts";
+import { withLostLeader } from "./lost-leader.ts";
 import { followConfigurations } from "./resources.ts";
 import type { KvContext } from "./settings.ts";
 
@@ -89,7 +90,7 @@ export function watchFeatures(
 
 /** Counts what the operator has achieved, too. */
 function watchGroup(control: Control, context: KvContext, options: WatchOptions, founders: number): Watch {
-  const watch = watchRaft(control, context, options, founders);
+  const watch = withLostLeader(watchRaft(control, context, options, founders), control, context);
   const { marks } = control.world.properties;
   const counts = (): { readonly [name: string]: number } => ({
     ...watch.counts?.(),

@@ -1,9 +1,11 @@
 /** The KV store on Raft under every kind of fault, and under each family alone. */
 import { FAULT_KINDS, kindsOfFamily } from "../../nemesis/kinds/registry.ts";
 import { withOutsiders, withStorms } from "../features.ts";
+import { lossesInModes, lossFeatures } from "../last-losses.ts";
 import { withOldClocks } from "../untidy.ts";
 import { kvScenario } from "./base.ts";
 import { DATA_FEATURES, KV_FEATURES } from "./features.ts";
+import { losesLeader } from "./lost-leader.ts";
 import { FREQUENT_INPUT_CHECKS, KV_SETTINGS } from "./settings.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
@@ -12,12 +14,24 @@ const underAllFaults = kvScenario({
   ...listed("kv"),
   kinds: [...FAULT_KINDS, "reader-stall"],
   settings: {
+    losesLeader: losesLeader(120_000, {
+      ...KV_FEATURES.hasMembershipChanges.requires,
+      hasMembershipChanges: [true],
+      storm: ["none"],
+    }),
     ...KV_FEATURES,
     ...DATA_FEATURES,
+    // A member that has lost more stays out, so there is no recovery to test.
+    ...lossFeatures({ kill: 40_000, "power-loss": 40_000, "disk-rot": 40_000 }),
     ...FREQUENT_INPUT_CHECKS,
     isWatchedClosely: { ...KV_SETTINGS.isWatchedClosely, truePerMillion: 600_000 },
     transferEveryUs: { ...KV_SETTINGS.transferEveryUs, of: [0, 0, 0, 150_000, 150_000, 600_000] },
   },
+  covers: [
+    { losesLeader: [true] },
+    ...lossesInModes(["kill", "power-loss"], [{ transport: ["datagrams"] }, { transport: ["connections"] }]),
+    ...lossesInModes(["disk-rot"], [{ hasRepair: [true] }]),
+  ],
   intensityPerMille: 1700,
   hasLastingChains: true,
 });

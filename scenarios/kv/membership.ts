@@ -7,14 +7,16 @@ import type { Scenario } from "../../run/scenario.ts";
 import { type Feature, HEALING_ALL, outsiders } from "../features.ts";
 import { listed } from "./index.ts";
 import { kvScenario } from "./base.ts";
+import { losesLeader } from "./lost-leader.ts";
 import { FREQUENT_INPUT_CHECKS, type KvSettingsOverride } from "./settings.ts";
 
-const SETTINGS: KvSettingsOverride & { readonly hasOutsiders: Feature } = {
+const SETTINGS: KvSettingsOverride & { readonly [name in "losesLeader" | "hasOutsiders"]: Feature } = {
   ...FREQUENT_INPUT_CHECKS,
   nodes: { kind: "choice", of: [5, 6, 7], about: "hosts; three form the initial group, and an operator adds others" },
   hasPreVote: { kind: "choice", of: [true], about: "a removed member cannot raise the term" },
   hasCheckQuorum: { kind: "choice", of: [true], about: "a member with a live leader ignores a removed member" },
   healing: HEALING_ALL,
+  losesLeader: losesLeader(350_000),
   hasOutsiders: outsiders(300_000),
   transferEveryUs: {
     kind: "choice",

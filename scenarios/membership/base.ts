@@ -35,9 +35,10 @@ import { listenReentrantly } from "./reentrant-listeners.ts";
 import { MEMBERSHIP_SETTINGS, type MembershipContext, type MembershipSettingsOverride } from "./settings.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import type { Setting } from "../../run/settings.ts";
-import { CORE_DISK_POINTS, lastingChains, lastWipe } from "../features.ts";
+import { CORE_DISK_POINTS, lastingChains } from "../features.ts";
 import { floorsOf } from "../floors.ts";
-import { BUILT_IN } from "../listed.ts";
+import { lastLoss, olderLastWipe } from "../last-losses.ts";
+import { CORE } from "../listed.ts";
 
 /** The protocol monitor doubles the cost of a run, so it watches only a sample of the larger clusters. */
 function isObserved({ settings }: MembershipContext): boolean {
@@ -72,6 +73,7 @@ export type MembershipVariant = {
   };
   readonly hasReentrantListeners?: boolean;
   readonly hasLastingChains?: boolean;
+  readonly covers?: Scenario["covers"];
   readonly intensityPerMille?: number;
   readonly plan?: Scenario<typeof MEMBERSHIP_SETTINGS>["plan"];
   readonly copyingRunsPerMillion?: number;
@@ -87,8 +89,9 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
   return scenario({
     name: variant.name,
     title: variant.title,
-    ...BUILT_IN,
-    copyingRunsPerMillion: variant.copyingRunsPerMillion ?? BUILT_IN.copyingRunsPerMillion,
+    ...CORE,
+    copyingRunsPerMillion: variant.copyingRunsPerMillion ?? CORE.copyingRunsPerMillion,
+    covers: variant.covers ?? [],
     checksLeaks: { files: 1, sockets: 7, timers: 16 },
     sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).membershipSentences(),
     aimsFaults: variant.plan === undefined,
@@ -122,7 +125,8 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
       },
       episodes: (settings) => ({
         ...(variant.hasLastingChains && lastingChains(settings, TRANSFERS, { boundUs: CUT_US })),
-        ...(variant.hasLastingChains && lastWipe(settings)),
+        ...(variant.hasLastingChains && olderLastWipe(settings)),
+        ...lastLoss(settings),
         recovery: {
           disk: ["sync", "rename"],
           message: ["join-success", "neighbour-accept", "gm-digest", "kv-page", "kv-entry"],

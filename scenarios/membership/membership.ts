@@ -7,6 +7,8 @@ import { membershipScenario } from "./base.ts";
 import { servedPart } from "./served.ts";
 import type { Scenario, ScenarioContext } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
+import { LOSSES } from "../../nemesis/draw/last-loss.ts";
+import { lossFeatures, lossesInModes } from "../last-losses.ts";
 
 /**
  * Everything at once. Where clocks may break their bound, how soon a crash is detected is only counted. An unreadable
@@ -25,7 +27,18 @@ const withAllFeatures = withOtherProgram(
       hasBoundedDrift: feature(700_000, "no clock-rho, so that the time to detect a crash is checked", {
         latencyUs: [],
       }),
+      ...lossFeatures({
+        kill: 30_000,
+        "power-loss": 30_000,
+        "disk-rot": 30_000,
+        "disk-rollback": 30_000,
+        wipe: 130_000,
+      }),
     },
+    covers: lossesInModes(LOSSES, [
+      { isSmall: [true], detector: ["ping"] },
+      { isSmall: [true], detector: ["swim"] },
+    ]),
     hasReentrantListeners: true,
     hasLastingChains: true,
     intensityPerMille: 1_600,
