@@ -9,8 +9,8 @@ import { kv } from "./kv/kv.ts";
 import { membership } from "./membership/membership.ts";
 import { stack } from "./stack/stack.ts";
 
-function inputsOf(scenario, settings, isWanted) {
-  const inputs = Array.from({ length: 30 }, (_, seed) => resolveInput(scenario, { seed: `${seed}`, settings }));
+function inputsOf(scenario, settings, isWanted, length = 30) {
+  const inputs = Array.from({ length }, (_, seed) => resolveInput(scenario, { seed: `${seed}`, settings }));
   return inputs.filter(({ plan }) => plan.faults.some(isWanted));
 }
 
@@ -34,8 +34,14 @@ test.each([
   ["learner", "with learners"],
   ["joint", "in a joint configuration"],
 ])("a cut at the state %s outlasts the bound of a leader", async (state, count) => {
-  const settings = { hasMembershipChanges: true, hasInputChecks: true, storm: "none", transferEveryUs: 0 };
-  for (const input of inputsOf(kv, settings, (fault) => isDeafening(fault) && fault.when?.name === state)) {
+  const settings = {
+    hasMembershipChanges: true,
+    hasInputChecks: true,
+    storm: "none",
+    transferEveryUs: 0,
+    healing: "all",
+  };
+  for (const input of inputsOf(kv, settings, (fault) => isDeafening(fault) && fault.when?.name === state, 90)) {
     const { result } = await execute(kv, input);
     expect(result.verdict).toBe("held");
     if (result.tested.outlasted[`outlasted resignation ${count}`] === 1) return;
@@ -70,8 +76,8 @@ test("a leader outlives a handover whose successor is interrupted", async () => 
   expect.fail("no handover failed");
 });
 
-test("new seeds more often wipe a replica just before healing", () => {
-  const settings = { chaosUs: 1_000_000 };
+test("seeds of 0.9.0 more often wipe a replica just before healing", () => {
+  const settings = { chaosUs: 1_000_000, hasFixes010: false };
   const endUs = chaosEndUs(resolveInput(crdtSets, { seed: "1", settings }).settings);
   const isLast = ({ kind, atUs }) => kind === "wipe" && atUs >= endUs - 20_000;
   const byChance = inputsOf(crdtSets, { ...settings, hasFixes09: false }, isLast);
@@ -80,7 +86,8 @@ test("new seeds more often wipe a replica just before healing", () => {
 
 test("seeds of 0.8.0 draw none of these chains", () => {
   const isLasting = (fault) => isAbandoning(fault) || isAtHandover(fault) || fault.hosts?.includes("almost-quorum");
-  for (const scenario of [kv, crdtSets]) expect(inputsOf(scenario, { hasFixes09: false }, isLasting)).toEqual([]);
+  const settings = { hasFixes09: false, hasFixes010: false };
+  for (const scenario of [kv, crdtSets]) expect(inputsOf(scenario, settings, isLasting)).toEqual([]);
 });
 
 test.each([

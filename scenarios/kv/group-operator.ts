@@ -14,7 +14,7 @@ import { hostOf } from "../../systems/raft/identities.ts";
 import type { MembershipChange } from "../../systems/raft/changes.ts";
 import type { NodeId } from "../../systems/raft/message.ts";
 import { bootUsOf } from "../untidy.ts";
-import type { KvContext } from "./settings.ts";
+import { has, type KvContext } from "./settings.ts";
 
 const VOTERS_MIN = 3;
 const VOTERS_MAX = 5;
@@ -26,6 +26,9 @@ const PAUSE_US_MAX = 120_000;
 const LINGER_US_MAX = 1_500_000;
 const LINGER_PER_MILLION = 40_000;
 const MISTAKE_PER_MILLION = 120_000;
+/** The cases of `chooseChange` for an eager operator, most of which lead to a joint configuration. */
+const EAGER_CASES: readonly number[] = [0, 0, 1, 2, 3, 3, 5];
+const EAGER_PAUSE_US_MAX = 40_000;
 const UNKNOWN_ID = 9_999;
 
 /** Runs on the host of the first client. */
@@ -38,20 +41,33 @@ export function operateGroup(
   const random = new Random(String(settings.transferDraw), `group/${host.boot.incarnation}`);
   const admin = createKvAdmin(host, { timeoutUs: ANSWER_US_MAX, random, transport });
   const servers = nodes.map((name) => ({ host: name, port }));
+  // Such a run waits for a certain change, at which its leader stops.
+  const isEager = has(settings, "losesLeader");
+  const pauseUsMax = (): number => {
+    if (isEager) return EAGER_PAUSE_US_MAX;
+    return random.chance(LINGER_PER_MILLION) ? LINGER_US_MAX : PAUSE_US_MAX;
+  };
   host.spawn("group-operator", async () => {
     for (
       let turn = 0;
       turn < TURNS_MAX && host.clock.monotonicUs() - bootUsOf(settings) < settings.chaosUs;
       turn += 1
     ) {
-      await host.timers.sleep(random.between(1, random.chance(LINGER_PER_MILLION) ? LINGER_US_MAX : PAUSE_US_MAX));
+      await host.timers.sleep(random.between(1, pauseUsMax()));
       if (host.clock.monotonicUs() - bootUsOf(settings) < settings.chaosUs)
-        await takeTurn(host, admin, servers, random);
+        await takeTurn(host, admin, servers, { random, isEager });
     }
   });
 }
 
-async function takeTurn(host: Host, admin: KvAdmin, servers: readonly Address[], random: Random): Promise<void> {
+type Manner = { readonly random: Random; readonly isEager: boolean };
+
+async function takeTurn(
+  host: Host,
+  admin: KvAdmin,
+  servers: readonly Address[],
+  { random, isEager }: Manner,
+): Promise<void> {
   const views = await askAll(admin, servers);
   const leader = views.reduce<Answer | null>(
     (best, answer) => (answer.view.isLeader && answer.view.term > (best?.view.term ?? -1) ? answer : best),
@@ -59,7 +75,7 @@ async function takeTurn(host: Host, admin: KvAdmin, servers: readonly Address[],
   );
   if (leader === null) return;
   const up = views.map(({ view }) => view.member);
-  const change = chooseChange({ leader: leader.view, up, hosts: servers.length, random });
+  const change = chooseChange({ leader: leader.view, up, hosts: servers.length, random, isEager });
   const ask = async (server: Address, request: MembershipChange): Promise<void> =>
     host.mark((await admin.change(server, request)) === null ? "kv.group-changed" : "kv.change-refused");
   if (change !== null) await ask(leader.server, change);
@@ -91,16 +107,15 @@ async function askAll(admin: KvAdmin, servers: readonly Address[]): Promise<read
   return answers;
 }
 
-type Situation = {
+type Situation = Manner & {
   readonly leader: GroupView;
   /** Who answered, member or not. */
   readonly up: readonly NodeId[];
   readonly hosts: number;
-  readonly random: Random;
 };
 
 /** What to do next; null: nothing. */
-function chooseChange({ leader, up, hosts, random }: Situation): MembershipChange | null {
+function chooseChange({ leader, up, hosts, random, isEager }: Situation): MembershipChange | null {
   const { voters, learners } = leader.configuration;
   const places = Array.from({ length: hosts }, (_, i) => ({ id: i + 1 }));
   const isOneHost = (a: NodeId, b: NodeId): boolean => hostOf(places, a) === hostOf(places, b);
@@ -117,7 +132,7 @@ function chooseChange({ leader, up, hosts, random }: Situation): MembershipChang
   }
   if (lost.length > 0) return { remove: lost };
   const victim = random.pick(voters);
-  switch (random.below(6)) {
+  switch (isEager ? random.pick(EAGER_CASES) : random.below(6)) {
     case 0:
       return outsiders.length === 0 || learners.length >= LEARNERS_MAX ? null : { add: [random.pick(outsiders)] };
     case 1:

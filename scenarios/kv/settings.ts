@@ -85,7 +85,7 @@ export const LASTING_SESSIONS = {
   },
 } as const;
 
-/** Whether the run has a feature that only `kv` draws. */
-export function has(settings: object, name: "hasUntidyData" | "isReplica"): boolean {
+/** Whether the run has a feature that only some scenarios draw. */
+export function has(settings: object, name: "hasUntidyData" | "isReplica" | "losesLeader"): boolean {
   return (settings as ScenarioContext["settings"])[name] === true;
 }
