@@ -8,6 +8,7 @@
  * adds `<base>/added/0`, `<base>/added/1` and so on. It runs them one at a time, after all others, so their number does
  * not depend on the workers. A shard adds seeds of its own, because it cannot know what the others saw.
  */
+import { showValue, suggestion } from "../../nemesis/issue.ts";
 import { allKindsOf } from "../../nemesis/reach.ts";
 import { resolvePlan } from "../../run/resolve.ts";
 import type { RunInput } from "../../run/result.ts";
@@ -121,8 +122,11 @@ export function coveringRuns(entry: Cataloged, covering: Covering): PlannedRun[]
 
 /** No seed could fulfil a misspelt combination, and the campaign would pass without it. */
 function requireCoveredSettings(scenario: Scenario): void {
-  for (const [name, values] of (scenario.covers ?? []).flatMap((combination) => Object.entries(combination)))
-    for (const value of values) resolveSettings(scenario, "0", { [name]: value });
+  const spec = settingsSpec(scenario);
+  const unknown = (scenario.covers ?? []).flatMap(Object.keys).find((name) => !Object.hasOwn(spec, name));
+  if (unknown === undefined) return;
+  const next = suggestion(unknown, Object.keys(spec), "Settings");
+  throw new UsageError(`scenario ${scenario.name}: covers: there is no setting ${showValue(unknown)}. ${next}`);
 }
 
 /** What the runs of one scenario say about its faults. */
