@@ -57,7 +57,12 @@ const DELETED_KINDS: readonly string[] = [
   "balancer-publisher: balancer.publish-exact",
   "balancer-traffic: balancer.choice-history",
   "membership-protocol: membership-entropy",
+  "membership-protocol: membership-forwarding",
   "membership-protocol: membership-overlay",
+  "membership-protocol: membership-probes",
+  "membership-protocol: membership-repair",
+  "membership-protocol: membership-sync",
+  "membership-protocol: membership-view-file",
 ];
 
 export function isOfDeletedRule(kind: string): boolean {

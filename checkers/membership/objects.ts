@@ -6,15 +6,12 @@ type Subjects = readonly [layers: readonly Layer[], ...state: string[]];
 
 const SUBJECTS: { readonly [property: string]: Subjects } = {
   "membership-overlay": [["overlay"], "neighbours", "candidates"],
-  "membership-view-file": [[], "view file", "neighbours", "candidates"],
-  "membership-probes": [["ping", "swim"], "neighbours"],
+  "membership-saved-views": [[], "view file", "neighbours", "candidates"],
   "membership-suspicion": [["ping", "swim"], "neighbours"],
   "membership-news": [["swim"]],
   "membership-gossip": [["gm"], "neighbours"],
-  "membership-sync": [["gm"], "neighbours"],
   "membership-routing": [[], "reachable nodes", "routes"],
-  "membership-forwarding": [["multicast"]],
-  "membership-repair": [["multicast"]],
+  "membership-announcements": [["multicast"]],
   "membership-entropy": [["entropy"]],
   "membership-map": [["service"]],
 };

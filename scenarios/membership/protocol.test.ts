@@ -1,6 +1,8 @@
-/** The protocol monitor accepts the records of a real run, and finds the rule that each falsification breaks. */
+/** The protocol monitor accepts the records of a real run, and finds the obligation that each falsification breaks. */
 import { beforeAll, describe, expect, it } from "vitest";
-import { placeOfRule } from "../../checkers/design-rule.ts";
+import type { AddedObligations } from "../../checkers/design-rule.ts";
+import type { BoundaryRecord, Datagram } from "../../checkers/membership/protocol/boundary.ts";
+import { ProtocolMonitor } from "../../checkers/membership/protocol/monitor.ts";
 import type { Moment } from "../../checkers/monitor.ts";
 import { execute } from "../../run/execute.ts";
 import { listenTo } from "../../run/monitors.ts";
@@ -11,7 +13,6 @@ import { pingCodec } from "../../systems/membership/detector/ping.ts";
 import { optionsOf } from "./base.ts";
 import { codecFault } from "./codec-check.ts";
 import { membership } from "./membership.ts";
-import { protocolMonitor } from "./protocol.ts";
 import type { MembershipContext } from "./settings.ts";
 
 type Entry = {
@@ -51,7 +52,7 @@ async function record(detector: string): Promise<Recording> {
       const clockUs = control.host(moment.host).clock.monotonicUs(control.nowUs);
       entries.push({ kind, record, moment, clockUs, text: `${kind} ${JSON.stringify(record)}` });
     };
-    const kinds = Object.keys(protocolMonitor(options, () => 0).listens);
+    const kinds = Object.keys(new ProtocolMonitor(options, () => 0).listens);
     listenTo(control, Object.fromEntries(kinds.map((kind) => [kind, keep(kind)])), context.nodes);
     return membership.watch!(control, context, watchOptions);
   };
@@ -62,18 +63,20 @@ async function record(detector: string): Promise<Recording> {
   return recording!;
 }
 
-/** The first violation, as "rule: message". */
-function judge({ options, nodes }: Recording, entries: readonly Entry[], hasSlack = true): string | null {
+const CURRENT = { hasAddedObligations: true, hasProgressBounds: true };
+
+/** Returns the first violation, as "property: message". Faults count as ended from the start, as none hits a disk. */
+function judge({ options, nodes }: Recording, entries: readonly Entry[], ruleSet: AddedObligations): string | null {
   let clockUs = 0;
-  const monitor = protocolMonitor(options, () => clockUs, { hasSlack, hasAddedObligations: hasSlack });
+  const monitor = new ProtocolMonitor(options, () => clockUs, ruleSet);
   const listens = monitor.listens as { [kind: string]: (record: unknown, moment: Moment) => void };
   for (const node of nodes) monitor.up(node, 1);
+  monitor.calm();
   for (const entry of entries) {
     clockUs = entry.clockUs;
     listens[entry.kind]!(entry.record, entry.moment);
     const [first] = monitor.violations;
-    if (first === undefined) continue;
-    return `${first.property}: ${first.message} (${first.designRule ? placeOfRule(first.designRule) : "obligation"})`;
+    if (first !== undefined) return `${first.property}: ${first.message}`;
   }
   return null;
 }
@@ -86,74 +89,92 @@ const replace =
   (entry) => [{ ...entry, record: JSON.parse(JSON.stringify(entry.record).replace(pattern, text)) }];
 const sent = (type: string): RegExp => new RegExp(`"sent".*"(kind|type)":"${type}"`);
 
-/** What is falsified, the first record that matches, its edit, and the expected violation. */
+/** What is falsified, the records that it applies to, their edit, and the expected violation. */
 type Case = [string, RegExp, Edit, RegExp];
+
+/** Stored repros of 0.9.0 have these obligations too. */
+const OLDER_CASES: Case[] = [
+  ["an ignored record", /^membership.record {"host":"n1".*"about":"n3"/, omit, /gossip: n1 ignored the newer record/],
+  ["a wrong distance", /"routed"/, replace(/"distance":\w+/, '"distance":9'), /routing: .*\(distance\)/],
+  ["a wrong reach", /^membership.reach/, replace(/"reachable":\[/, '$&"n9",'), /routing: .*wrong reachable nodes/],
+  [
+    "a wrong change of reach",
+    /"reachChanged"/,
+    replace(/"added":\[.*?\]/, '"added":["n9"]'),
+    /routing: .*wrong change/,
+  ],
+  ["a wrong list of keys", /"listed"/, replace(/"keys":\[/, '$&"x",'), /subscriptions: .*wrong keys/],
+  ["a notice without a subscription", /"name":"subscribed"/, omit, /subscriptions: .*after it had left/],
+  [
+    "an ignored context",
+    /"received".*"update"/,
+    replace(/"context":null/, '"context":{"x":1}'),
+    /map: .*had to refuse/,
+  ],
+];
 
 const CASES: { readonly [detector: string]: Case[] } = {
   ping: [
-    ["unsaved views", /"saving"/, replace(/"names":\[/, '"names":["n9",'), /^membership-view-file: .*wrong views/],
-    ["an unanswered ping", sent("pong"), omit, /^membership-probes: .*did not send .*pong/],
-    ["an ignored pong", /"answered"/, omit, /^membership-probes: .*ignored answer/],
+    ["views that are never saved", /"step":"saved"/, omit, /saved-views: .*did not save its neighbour/],
     [
       "a verdict without silence",
       /^membership.down .*"ping"/,
       replace(/"sinceUs":\d+/, '"sinceUs":1'),
-      /^membership-suspicion: .*without an unanswered ping/,
+      /suspicion: .*without an unanswered ping/,
     ],
-    ["an ignored record", /^membership.record {"host":"n1".*"about":"n3"/, omit, /^membership-gossip: /],
+    ["records that are never compared", sent("(summary|digest)"), omit, /gossip: .*did not compare its records/],
+    ["a wrong path", /"routed"/, replace(/"path":\[/, '$&"n9",'), /routing: .*\(path\)/],
     [
-      "an early trim",
-      /^membership.record {"host":"n1".*"about":"n3"/,
-      (entry) => [entry, ...replace(/}$/, ',"removed":true}')(entry)],
-      /^membership-gossip: .*trimmed the record of n3 after 0 us/,
-    ],
-    ["a record that is not flooded", /"sent".*"ttls":\[9\]/, omit, /^membership-gossip: .*did not pass the record/],
-    ["a missing digest", sent("digest"), omit, /^membership-sync: .*did not send .*(digest|summary)/],
-    [
-      "a wrong route",
+      "a partial tree",
       /"routed"/,
-      replace(/"distance":\w+/, '"distance":9'),
-      /^membership-routing: .*\(distance\).*\(obligation\)$/,
+      replace(/("tree":{"node":"\w+","children":).*(},"unreachable")/, "$1[]$2"),
+      /\(tree\)/,
     ],
+    ["wrong children", /"routed"/, replace(/"children":\[(?=[^{]*"tree")/, '"children":["n9"],"x":['), /\(children\)/],
+    ["packets that are never announced", /"name":"(sent|received)".*"have"/, omit, /announcements: .*did not announce/],
     [
-      "a probe of a reachable node",
-      /^membership.recommended/,
-      (entry) => [{ ...entry, record: entry.moment.host }],
-      /^membership-routing: .*not lost/,
+      "an announced packet that is never requested",
+      /"received".*"have"/,
+      replace(/"number":\d+/, '"number":99999'),
+      /announcements: .*did not ask for the announced packet/,
     ],
-    ["a second delivery", /"name":"delivered"/, repeat, /^membership-forwarding: .*wrong deliveries/],
-    ["a missing announcement", sent("have"), omit, /^membership-repair: .*did not announce/],
     [
       "a wrong value",
       /"sent".*"type":"value"/,
       replace(/"counters":{[^}]*}/, '"counters":{"x":1}'),
-      /^membership-map: .*wrong value/,
+      /map: .*wrong value/,
     ],
-    ["a change without a cause", /^membership.kv-taken/, repeat, /^membership-map: /],
+    ["a request that is performed twice", /"received".*"update"/, repeat, /map: .*that it had performed/],
+    ["requests that are never answered", sent("value"), omit, /map: .*did not answer the request/],
     [
-      "a missing notice",
-      /"notified".*"changed"/,
-      omit,
-      /^membership-subscriptions: .*did not notify.*\/subscriptions\.ts:\d+\)$/,
+      "a refusal of a performed request",
+      sent("value"),
+      replace(/"type":"value"/, '"type":"refused","error":"overflow"'),
+      /map: .*as overflow, but had changed/,
     ],
+    [
+      "a refusal without overload",
+      sent("refused"),
+      replace(/"error":"[^"]*"/, '"error":"overflow"'),
+      /map: .*as overflow without a reason/,
+    ],
+    ["changes that never become durable", /^membership.kv /, omit, /map: .*did not make its changes durable/],
+    [
+      "a value that is never merged",
+      /"name":"delivered".*"entry"/,
+      replace(/"key":"/, "$&other "),
+      /map: .*did not merge the value of other /,
+    ],
+    ["changes that are never reported", /"notified".*"changed"/, omit, /subscriptions: .*did not notify subscriber/],
+    ["a needless notice", /"notified".*"changed"/, repeat, /subscriptions: .*which has not changed/],
   ],
-  swim: [
-    ["ignored news", /"heard"/, omit, /^membership-news: .*accepted the wrong news/],
-    [
-      "news that is not passed on",
-      /"sent".*"news":\[{/,
-      replace(/"news":\[.*\]/, '"news":[]'),
-      /^membership-news: .*passed wrong news/,
-    ],
-    ["an unanswered ping", sent("ack"), omit, /^membership-probes: .*did not send .*ack/],
-    [
-      "help with an answered ping",
-      sent("ping-request"),
-      replace(/"sequence":\d+/, '"sequence":1'),
-      /^membership-suspicion: .*without an unanswered ping/,
-    ],
-  ],
+  swim: [["a suspicion without silence", sent("ping"), omit, /suspicion: .*suspected n. without an unanswered ping/]],
 };
+
+function edited({ entries }: Recording, pattern: RegExp, edit: Edit): Entry[] {
+  expect(entries.some(({ text }) => pattern.test(text))).toBe(true);
+  return entries.flatMap((entry) => (pattern.test(entry.text) ? edit(entry) : entry));
+}
 
 describe.each(Object.keys(CASES))("with the detector %s", (detector) => {
   let recording: Recording;
@@ -161,15 +182,32 @@ describe.each(Object.keys(CASES))("with the detector %s", (detector) => {
     recording = await record(detector);
   }, 120_000);
 
-  it.each([true, false])("accepts the run (with slack: %s)", (hasSlack) =>
-    expect(judge(recording, recording.entries, hasSlack)).toBeNull(),
-  );
+  it("accepts the run", () => expect(judge(recording, recording.entries, CURRENT)).toBeNull());
 
-  it.each(CASES[detector]!)("rejects %s", (_what, pattern, edit, violation) => {
-    const { entries } = recording;
-    const at = entries.findIndex(({ text }) => pattern.test(text));
-    expect(at).toBeGreaterThanOrEqual(0);
-    expect(judge(recording, entries.toSpliced(at, 1, ...edit(entries[at]!)))).toMatch(violation);
+  it("accepts the run with every message sent twice", () =>
+    expect(judge(recording, edited(recording, /"name":"sent"/, repeat), CURRENT)).toBeNull());
+
+  it("ignores messages and events of unknown types", () => {
+    const withUnknown: Edit = (entry) => {
+      const { name, data } = (entry.record as BoundaryRecord).event as { name: string; data: Datagram };
+      const message = { kind: "unknown", type: "unknown", command: "unknown" };
+      const events = [{ name, data: { ...data, message } }, { name: "unknown" }];
+      const all = name === "received" ? [...events, { name: "handled" }] : events;
+      return [...all.map((event) => ({ ...entry, record: { event } })), entry];
+    };
+    expect(judge(recording, edited(recording, /"name":"(sent|received)"/, withUnknown), CURRENT)).toBeNull();
+  });
+
+  it.each(OLDER_CASES)("rejects %s, also in an older repro", (_what, pattern, edit, violation) => {
+    const entries = edited(recording, pattern, edit);
+    expect(judge(recording, entries, CURRENT)).toMatch(violation);
+    expect(judge(recording, entries, {})).toMatch(violation);
+  });
+
+  it.each(CASES[detector]!)("rejects %s, except in an older repro", (_what, pattern, edit, violation) => {
+    const entries = edited(recording, pattern, edit);
+    expect(judge(recording, entries, CURRENT)).toMatch(violation);
+    expect(judge(recording, entries, {})).toBeNull();
   });
 });
 

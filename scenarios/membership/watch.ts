@@ -5,7 +5,7 @@ import { KvMonitor } from "../../checkers/membership/kv.ts";
 import { MulticastMonitor, type Subscriber } from "../../checkers/membership/multicast.ts";
 import { objectsOf } from "../../checkers/membership/objects.ts";
 import { HalfLinkMonitor, overlayFault } from "../../checkers/membership/overlay.ts";
-import type { ProtocolMonitor, ProtocolRecords } from "../../checkers/membership/protocol/monitor.ts";
+import { ProtocolMonitor, type ProtocolRecords } from "../../checkers/membership/protocol/monitor.ts";
 import type { MembershipRecords } from "../../checkers/membership/record.ts";
 import { RecordMonitor } from "../../checkers/membership/records.ts";
 import { ReachMonitor } from "../../checkers/membership/routes.ts";
@@ -15,7 +15,6 @@ import type { Control } from "../../sim/control.ts";
 import type { MembershipOptions } from "../../systems/membership/options.ts";
 import { outlasted } from "../floors.ts";
 import { watchAcquaintance } from "./acquaintance.ts";
-import { protocolMonitor } from "./protocol.ts";
 import { hasSlack, listenTo, type MonitorWatch, ruleSetOf, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
 
@@ -90,7 +89,7 @@ class MembershipWatch {
       subscribers: () => this.#subscribers(),
     });
     const clockUs = (host: string): number => control.host(host).clock.monotonicUs(control.nowUs);
-    this.#protocol = protocolMonitor(options.membership, clockUs, ruleSetOf(control, options));
+    this.#protocol = new ProtocolMonitor(options.membership, clockUs, ruleSetOf(control, options));
     const monitors: Monitor<ProtocolRecords>[] = [
       this.#view,
       this.#half,

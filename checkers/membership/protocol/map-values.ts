@@ -1,7 +1,7 @@
 /** The value that a key must have at a given clock, computed from the operations that the clock covers. */
 import type { KvClock } from "../record.ts";
 import type { Update, Value } from "./boundary.ts";
-import { joined, sorted } from "./values.ts";
+import { sorted } from "./values.ts";
 
 type Applied = {
   readonly actor: string;
@@ -26,20 +26,23 @@ const KIND_OF = {
 export class MapValues {
   readonly #applied: Map<string, Applied[]> = new Map();
 
-  /** Call in the order in which operations happen, which is a causal order. */
-  apply(key: string, actor: string, seen: KvClock, updates: readonly Update[]): KvClock {
-    const count = (seen[actor] ?? 0) + 1;
-    this.#applied.set(key, [...(this.#applied.get(key) ?? []), { actor, count, seen, updates }]);
-    return joined(seen, { [actor]: count });
+  /** Call in the order in which operations happen, which is a causal order. `clock` is the key's clock afterwards. */
+  apply(key: string, updates: readonly Update[], { seen, clock }: { [when in "seen" | "clock"]: KvClock }): void {
+    const applied = this.#applied.get(key) ?? [];
+    this.#applied.set(key, applied);
+    const raised = Object.entries(clock).find(([actor, count]) => count > (seen[actor] ?? 0));
+    if (raised !== undefined) applied.push({ actor: raised[0], count: raised[1], seen, updates });
   }
 
-  /** The fields that are not empty, zero or false, as sorted lines. */
-  linesAt(key: string, clock: KvClock): string[] {
+  /**
+   * The fields that are not empty, zero or false, as sorted lines. The result is null if the clock covers an operation
+   * that is unknown here, such as one that did not come from a client.
+   */
+  linesAt(key: string, clock: KvClock): string[] | null {
+    const covered = (this.#applied.get(key) ?? []).filter(({ actor, count }) => count <= (clock[actor] ?? 0));
+    if (covered.length < Object.values(clock).reduce((sum, count) => sum + count, 0)) return null;
     let writes: Write[] = [];
-    for (const by of this.#applied.get(key) ?? []) {
-      if (by.count > (clock[by.actor] ?? 0)) continue;
-      for (const update of by.updates) writes = after(writes, by, update);
-    }
+    for (const by of covered) for (const update of by.updates) writes = after(writes, by, update);
     const counters = new Map<string, number>();
     const lines = new Set<string>();
     for (const { field, value } of writes) {

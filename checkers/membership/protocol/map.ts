@@ -2,143 +2,141 @@
  * The map and its service: a node merges every value that reaches it unless it is overloaded, performs each request
  * once, refuses one only for a reason, and answers with the value that the operations define.
  */
+import type { AddedObligations } from "../../design-rule.ts";
 import type { KvClock } from "../record.ts";
 import type { KeyClock, Numbers, Operation, ServiceWire } from "./boundary.ts";
 import { linesOf, type MapValues } from "./map-values.ts";
 import type { NodeModel } from "./node.ts";
-import { covers, equalClocks, joined, shown } from "./values.ts";
+import { covers, equalClocks, shown } from "./values.ts";
 
-export type MapLimits = Numbers<"pendingMax" | "rejectBytes"> & { readonly topic: string };
+export type MapLimits = Numbers<"pendingMax" | "rejectBytes">;
 
-type Offer = KeyClock & { readonly name: string };
-
-/** A request that awaits its answer. `clock` is set once it has a result, and `id` once it was multicast. */
-type Open = { readonly request: ServiceWire; readonly refusals: readonly string[]; clock?: KvClock; id?: string };
+/** A request. `flaw` is the reason for which it must be refused, and `clock` is set once it has changed its key. */
+type Request = { readonly message: ServiceWire; readonly flaw: string | null; clock?: KvClock };
 
 /** The requests that a node remembers, to recognize copies. */
 const SEEN_MAX = 1_000;
+/** A remote value may wait this long to be merged, and counts as pending meanwhile. */
+const MERGE_US = 100_000;
 
-export function mapRules(node: NodeModel, limits: MapLimits, values: MapValues): void {
-  const rules = node.rules("membership-map");
+export function mapRules(node: NodeModel, limits: MapLimits, ruleSet: AddedObligations, values: MapValues): void {
   const obligations = node.obligations("membership-map");
-  const merge = rules.duties((name) => `merge the value of ${name}`);
-  const store = rules.duties(() => "make its changes durable");
-  const answer = rules.duties((command) => `answer the request ${command}`);
   const seen = new Set<string>();
-  const open = new Map<string, Open>();
+  /** The request that the node is handling; null for a copy. */
+  let current: Request | null = null;
+  const onRequest = ruleSet.hasProgressBounds ? answerRules(node, values, storageRules(node, limits)) : null;
+
+  node.onReceived("service", (message) => {
+    current = null;
+    if (seen.has(message.command)) return;
+    current = { message, flaw: message.type === "update" ? flawOf(node, limits, message) : null };
+    if (seen.add(message.command).size > SEEN_MAX) seen.delete(seen.values().next().value!); // it is not empty
+    onRequest?.(current);
+  });
+
+  node.on("taken", ({ key, clock, before = {} }) => {
+    if (node.handling?.layer !== "service") return;
+    if (current === null) {
+      if (ruleSet.hasProgressBounds) obligations.fail(`changed ${key} for a request that it had performed`);
+    } else if (current.flaw !== null) {
+      obligations.fail(`changed ${key} for a request that it had to refuse (${current.flaw})`);
+    } else if (current.message.type === "update" && current.message.key === key) {
+      current.clock = clock;
+      values.apply(key, current.message.updates, { seen: before, clock });
+    }
+  });
+}
+
+/** The reason for which the operation must be refused, apart from overload. */
+function flawOf(node: NodeModel, { rejectBytes }: MapLimits, operation: Operation): string | null {
+  const { updates } = operation;
+  if (hasConflict(node, operation)) return "concurrency-violation";
+  if (updates.some((update) => update.kind === "increment" && !Number.isInteger(update.amount))) return "invalid";
+  if (updates.some((it) => it.kind === "add" && it.members.some((one) => typeof one !== "string"))) return "invalid";
+  return updates.some((update) => update.kind === "assign" && update.value.length > rejectBytes) ? "too-large" : null;
+}
+
+function hasConflict({ held }: NodeModel, { key, context }: Operation): boolean {
+  return context !== null && !equalClocks(context, held.get(key) ?? {});
+}
+
+/** Returns a function that reports whether the node may have `pendingMax` updates waiting. */
+function storageRules(node: NodeModel, { pendingMax }: MapLimits): () => boolean {
+  const obligations = node.obligations("membership-map");
+  const merge = obligations.duties((key) => `merge the value of ${key} that it received`);
+  const store = obligations.duties(() => "make its changes durable");
+  /** For each key, the oldest received value that the node has to merge. */
+  const owed = new Map<string, KvClock>();
   /** Changes in memory that are not durable. */
   let unsynced = 0;
-  /** Durable own changes that were multicast but not acknowledged yet. */
-  let multicasts = 0;
-  /** Remote values of this instant. They are merged in events of their own, and count as pending until then. */
-  let offers: Offer[] = [];
-  let offeredUs = 0;
+  let offersUs: number[] = [];
 
-  const currentOffers = (): Offer[] => {
-    if (node.hasFired(offeredUs)) offers = [];
-    return offers;
+  const mayOverflow = (): boolean => {
+    offersUs = offersUs.filter((atUs) => node.nowUs - Math.max(atUs, node.awakeUs) <= MERGE_US);
+    return unsynced + offersUs.length >= pendingMax;
   };
-  const mayOverflow = (): boolean => unsynced + currentOffers().length >= limits.pendingMax;
 
   const offer = ({ key, clock }: KeyClock): void => {
-    if (unsynced >= limits.pendingMax) return;
-    const isOwed = !mayOverflow() && !covers(node.held.get(key), clock);
-    const name = isOwed ? `${key} at ${JSON.stringify(clock)}` : "";
-    if (isOwed) merge.owe(0, name);
-    offers.push({ key, clock, name });
-    offeredUs = node.nowUs;
+    if (!mayOverflow() && !owed.has(key) && !covers(node.held.get(key), clock)) {
+      owed.set(key, clock);
+      merge.owe(0, key);
+    }
+    offersUs.push(node.nowUs);
   };
   node.on("delivered", ({ entry }) => entry !== undefined && offer(entry));
   node.onReceived("entropy", (message) => {
     if (message.type === "entry") offer(message);
   });
 
-  /** The reason for which the operation must be refused, apart from overload. */
-  const flawOf = ({ key, context, updates }: Operation): string | null => {
-    if (context !== null && !equalClocks(context, node.held.get(key) ?? {})) return "concurrency-violation";
-    if (updates.some((update) => update.kind === "increment" && !Number.isInteger(update.amount))) return "invalid";
-    if (updates.some((it) => it.kind === "add" && it.members.some((one) => typeof one !== "string"))) return "invalid";
-    return updates.some((update) => update.kind === "assign" && update.value.length > limits.rejectBytes)
-      ? "too-large"
-      : null;
-  };
-
-  let current: Open | null = null;
-  /** Why the request that is being handled may change nothing. */
-  let obstacle = { rules, text: "" };
-  node.onReceived("service", (request) => {
-    const { command } = request;
-    obstacle = { rules, text: "had performed" };
-    if (seen.has(command)) return undefined;
-    if (seen.add(command).size > SEEN_MAX) seen.delete(seen.values().next().value!); // it is not empty
-    const flaw = request.type === "update" ? flawOf(request) : null;
-    obstacle = { rules: flaw === null ? rules : obligations, text: `had to refuse (${flaw ?? "overflow"})` };
-    const isFull = unsynced >= limits.pendingMax;
-    const refusals = [...(mayOverflow() ? ["overflow"] : []), ...(flaw === null || isFull ? [] : [flaw])];
-    const one: Open = { request, refusals: request.type === "update" ? refusals : [] };
-    if (request.type === "read") one.clock = node.held.get(request.key) ?? {};
-    open.set(command, one);
-    current = flaw === null && !(isFull && request.type === "update") ? one : null;
-    return () => {
-      current = null;
-      if (request.type === "update" && one.clock !== undefined) answer.oweAfterDisk(command);
-      else answer.owe(0, command);
-    };
-  });
-
-  node.on("taken", ({ key, clock, before = {} }) => {
+  node.on("taken", ({ key, clock }) => {
     unsynced += 1;
-    store.oweAfterDisk();
-    if (node.step?.layer === "service") {
-      if (current?.request.type !== "update")
-        obstacle.rules.fail(`changed ${key} for a request that it ${obstacle.text}`);
-      else {
-        current.clock = values.apply(
-          current.request.key,
-          `${node.self}#${node.incarnation}`,
-          before,
-          current.request.updates,
-        );
-        rules.equal({ key, clock }, { key: current.request.key, clock: current.clock }, "gave a change a wrong clock");
-      }
-      return;
-    }
-    const ofKey = currentOffers().filter((one) => one.key === key);
-    const causes = ofKey.filter((one) => !covers(before, one.clock) && equalClocks(joined(before, one.clock), clock));
-    if (causes.length === 0) rules.fail(`changed ${key} from ${shown(before)} to ${shown(clock)} without a cause`);
-    for (const one of ofKey) if (covers(clock, one.clock)) merge.settle(one.name);
+    store.oweAfterDisk(0);
+    if (!covers(clock, owed.get(key) ?? {})) return;
+    owed.delete(key);
+    merge.settle(key);
   });
 
   node.on("durable", () => {
     store.settle();
-    if (--unsynced > 0) store.oweAfterDisk();
+    if (--unsynced > 0) store.oweAfterDisk(0);
   });
 
-  node.on("multicast", ({ kind, id, topic }) => {
-    if (kind !== "sent") return;
-    if (current?.request.type === "send") current.id = id;
-    else if (topic === limits.topic) multicasts += 1;
-  });
+  return mayOverflow;
+}
+
+/** Returns the function to call for each new request. */
+function answerRules(node: NodeModel, values: MapValues, mayOverflow: () => boolean): (request: Request) => void {
+  const obligations = node.obligations("membership-map");
+  const answer = obligations.duties((command) => `answer the request ${command}`);
+  const open = new Map<string, { readonly request: Request; readonly mayOverflow: boolean }>();
 
   node.onSent("service", (reply) => {
-    const one = open.get(reply.command);
+    const waiting = open.get(reply.command);
+    if (waiting === undefined) return;
     open.delete(reply.command);
     answer.settle(reply.command);
-    if (one === undefined) rules.fail(`answered the request ${reply.command} twice`);
-    else if (one.clock !== undefined && reply.type === "value") {
-      if (!equalClocks(reply.context, one.clock))
-        rules.fail(`answered with the clock ${shown(reply.context)} instead of ${shown(one.clock)}`);
-      rules.equal(
-        linesOf(reply.value),
-        values.linesAt(reply.key, one.clock),
-        `answered with a wrong value of ${reply.key}`,
-      );
-      if (one.request.type === "update" && --multicasts < 0)
-        rules.fail(`acknowledged a change of ${reply.key} that it did not multicast`);
-    } else {
-      const isRefused = reply.type === "refused" && one.clock === undefined && one.refusals.includes(reply.error);
-      const isSent = reply.type === "sent" && one.id !== undefined && reply.multicast === one.id;
-      if (!isRefused && !isSent) rules.fail(`answered ${shown(one.request)} with ${shown(reply)} without a reason`);
+    const { message, flaw, clock } = waiting.request;
+    if (reply.type === "value") {
+      if (clock !== undefined && !covers(reply.context, clock))
+        obligations.fail(`answered with the clock ${shown(reply.context)}, which lacks its change ${shown(clock)}`);
+      const expected = values.linesAt(reply.key, reply.context);
+      if (expected !== null)
+        obligations.equal(linesOf(reply.value), expected, `answered with a wrong value of ${reply.key}`);
+    } else if (reply.type === "refused" && message.type === "update") {
+      const refusal = `refused the request ${reply.command} as ${reply.error}`;
+      const lacksReason =
+        reply.error === "overflow"
+          ? !waiting.mayOverflow && !mayOverflow()
+          : reply.error !== "too-large" && flaw === null && !hasConflict(node, message);
+      if (clock !== undefined) obligations.fail(`${refusal}, but had changed ${message.key} for it`);
+      else if (lacksReason) obligations.fail(`${refusal} without a reason`);
     }
   });
+
+  return (request) => {
+    const { type, command } = request.message;
+    if (type !== "update" && type !== "read" && type !== "send") return;
+    open.set(command, { request, mayOverflow: mayOverflow() });
+    answer.oweAfterDisk(0, command);
+  };
 }

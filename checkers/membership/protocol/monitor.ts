@@ -1,23 +1,35 @@
 /**
- * Holds each node to its protocol, given only what reached that node: every input has its effect within a bound, and
- * every output has a cause. The rules are local, so they also hold during faults. Most are design rules.
+ * Holds each node to the obligations of its protocol, given only what reached that node. They are local, so they also
+ * hold during faults. No obligation prescribes exact messages, times or orders: waste is left to the costs.
  */
-import { addViolation, type RuleSet } from "../../design-rule.ts";
+import type { AddedObligations } from "../../design-rule.ts";
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../../monitor.ts";
 import { objectsOf } from "../objects.ts";
 import type { MembershipRecords } from "../record.ts";
 import { VIOLATIONS_MAX } from "../views.ts";
 import type { BoundaryRecord } from "./boundary.ts";
+import { type MapLimits, mapRules } from "./map.ts";
+import { MapValues } from "./map-values.ts";
+import { type MemberLimits, memberRules } from "./members.ts";
 import { NodeModel } from "./node.ts";
+import { type RepairLimits, repairRules } from "./repair.ts";
+import { type RouteLimits, routeRules } from "./routes.ts";
+import { type SubscriptionLimits, subscriptionRules } from "./subscriptions.ts";
+import { type DetectorLimits, suspicionRules } from "./suspicion.ts";
+import { swimNewsRules } from "./swim-news.ts";
 import { without } from "./values.ts";
+import { type ViewFileLimits, viewFileRules } from "./view-file.ts";
 
 export type ProtocolRecords = MembershipRecords & { readonly "membership.boundary": BoundaryRecord };
 
-export type ProtocolParts = RuleSet & {
-  /** Reads a host's monotonic clock. */
-  readonly clockUs: (host: string) => number;
-  /** Attaches the rules to a node that boots. `isHarmed` tells whether its disk was ever wiped or damaged. */
-  readonly attach: (node: NodeModel, isHarmed: () => boolean) => void;
+/** The options of the nodes, as far as the obligations depend on them. */
+export type ProtocolLimits = {
+  readonly overlay: ViewFileLimits;
+  readonly detector: DetectorLimits;
+  readonly gm: MemberLimits;
+  readonly routes: RouteLimits;
+  readonly multicast: RepairLimits;
+  readonly kv: MapLimits & SubscriptionLimits;
 };
 
 export class ProtocolMonitor implements Monitor<ProtocolRecords> {
@@ -33,14 +45,10 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
         node.emit(event.name, event.data);
       }
     }),
-    "membership.view": this.#at((node, { active, passive }) => {
-      const before = { active: node.active, passive: node.passive };
-      const isFirst = !this.#hasView.has(node);
-      this.#hasView.add(node);
+    "membership.view": this.#at((node, { active }) => {
+      const before = node.active;
       node.active = active;
-      node.passive = passive;
-      const [added, dropped] = [without(active, before.active), without(before.active, active)];
-      node.emit("view", { before, added, dropped, isFirst });
+      node.emit("view", { added: without(active, before), dropped: without(before, active) });
     }),
     "membership.record": this.#at((node, { about, epoch, clock, activeView = [], removed }) => {
       const before = node.records.get(about);
@@ -56,7 +64,6 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
     }),
     "membership.kv-taken": this.#at((node, { key, clock }) => {
       const before = node.held.get(key);
-      node.held.delete(key);
       node.held.set(key, clock);
       node.emit("taken", { key, clock, before });
     }),
@@ -65,7 +72,6 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
       else node.held.set(key, clock); // found on the disk at boot
     }),
     "membership.view-file": this.#at((node, record) => node.emit("viewFile", record)),
-    "membership.recommended": this.#at((node, peer) => node.emit("recommended", peer)),
     "membership.down": this.#at((node, record) => node.emit("down", record)),
     "membership.detector": this.#at((node, record) => node.emit("fact", record)),
     "membership.incarnation-refused": this.#at((node) => node.emit("incarnationRefused", null)),
@@ -78,24 +84,24 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
     "host.paused": this.#at((node) => void this.#pausedAtUs.set(node.self, node.nowUs)),
     "host.resumed": (host) => this.#resume(host),
   };
-  readonly #parts: ProtocolParts;
+  readonly #limits: ProtocolLimits;
+  readonly #clockUs: (host: string) => number;
+  readonly #ruleSet: AddedObligations;
   readonly #nodes: Map<string, NodeModel> = new Map();
-  readonly #hasView: WeakSet<NodeModel> = new WeakSet();
   readonly #pausedAtUs: Map<string, number> = new Map();
   readonly #hosts: Set<string> = new Set();
-  readonly #harmed: Set<string> = new Set();
+  readonly #values: MapValues = new MapValues();
   /** The time and the node of the last record. */
   #timeUs = 0;
   #latest: NodeModel | null = null;
   #judged = 0;
   #isCalm = false;
 
-  constructor(parts: ProtocolParts) {
-    this.#parts = parts;
-  }
-
-  forgive(host: string): void {
-    this.#harmed.add(host);
+  /** `clockUs` reads a host's monotonic clock. */
+  constructor(limits: ProtocolLimits, clockUs: (host: string) => number, ruleSet: AddedObligations = {}) {
+    this.#limits = limits;
+    this.#clockUs = clockUs;
+    this.#ruleSet = ruleSet;
   }
 
   /** Call once faults have ended. Duties that wait for a disk then get a deadline. */
@@ -103,7 +109,7 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
     if (this.#isCalm) return;
     this.#isCalm = true;
     for (const { self, agenda } of this.#nodes.values()) {
-      agenda.nowUs = this.#parts.clockUs(self);
+      agenda.nowUs = this.#clockUs(self);
       agenda.calm();
     }
   }
@@ -132,25 +138,37 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
   }
 
   #advance({ self, agenda }: NodeModel): void {
-    agenda.nowUs = this.#parts.clockUs(self);
+    agenda.nowUs = this.#clockUs(self);
     agenda.check();
   }
 
   up(host: string, incarnation: number): void {
-    const node = new NodeModel(host, incarnation, (property, message, differences, designRule) => {
-      const peers = [...message.split(/[^\w-]+/), node.step?.peer ?? host].filter(
+    const node = new NodeModel(host, incarnation, (property, message, differences) => {
+      const peers = [...message.split(/[^\w-]+/), node.handling?.peer ?? host].filter(
         (name) => name !== host && this.#hosts.has(name),
       );
       const about = objectsOf(property, peers, host);
-      const violation = { property, host, timeUs: this.#timeUs, message, about, differences, designRule };
-      addViolation(this.violations, violation, VIOLATIONS_MAX);
+      if (this.violations.length < VIOLATIONS_MAX)
+        this.violations.push({ property, host, timeUs: this.#timeUs, message, about, differences });
     });
     node.agenda.isCalm = this.#isCalm;
-    if (this.#parts.hasSlack) node.agenda.slack = 2;
-    node.hasAddedObligations = this.#parts.hasAddedObligations === true;
     this.#nodes.set(host, node);
     this.#hosts.add(host);
-    this.#parts.attach(node, () => this.#harmed.has(host));
+    this.#attachRules(node);
+  }
+
+  #attachRules(node: NodeModel): void {
+    const { overlay, detector, gm, routes, multicast, kv } = this.#limits;
+    const ruleSet = this.#ruleSet;
+    suspicionRules(node, detector, ruleSet);
+    if (detector.kind === "swim") swimNewsRules(node, ruleSet);
+    memberRules(node, gm, ruleSet);
+    routeRules(node, routes, ruleSet);
+    mapRules(node, kv, ruleSet, this.#values);
+    subscriptionRules(node, kv, ruleSet);
+    if (!ruleSet.hasProgressBounds) return;
+    viewFileRules(node, overlay);
+    repairRules(node, multicast);
   }
 
   #resume(host: string): void {
@@ -158,7 +176,7 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
     const pausedAtUs = this.#pausedAtUs.get(host);
     if (node === undefined || pausedAtUs === undefined) return;
     this.#pausedAtUs.delete(host);
-    node.awakeUs = node.agenda.nowUs = this.#parts.clockUs(host);
+    node.awakeUs = node.agenda.nowUs = this.#clockUs(host);
     node.agenda.resumed();
     node.emit("resumed", { pausedAtUs });
   }

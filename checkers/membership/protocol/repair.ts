@@ -1,197 +1,152 @@
 /**
- * Multicast repair: a node announces what arrived, asks the announcers for what it lacks, and serves what it keeps.
- * It gives up on a packet only after the time for which packets are kept.
+ * Multicast repair: a node announces what arrived, asks for what it lacks, and serves what it keeps. The trees usually
+ * bring a packet first, so a broken repair would otherwise show only after an unlucky loss.
  */
 import type { Numbers, PacketName } from "./boundary.ts";
-import type { NodeModel, Rules } from "./node.ts";
+import type { NodeModel } from "./node.ts";
 import { idOf } from "./values.ts";
 
 export type RepairLimits = Numbers<
-  "announceUs" | "announceTimes" | "graftUs" | "keepUs" | "keepCountMax" | "missingMax"
+  "announceUs" | "announceTimes" | "graftUs" | "keepUs" | "keepCountMax" | "missingMax" | "windowMax"
 >;
 
-/** The longest wait between two requests, in multiples of `graftUs`. */
-const BACKOFF_MAX = 8;
+/** `unaware` are the neighbours that may lack the packet. */
+type Kept = { readonly atUs: number; unaware: readonly string[] };
 
-/** Returns the function to call when a packet arrives for the first time. */
-export function repairRules(
-  node: NodeModel,
-  limits: RepairLimits,
-  lacks: (name: PacketName) => boolean,
-): (id: string) => void {
-  const rules = node.rules("membership-repair");
-  const offer = offerRules(node, limits, rules);
-  const found = graftRules(node, limits, rules, lacks);
-  return (id) => {
-    offer(id);
-    found(id);
+/** The numbers that have arrived from one boot of an origin. */
+type Arrivals = { readonly numbers: Set<number>; highest: number };
+
+const PROPERTY = "membership-announcements";
+
+export function repairRules(node: NodeModel, limits: RepairLimits): void {
+  const origins = new Map<string, Arrivals>();
+  const arrivalsOf = ({ origin, boot }: PacketName): Arrivals => {
+    const arrivals = origins.get(`${origin}#${boot}`) ?? { numbers: new Set(), highest: 0 };
+    origins.set(`${origin}#${boot}`, arrivals);
+    return arrivals;
   };
-}
-
-function offerRules(node: NodeModel, limits: RepairLimits, rules: Rules): (id: string) => void {
-  const announce = rules.duties((id) => `announce ${id}`);
-  const tell = rules.duties((peer) => `announce its packets to ${peer}`);
-  /** The latest arrivals. `wasAlone`: a round of announcements may have had nobody to go to. */
-  const kept = new Map<string, { readonly atUs: number; rounds: number; wasAlone: boolean }>();
-  let arrivalUs = 0;
-  /** The packets and the peers that the present round has named and reached. Its names may take several messages. */
-  let round = { ids: new Set<string>(), peers: new Set<string>() };
-  let roundUs = Number.NEGATIVE_INFINITY;
-
-  // A peer has what it has sent itself, so that may be left out.
-  const mayLack = (peer: string, id: string): boolean => !node.hasSlack || !id.startsWith(`${peer}#`);
-  const isAloneWith = (id: string): boolean => !node.active.some((peer) => mayLack(peer, id));
-  const lackedBy = (peer: string): string[] => [...kept.keys()].filter((id) => mayLack(peer, id));
-  const mustKeep = (id: string): boolean =>
-    node.nowUs - (kept.get(id)?.atUs ?? Number.NEGATIVE_INFINITY) <= limits.keepUs;
-  const checkOffered = (offered: readonly string[], wanted: Iterable<string>, peer: string): void => {
-    for (const id of wanted) if (mustKeep(id) && !offered.includes(id)) rules.fail(`withheld ${id} from ${peer}`);
-    for (const id of offered) {
-      const untilUs = (kept.get(id)?.atUs ?? Number.NEGATIVE_INFINITY) + limits.keepUs;
-      if (arrivalUs > untilUs || node.hasFired(untilUs, limits.keepUs)) rules.fail(`kept ${id} beyond its limits`);
-    }
+  /** Once its window is full, a node may take any earlier number for a copy. */
+  const isWanted = (name: PacketName): boolean => {
+    const { numbers, highest } = arrivalsOf(name);
+    const isInWindow = numbers.size < limits.windowMax || name.number > highest;
+    return name.origin !== node.self && !numbers.has(name.number) && isInWindow;
   };
+  const keep = offerRules(node, limits);
+  const found = graftRules(node, limits, isWanted);
 
-  node.on("view", ({ added }) => {
-    if (node.openedUs.multicast === undefined) return;
-    for (const peer of added) if (lackedBy(peer).some(mustKeep)) tell.owe(0, peer);
-    for (const [id, packet] of node.active.length > 1 ? [] : kept) {
-      if (!isAloneWith(id)) continue;
-      announce.settle(id);
-      packet.wasAlone = true;
-    }
+  node.on("multicast", ({ kind, id }) => {
+    if (kind === "sent") keep(id, node.active);
   });
 
   node.onReceived("multicast", (message, peer) => {
-    if (message.type !== "graft") return undefined;
-    return (step) => {
-      const served = message.names.filter((name) =>
-        step.sent.some((sent) => "packet" in sent.message && idOf(sent.message.packet) === idOf(name)),
-      );
-      checkOffered(served.map(idOf), message.names.map(idOf), peer);
-      const packetOf = ({ origin, boot, number }: PacketName): PacketName => ({ origin, boot, number });
-      rules.replies(
-        step,
-        served.map((name) => ({ to: peer, message: { packet: packetOf(name), children: [] } })),
-      );
-    };
+    if (message.type !== "packet") return;
+    const { packet } = message;
+    const arrivals = arrivalsOf(packet);
+    if (packet.origin === node.self || arrivals.numbers.has(packet.number)) return;
+    const others = node.active.filter((other) => other !== peer && other !== packet.origin);
+    const isKept = isWanted(packet);
+    keep(idOf(packet), isKept ? others : null);
+    found(idOf(packet), isKept);
+    arrivals.numbers.add(packet.number);
+    arrivals.highest = Math.max(arrivals.highest, packet.number);
+  });
+}
+
+/** Returns the function to call when a packet first arrives. `unaware` is null if the node may drop the packet. */
+function offerRules(node: NodeModel, limits: RepairLimits): (id: string, unaware: readonly string[] | null) => void {
+  const obligations = node.obligations(PROPERTY);
+  const announce = obligations.duties((id) => `announce ${id} to a neighbour`);
+  const serve = obligations.duties((id) => `send the requested packet ${id}`);
+  const kept = new Map<string, Kept | null>();
+
+  const release = (id: string, peer: string): void => {
+    const packet = kept.get(id);
+    if (packet == null) return;
+    packet.unaware = packet.unaware.filter((other) => other !== peer);
+    if (packet.unaware.length === 0) announce.settle(id);
+  };
+
+  node.on("view", ({ dropped }) => {
+    for (const peer of dropped) for (const id of announce.open.keys()) release(id, peer);
+  });
+  // A packet may have expired during the pause.
+  node.on("resumed", () => announce.open.clear());
+
+  node.onReceived("multicast", (message, peer) => {
+    if (message.type === "packet") release(idOf(message.packet), peer);
+    else if (message.type === "have") for (const name of message.names) release(idOf(name), peer);
+    else if (message.type === "graft" && node.active.includes(peer)) {
+      for (const id of message.names.map(idOf)) {
+        const packet = kept.get(id);
+        if (packet != null && node.nowUs - packet.atUs < limits.keepUs / 2) serve.owe(0, id);
+      }
+    }
   });
 
   node.onSent("multicast", (message, peer) => {
-    if (message.type !== "have") return;
-    if (message.names.length === 0 || !node.active.includes(peer)) rules.fail(`sent ${peer} a needless announcement`);
-    if (node.step !== null) {
-      const pages = node.step.sent.flatMap((sent) => ("names" in sent.message ? sent.message.names : []));
-      checkOffered(pages.map(idOf), lackedBy(peer), peer);
-      if (node.step.peer !== peer) rules.fail(`sent ${peer} a needless announcement`);
-    } else if (roundUs !== node.nowUs) {
-      rules.notBefore(roundUs, limits.announceUs, "announced again");
-      roundUs = node.nowUs;
-      round = { ids: new Set(), peers: new Set() };
+    if (message.type === "have") for (const name of message.names) announce.settle(idOf(name));
+    else if (message.type === "packet") {
+      release(idOf(message.packet), peer);
+      serve.settle(idOf(message.packet));
     }
-    if (node.step === null) {
-      round.peers.add(peer);
-      for (const id of message.names.map(idOf).filter((each) => !round.ids.has(each))) {
-        round.ids.add(id);
-        for (const other of node.active) if (!round.peers.has(other) && mayLack(other, id)) tell.owe(0, other);
-        const packet = kept.get(id);
-        announce.settle(id);
-        if (packet === undefined || ++packet.rounds > limits.announceTimes) rules.fail(`announced ${id} too often`);
-        else if (packet.rounds < limits.announceTimes && !packet.wasAlone) announce.owe(limits.announceUs, id);
-      }
-    }
-    tell.settle(peer);
   });
 
-  return (id) => {
-    arrivalUs = node.nowUs;
-    const wasAlone = isAloneWith(id);
-    kept.set(id, { atUs: arrivalUs, rounds: 0, wasAlone });
-    if (!wasAlone) announce.owe(limits.announceUs, id);
-    for (const oldest of kept.keys()) {
-      if (kept.size <= limits.keepCountMax) break;
-      kept.delete(oldest);
-      announce.settle(oldest);
-    }
+  return (id, unaware) => {
+    kept.set(id, unaware && { atUs: node.nowUs, unaware });
+    if (unaware !== null && unaware.length > 0 && limits.announceTimes > 0) announce.owe(limits.announceUs, id);
+    if (kept.size <= limits.keepCountMax) return;
+    const oldest = kept.keys().next().value!; // it is not empty
+    kept.delete(oldest);
+    announce.settle(oldest);
+    serve.settle(oldest);
   };
 }
 
-type Missing = {
-  readonly announcers: string[];
-  readonly firstUs: number;
-  lastUs: number;
-  /** False if the node may have had no room to note the first announcement. */
-  readonly isNoted: boolean;
-  asked: number;
-  askedUs: number;
-  lastAsked: readonly [string, string];
-};
-
+/** Returns the function to call when a packet first arrives. */
 function graftRules(
   node: NodeModel,
-  limits: RepairLimits,
-  rules: Rules,
-  lacks: (name: PacketName) => boolean,
-): (id: string) => void {
-  const { graftUs, keepUs } = limits;
-  const graft = rules.duties((id) => `ask for the announced packet ${id}`);
-  const missing = new Map<string, Missing>();
-  const waitUs = ({ asked }: Missing): number => graftUs * Math.min(Math.max(asked, 1), BACKOFF_MAX);
-  const oweNext = (id: string, one: Missing): void => {
-    const withinUs = waitUs(one) + graftUs;
-    if (one.isNoted && node.nowUs + withinUs < one.firstUs + keepUs) graft.owe(withinUs, id);
-  };
+  { graftUs, keepUs, missingMax }: RepairLimits,
+  isWanted: (name: PacketName) => boolean,
+): (id: string, isKept: boolean) => void {
+  const obligations = node.obligations(PROPERTY);
+  const ask = obligations.duties((id) => `ask for the announced packet ${id}`);
+  const askAgain = obligations.duties((id) => `ask again for the announced packet ${id}`);
+  /** The packets that the node may be waiting for, each with the time of its first announcement. */
+  const missing = new Map<string, number>();
+  const arrived = new Set<string>();
 
   node.onReceived("multicast", (message, peer) => {
     if (message.type !== "have") return;
-    const { nowUs } = node;
-    for (const [id, { lastUs }] of missing)
-      if (node.hasFired(lastUs + keepUs, (BACKOFF_MAX + 2) * graftUs)) missing.delete(id);
-    for (const id of message.names.filter(lacks).map(idOf)) {
-      let one = missing.get(id);
-      if (one === undefined) {
-        one = {
-          announcers: [],
-          firstUs: nowUs,
-          lastUs: nowUs,
-          isNoted: missing.size < limits.missingMax,
-          asked: 0,
-          askedUs: nowUs,
-          lastAsked: ["", ""],
-        };
-        missing.set(id, one);
-        oweNext(id, one);
-      }
-      one.lastUs = nowUs;
-      if (!one.announcers.includes(peer)) one.announcers.push(peer);
+    for (const name of message.names) {
+      const id = idOf(name);
+      if (name.origin === node.self || arrived.has(id) || missing.has(id)) continue;
+      missing.set(id, node.nowUs);
+      if (isWanted(name) && missing.size <= missingMax && node.active.includes(peer)) ask.owe(2 * graftUs, id);
     }
   });
 
-  node.onSent("multicast", (message, peer) => {
+  node.onSent("multicast", (message) => {
     if (message.type !== "graft") return;
     for (const id of message.names.map(idOf)) {
-      const one = missing.get(id);
-      graft.settle(id);
-      if (one === undefined || !one.announcers.includes(peer) || node.nowUs - one.lastUs > keepUs) {
-        rules.fail(`asked ${peer} for ${id} without need`);
-      } else if (one.isNoted && node.nowUs - one.firstUs <= keepUs) {
-        rules.pace(one.askedUs, waitUs(one), `asked for ${id}`);
-        // Any order will do that leaves a silent announcer for another.
-        if (!node.hasSlack || one.lastAsked.every((other) => other === peer))
-          rules.equal(peer, one.announcers[one.asked % one.announcers.length], `asked the wrong announcer for ${id}`);
-        one.lastAsked = [one.lastAsked[1], peer];
-        one.asked += 1;
-        one.askedUs = node.nowUs;
-        oweNext(id, one);
-      }
+      askAgain.settle(id);
+      // A node gives up once the announcers have dropped the packet.
+      if (ask.settle(id) && node.nowUs + 4 * graftUs < missing.get(id)! + keepUs) askAgain.owe(2 * graftUs, id);
     }
   });
 
-  // The time to ask may have run out during the pause.
-  node.on("resumed", () => graft.open.clear());
+  // The time to ask may have run out during a pause, and a former neighbour need not be asked.
+  const excuse = (): void => {
+    ask.open.clear();
+    askAgain.open.clear();
+  };
+  node.on("resumed", excuse);
+  node.on("view", ({ dropped }) => dropped.length > 0 && excuse());
 
-  return (id) => {
-    missing.delete(id);
-    graft.settle(id);
+  return (id, isKept) => {
+    arrived.add(id);
+    // A packet that the node drops as too old may still take up room among the missing ones.
+    if (isKept) missing.delete(id);
+    ask.settle(id);
+    askAgain.settle(id);
   };
 }

@@ -1,138 +1,97 @@
-/** Routes, reachability and the probe for lost nodes follow from the records that a node holds. */
-import type { Branch, Names, Numbers } from "./boundary.ts";
-import { pacing } from "./duties.ts";
-import type { NodeModel, Rules } from "./node.ts";
+/** Routes and reachability follow from the records that a node holds. Any of several shortest ways will do. */
+import type { AddedObligations } from "../../design-rule.ts";
+import type { Branch, Numbers, RouteAnswers } from "./boundary.ts";
+import type { NodeModel } from "./node.ts";
 import { matches, sorted, without } from "./values.ts";
 
 export type RouteLimits = Numbers<"advertiseBurst" | "advertiseUs">;
-export type ProbeLimits = Numbers<"probeUsMin" | "sweepUs"> & { readonly contacts: Names };
 
-/**
- * The breadth-first tree: the parent of each node that the root reaches, in the order of the search. Among equally short
- * ways, it takes that of the tree which the node has `given`.
- */
-function parentsOf({ records, hasSlack }: NodeModel, root: string, given?: Branch | null): Map<string, string | null> {
-  const parents = new Map<string, string | null>([[root, null]]);
-  for (const from of parents.keys())
-    for (const to of records.get(from)?.activeView ?? []) if (!parents.has(to)) parents.set(to, from);
-  const depthOf = (name: string | null | undefined): number => (name == null ? 0 : 1 + depthOf(parents.get(name)));
-  const adopt = ({ node: from, children }: Branch): void => {
-    for (const child of children) {
-      const isEdge = parents.has(from) && records.get(from)?.activeView.includes(child.node) === true;
-      if (isEdge && depthOf(child.node) === depthOf(from) + 1) parents.set(child.node, from);
-      adopt(child);
-    }
-  };
-  if (hasSlack && given != null) adopt(given);
-  return parents;
-}
-
-function reachOf(node: NodeModel): string[] {
-  return sorted(parentsOf(node, node.self).keys());
-}
-
-export function treeOf(node: NodeModel, root: string, given?: Branch | null): Branch {
-  const branches = new Map<string | null, { readonly node: string; readonly children: Branch[] }>();
-  for (const [name, parent] of parentsOf(node, root, given)) {
-    const branch = { node: name, children: [] };
-    branches.set(name, branch);
-    branches.get(parent)?.children.push(branch);
-  }
-  return branches.get(root)!; // the search begins there
-}
-
-export function routeRules(node: NodeModel, limits: RouteLimits, probes: ProbeLimits): void {
-  const rules = node.rules("membership-routing");
+export function routeRules(node: NodeModel, limits: RouteLimits, ruleSet: AddedObligations): void {
   const obligations = node.obligations("membership-routing");
-  const advertise = rules.duties(() => "advertise a change of the nodes that it reaches");
-  const notify = rules.duties(() => "call its listener with a change of the nodes that it reaches");
-  const probe = rules.duties(() => "probe a node that it does not reach");
-  const delayUs = pacing(limits.advertiseBurst, limits.advertiseUs);
-  const advertisedUs: number[] = [];
-  const probedUs = new Map<string, number>();
-  let lastProbeUs = Number.NEGATIVE_INFINITY;
   let change = {};
-  let isStarted = false;
-
-  const lostOf = (reach: Names): string[] =>
-    without([...new Set([...node.records.keys(), ...node.passive, ...probes.contacts])], reach);
-  const reviewProbe = (reach: Names): void => {
-    // Candidates come and go without a record, so they cause no duty.
-    const isAnyLost = without([...node.records.keys(), ...probes.contacts], reach).length > 0;
-    if (isAnyLost) probe.owe(Math.ceil(probes.sweepUs / 2) + 2 * probes.probeUsMin);
-    else probe.settle();
-  };
-
-  node.on("record", ({ before, after }) => {
-    const withinUs = delayUs(node.nowUs);
-    if (before !== undefined && matches(after?.activeView, before.activeView)) return;
-    const reach = reachOf(node);
-    if (matches(reach, node.advertised)) advertise.settle();
-    else advertise.owe(withinUs);
-    reviewProbe(reach);
-  });
 
   node.on("reach", ({ before, after }) => {
-    if (!advertise.settle()) rules.fail("advertised the nodes that it reaches without a change");
     obligations.same(after, reachOf(node), "advertised wrong reachable nodes");
-    // One more than the burst may come together, because a pause delays a timer.
-    for (const [i, atUs] of advertisedUs.entries()) {
-      const gapUs = (advertisedUs.length - i - limits.advertiseBurst - 1) * limits.advertiseUs;
-      rules.notBefore(atUs, gapUs, "exceeded its rate of advertisements");
-    }
-    if (advertisedUs.push(node.nowUs) > 4 * limits.advertiseBurst) advertisedUs.shift();
     change = { added: without(after, before), removed: without(before, after) };
-    if (isStarted) notify.owe(0);
   });
-  node.on("started", () => {
-    isStarted = true;
-  });
-  node.on("reachChanged", (told) => {
-    notify.settle();
-    obligations.same(told, change, "told its listener a wrong change of the nodes that it reaches");
-  });
+  node.on("reachChanged", (told) =>
+    obligations.same(told, change, "told its listener a wrong change of the nodes that it reaches"),
+  );
 
-  answerRules(node, rules, obligations);
-
-  node.on("recommended", (peer) => {
-    const reach = reachOf(node);
-    const lost = lostOf(reach);
-    if (!lost.includes(peer)) rules.fail(`probed ${peer}, which is not lost`);
-    rules.pace(lastProbeUs, Math.max(probes.probeUsMin, probes.sweepUs / 2 / lost.length), "probed a lost node");
-    // A node may forget the turn of one that it probed two sweeps ago.
-    const turnUs = (name: string): number =>
-      Math.max(probedUs.get(name) ?? Number.NEGATIVE_INFINITY, node.nowUs - 2 * probes.sweepUs);
-    const earlier = lost.find((other) => turnUs(other) < turnUs(peer));
-    if (earlier !== undefined) rules.fail(`probed ${peer} again before ${earlier}`);
-    lastProbeUs = node.nowUs;
-    probedUs.set(peer, node.nowUs);
-    probe.settle();
-    reviewProbe(reach);
-  });
-}
-
-function answerRules(node: NodeModel, rules: Rules, obligations: Rules): void {
-  node.on("routed", ({ root, node: target, answers }) => {
-    const parents = parentsOf(node, root, answers.tree);
-    const path: string[] = [];
-    for (let at = parents.has(target) ? target : null; at !== null; at = parents.get(at) ?? null) path.unshift(at);
+  node.on("routed", (query) => {
+    const { root, node: target, answers } = query;
+    const wrong = (name: string): string => `gave a wrong answer (${name}) about ${target} from ${root}`;
+    const distances = distancesFrom(node, root);
     const reach = reachOf(node);
     const known = sorted(node.records.keys());
-    const expected: typeof answers = {
+    const expected = {
       isReachable: reach.includes(target),
-      path: path.length === 0 ? null : path,
-      distance: path.length === 0 ? null : path.length - 1,
-      children: [...parents.keys()].filter((name) => parents.get(name) === target),
-      tree: treeOf(node, root, answers.tree),
+      distance: distances.get(target) ?? null,
       unreachable: without(known, reach),
       advertised: node.advertised,
       records: known.flatMap((name) => node.records.get(name) ?? []),
       size: known.length,
     };
-    for (const name of Object.keys(expected) as (keyof typeof answers)[]) {
-      const what = `gave a wrong answer (${name}) about ${target} from ${root}`;
-      if (name === "children" || name === "tree") rules.same(answers[name], expected[name], what);
-      else (name === "path" ? rules : obligations).equal(answers[name], expected[name], what);
-    }
+    for (const name of Object.keys(expected) as (keyof typeof expected)[])
+      obligations.equal(answers[name], expected[name], wrong(name));
+    const flawed = ruleSet.hasProgressBounds ? flawedWay(node, query, distances) : null;
+    if (flawed !== null) obligations.fail(wrong(flawed));
+  });
+
+  if (ruleSet.hasProgressBounds) advertisementRules(node, limits);
+}
+
+/** The number of hops to each node that the root reaches. */
+function distancesFrom({ records }: NodeModel, root: string): Map<string, number> {
+  const distances = new Map([[root, 0]]);
+  for (const [from, hops] of distances)
+    for (const to of records.get(from)?.activeView ?? []) if (!distances.has(to)) distances.set(to, hops + 1);
+  return distances;
+}
+
+function reachOf(node: NodeModel): string[] {
+  return sorted(distancesFrom(node, node.self).keys());
+}
+
+/** Returns the name of an answer that does not consist of shortest ways, or null. */
+function flawedWay(node: NodeModel, query: RouteAnswers, distances: ReadonlyMap<string, number>): string | null {
+  const { root, node: target } = query;
+  const { path, tree, children } = query.answers;
+  const isHop = (from: string, to: string): boolean =>
+    node.records.get(from)?.activeView.includes(to) === true && distances.get(from) === (distances.get(to) ?? 0) - 1;
+
+  const isWay = path?.[0] === root && path.at(-1) === target && path.slice(1).every((to, i) => isHop(path[i]!, to));
+  if (distances.has(target) ? !isWay : path !== null) return "path";
+
+  const branches: Branch[] = tree?.node === root ? [tree] : [];
+  for (const branch of branches) {
+    if (!branch.children.every((child) => isHop(branch.node, child.node))) return "tree";
+    branches.push(...branch.children);
+  }
+  if (!matches(sorted(branches.map((branch) => branch.node)), sorted(distances.keys()))) return "tree";
+
+  const below = branches.find((branch) => branch.node === target)?.children.map((child) => child.node) ?? [];
+  return matches(children, below, true) ? null : "children";
+}
+
+/** The costs do not count calls of listeners, so their documented rate is an obligation, with a factor of two. */
+function advertisementRules(node: NodeModel, { advertiseBurst, advertiseUs }: RouteLimits): void {
+  const obligations = node.obligations("membership-routing");
+  const advertise = obligations.duties(() => "advertise a change of the nodes that it reaches");
+  /** When the advertisements so far would end, if they were sent at twice the allowed rate. */
+  let paidUs = Number.NEGATIVE_INFINITY;
+
+  node.on("record", ({ before, after }) => {
+    if (before !== undefined && matches(after?.activeView, before.activeView)) return;
+    if (matches(reachOf(node), node.advertised, true)) advertise.settle();
+    else advertise.owe(advertiseUs);
+  });
+
+  node.on("reach", () => {
+    advertise.settle();
+    paidUs = Math.max(paidUs, node.nowUs) + advertiseUs / 2;
+    // One more than the burst may come together, because a pause delays a timer.
+    if (paidUs - node.nowUs > ((advertiseBurst + 2) * advertiseUs) / 2)
+      obligations.fail(`advertised more than ${advertiseBurst} changes at once and one in each ${advertiseUs} us`);
   });
 }

@@ -1,51 +1,64 @@
-/** A subscriber gets the existing keys at once, then every change after the batching delay, and nothing after it leaves. */
+/** A subscriber gets the existing keys with its prefix, then their changes in batches, and nothing after it leaves. */
+import type { AddedObligations } from "../../design-rule.ts";
 import type { Numbers } from "./boundary.ts";
 import type { NodeModel } from "./node.ts";
-import { sorted } from "./values.ts";
+import { equalClocks, sorted } from "./values.ts";
 
-type Subscription = { readonly prefix: string; changed: Set<string> | null; sinceUs: number };
+export type SubscriptionLimits = Numbers<"flushUs">;
 
-export function subscriptionRules(node: NodeModel, { flushUs }: Numbers<"flushUs">): void {
-  const rules = node.rules("membership-subscriptions");
+type Subscription = {
+  readonly prefix: string;
+  /** The keys that the next notice may have. */
+  readonly owed: Set<string>;
+  /** When a change of each key was last reported. */
+  readonly notifiedUs: Map<string, number>;
+};
+
+export function subscriptionRules(node: NodeModel, { flushUs }: SubscriptionLimits, ruleSet: AddedObligations): void {
   const obligations = node.obligations("membership-subscriptions");
-  const notify = rules.duties((id) => `notify subscriber ${id}`);
+  const notify = obligations.duties((name) => `notify ${name}`);
   const subscriptions = new Map<number, Subscription>();
+  const nameOf = (id: number, key: string): string => `subscriber ${id} of ${key}`;
+
+  const owe = (id: number, { prefix, owed }: Subscription, key: string): void => {
+    if (!ruleSet.hasProgressBounds || !key.startsWith(prefix)) return;
+    owed.add(key);
+    notify.owe(flushUs, nameOf(id, key));
+  };
 
   node.on("subscribed", ({ id, prefix }) => {
-    subscriptions.set(id, { prefix, changed: null, sinceUs: 0 });
-    notify.owe(0, `${id}`);
-  });
-
-  node.on("unsubscribed", ({ id }) => {
-    subscriptions.delete(id);
-    notify.settle(`${id}`);
+    const subscription: Subscription = { prefix, owed: new Set(), notifiedUs: new Map() };
+    subscriptions.set(id, subscription);
+    for (const key of node.held.keys()) owe(id, subscription, key);
   });
 
   node.on("taken", ({ key }) => {
-    for (const [id, subscription] of subscriptions) {
-      if (subscription.changed === null || !key.startsWith(subscription.prefix)) continue;
-      if (subscription.changed.size === 0) subscription.sinceUs = node.nowUs;
-      subscription.changed.add(key);
-      notify.owe(flushUs, `${id}`);
-    }
+    for (const [id, subscription] of subscriptions) owe(id, subscription, key);
+  });
+
+  node.on("unsubscribed", ({ id }) => {
+    for (const key of subscriptions.get(id)?.owed ?? []) notify.settle(nameOf(id, key));
+    subscriptions.delete(id);
   });
 
   node.on("notified", ({ id, kind, entries }) => {
     const subscription = subscriptions.get(id);
-    if (!notify.settle(`${id}`) || subscription === undefined) {
-      if (subscription === undefined) obligations.fail(`notified subscriber ${id} after it had left`);
-      else rules.fail(`notified subscriber ${id} without a reason`);
-      return;
+    if (subscription === undefined) obligations.fail(`notified subscriber ${id} after it had left`);
+    if (subscription === undefined || !ruleSet.hasProgressBounds) return;
+    const { owed, notifiedUs } = subscription;
+    for (const { key, clock } of entries) {
+      const name = nameOf(id, key);
+      // The costs do not count calls of listeners, so needless and unbatched ones are found here.
+      const gapUs = node.nowUs - (notifiedUs.get(key) ?? Number.NEGATIVE_INFINITY);
+      if (!owed.has(key)) obligations.fail(`notified ${name}, which has not changed or lacks its prefix`);
+      else if (gapUs < flushUs / 2)
+        obligations.fail(`notified ${name} again after ${gapUs} us, but changes are gathered for ${flushUs} us`);
+      if (kind === "changed") notifiedUs.set(key, node.nowUs);
+      if (!equalClocks(clock, node.held.get(key) ?? {})) continue;
+      // A change just before the first notice may be reported in the second one too.
+      if (kind === "changed") owed.delete(key);
+      notify.settle(name);
     }
-    const { prefix, changed, sinceUs } = subscription;
-    if (changed !== null) rules.notBefore(sinceUs, flushUs, `notified subscriber ${id}`);
-    const keys = [...(changed ?? sorted(node.held.keys()).filter((key) => key.startsWith(prefix)))];
-    const expected = {
-      kind: changed === null ? "present" : "changed",
-      entries: keys.map((key) => ({ key, clock: node.held.get(key) })),
-    };
-    rules.same({ kind, entries }, expected, `gave subscriber ${id} a wrong notice`);
-    subscription.changed = new Set();
   });
 
   node.on("listed", ({ keys }) => obligations.equal(keys, sorted(node.held.keys()), "listed wrong keys"));

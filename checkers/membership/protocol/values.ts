@@ -1,4 +1,4 @@
-/** Comparisons of the plain data that the protocol rules work with. */
+/** Comparisons of the plain data that the obligations work with. */
 import type { Difference } from "../../differences.ts";
 import type { KvClock } from "../record.ts";
 import type { Names, PacketName, Version } from "./boundary.ts";
@@ -41,10 +41,6 @@ export function sorted(names: Iterable<string>): string[] {
   return [...names].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
 }
 
-export function pagesOf<T>(items: readonly T[], size: number): T[][] {
-  return Array.from({ length: Math.ceil(items.length / size) }, (_, i) => items.slice(i * size, (i + 1) * size));
-}
-
 /** Positive if `a` is newer. */
 export function compareVersions(a: Version, b: Version): number {
   return a.epoch - b.epoch || a.clock - b.clock;
@@ -58,12 +54,6 @@ export function covers(a: KvClock | undefined, b: KvClock): boolean {
 
 export function equalClocks(a: KvClock, b: KvClock): boolean {
   return covers(a, b) && covers(b, a);
-}
-
-export function joined(a: KvClock, b: KvClock): KvClock {
-  const clock = { ...a };
-  for (const actor in b) clock[actor] = Math.max(a[actor] ?? 0, b[actor]!);
-  return clock;
 }
 
 export function idOf({ origin, boot, number }: PacketName): string {
