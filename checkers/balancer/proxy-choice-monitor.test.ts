@@ -4,8 +4,8 @@ import { ProxyChoiceMonitor } from "./proxy-choice-monitor.ts";
 const LIMITS = { failuresMax: 1, backoffUs: 1e6, decayUs: 1e7, connectTimeoutUs: 1e6, wholeScanMax: 10 };
 
 /** Each word is one client: its backend, and "!" if that refuses, "~" if it is slow, or "+" if the client stays. */
-function violationsOf(backends, clients, listsAgain = false) {
-  const monitor = new ProxyChoiceMonitor({ ...LIMITS, hasAddedObligations: true });
+function violationsOf(backends, clients, { listsAgain = false, ...limits } = {}) {
+  const monitor = new ProxyChoiceMonitor({ ...LIMITS, hasAddedObligations: true, ...limits });
   const usual = { weight: 1, isReachable: true, connections: 0, isBreakerOpen: false };
   const list = backends.map((own, i) => ({ ...usual, backend: "abcde"[i], ...own }));
   let atUs = 0;
@@ -36,13 +36,34 @@ test.each([
 });
 
 test("the status of a backend must follow from its connections", () => {
-  expect(violationsOf([{}], "a+", true)).toEqual(["proxy.pending"]);
-  expect(violationsOf([{}], "a!", true)).toEqual(["proxy.breaker"]);
-  expect(violationsOf([{}], "a", true)).toEqual([]);
+  expect(violationsOf([{}], "a+", { listsAgain: true })).toEqual(["proxy.pending"]);
+  expect(violationsOf([{}], "a!", { listsAgain: true })).toEqual(["proxy.breaker"]);
+  expect(violationsOf([{}], "a", { listsAgain: true })).toEqual([]);
 });
 
 test("a backend whose breaker never allows a probe is starved", () => {
   const backends = [{}, { isReachable: false }];
   expect(violationsOf(backends, `a! ${"b~ ".repeat(15)}`)).toEqual(["proxy.choice-pool"]);
   expect(violationsOf(backends, `a! ${"b~ ".repeat(25)}`)).toContain("proxy.starvation");
+});
+
+test.each([
+  ["proxy.breaker-probes", [{}, {}], "a! a", "a! b"],
+  ["proxy.breaker-probes", [{}, {}], `a! ${"b~ ".repeat(10)}a+ a`, `a! ${"b~ ".repeat(10)}a+ b`],
+  ["proxy.breaker-probes", [{ isReachable: false }, { isReachable: false }], "a! a", "a! b! a"],
+  ["proxy.unreachable", [{ isReachable: false }, {}], "a", "b! a"],
+])(
+  "the obligation %s rejects wrong choices among %j, and accepts the right ones",
+  (property, backends, wrong, right) => {
+    expect(violationsOf(backends, wrong, { hasProgressBounds: true })).toContain(property);
+    expect(violationsOf(backends, right, { hasProgressBounds: true })).not.toContain(property);
+    expect(violationsOf(backends, wrong)).not.toContain(property);
+  },
+);
+
+test("a probe after half of the backoff only departs from the design", () => {
+  expect(violationsOf([{}, {}], `a! ${"b~ ".repeat(6)}a`, { hasProgressBounds: true })).toContain("proxy.choice-pool");
+  expect(violationsOf([{}, {}], `a! ${"b~ ".repeat(6)}a`, { hasProgressBounds: true })).not.toContain(
+    "proxy.breaker-probes",
+  );
 });

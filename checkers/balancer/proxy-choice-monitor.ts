@@ -14,8 +14,18 @@ type Limits = AddedObligations & {
 } & { readonly tuning?: Tuning };
 /** The proxy's tunable values. Default: those in older repros. */
 type Tuning = { readonly costUsMin: number; readonly slownessMax: number; readonly excessMax: number };
-/** `lastUs` is the time of the last failure or probe, and `credit` the number of turns that the weights owe. */
-type Stats = { open: number; failures: number; lastUs: number; costUs: number; sampleUs: number; credit: number };
+type Stats = {
+  open: number;
+  failures: number;
+  /** The failures in a row since the backend was last missing from the list, when a proxy may forget it. */
+  listedFailures: number;
+  /** The time of the last failure or probe. */
+  lastUs: number;
+  costUs: number;
+  sampleUs: number;
+  /** The number of turns that the weights owe. */
+  credit: number;
+};
 type Client = { tried: string[]; stats: Stats | null; sinceUs: number; hasReply: boolean; closed: Set<Side> };
 type Boot = { list: readonly ListedBackend[]; stats: Map<string, Stats>; clients: Map<number, Client> };
 type Candidate = ListedBackend & { stats: Stats; rank: number; costUs: number; score: number };
@@ -50,9 +60,12 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
   #onList(boot: Boot, list: readonly ListedBackend[]): Broken | null {
     boot.list = list;
     // A proxy forgets idle backends that are not listed, once they are most of those that it knows.
-    if (boot.stats.size > 2 * list.length)
-      for (const [name, { open }] of boot.stats)
-        if (open === 0 && !list.some(({ backend }) => backend === name)) boot.stats.delete(name);
+    const forgets = boot.stats.size > 2 * list.length;
+    for (const [name, stats] of boot.stats) {
+      if (list.some(({ backend }) => backend === name)) continue;
+      stats.listedFailures = 0;
+      if (forgets && stats.open === 0) boot.stats.delete(name);
+    }
     for (const { backend, connections, isBreakerOpen } of list) {
       const { open, failures } = boot.stats.get(backend) ?? newStats();
       if (connections !== open)
@@ -86,10 +99,12 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
     }
     if (type === "connect-failed" || (type === "error" && isFirstOfBackend)) {
       stats.failures += 1;
+      stats.listedFailures += 1;
       stats.lastUs = atUs;
     } else if ((type === "data" || type === "peer-end") && isFirstOfBackend) {
       client.hasReply = true;
       stats.failures = 0;
+      stats.listedFailures = 0;
     }
     if (isOver || type === "connect-failed") {
       stats.open -= 1;
@@ -110,7 +125,7 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
     // Of a large set with equal weights, the proxy sees only a random sample.
     const broken =
       isWeighted || all.length <= this.#limits.wholeScanMax
-        ? (this.#starved(chosen, all, atUs) ?? this.#check(chosen, all, isWeighted))
+        ? (this.#starved(chosen, all, atUs) ?? this.#unfit(chosen, all, atUs) ?? this.#check(chosen, all, isWeighted))
         : null;
     client.tried.push(backend);
     client.stats = chosen.stats;
@@ -132,6 +147,28 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
       return ["proxy.starvation", `has not probed ${backend} for ${restedUs} us, and prefers ${instead}`];
     }
     return null;
+  }
+
+  /**
+   * A backend whose breaker is open, or that is unreachable, must yield to one with a closed breaker. The bound allows a
+   * backoff that jitter shortens to half.
+   */
+  #unfit(chosen: Candidate, all: readonly Candidate[], atUs: number): Broken | null {
+    const { failuresMax, backoffUs, hasProgressBounds } = this.#limits;
+    if (!hasProgressBounds) return null;
+    const sound = all.filter(({ stats, isBreakerOpen }) => stats.failures < failuresMax && !isBreakerOpen);
+    const reachable = sound.find(({ isReachable }) => isReachable);
+    if (!chosen.isReachable && reachable !== undefined)
+      return [
+        "proxy.unreachable",
+        `chose the unreachable ${chosen.backend}, although ${reachable.backend} was available`,
+      ];
+    const other = chosen.isReachable ? reachable : sound[0];
+    const { listedFailures, lastUs } = chosen.stats;
+    if (other === undefined || listedFailures < failuresMax || atUs - lastUs >= backoffUs / 2) return null;
+    const when = `${atUs - lastUs} us after its last failure or probe (backoff ${backoffUs} us)`;
+    const message = `chose ${chosen.backend}, which has failed ${listedFailures} times in a row, ${when}`;
+    return ["proxy.breaker-probes", `${message}, although ${other.backend} was available`];
   }
 
   #check(chosen: Candidate, all: readonly Candidate[], isWeighted: boolean): Broken | null {
@@ -214,5 +251,5 @@ function shown({ backend, weight, costUs, stats }: Candidate): string {
 }
 
 function newStats(): Stats {
-  return { open: 0, failures: 0, lastUs: 0, costUs: 0, sampleUs: 0, credit: 0 };
+  return { open: 0, failures: 0, listedFailures: 0, lastUs: 0, costUs: 0, sampleUs: 0, credit: 0 };
 }

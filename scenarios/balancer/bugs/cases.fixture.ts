@@ -1,6 +1,6 @@
 /** The witness of each bug of the balancer's family, and what it breaks. */
 import type { AttemptRecord } from "../../../checkers/balancer/record.ts";
-import { playProxy } from "./proxy.fixture.ts";
+import { playFailedBackend, playProxy } from "./proxy.fixture.ts";
 import { type Play, playBalancer, type Stage, WEB, webTask, MS } from "./world.fixture.ts";
 import { type Case, expectStep, load, type Verdict } from "../../witness.fixture.ts";
 
@@ -183,4 +183,5 @@ export const CASES: { readonly [id: string]: Case } = {
     witness: (root) => playProxy(root, { backendStallUs: 200 * MS, clientStallUs: 200 * MS }),
     breaks: ["proxy.reset"],
   },
+  "L4LB-17": { witness: playFailedBackend, breaks: ["proxy.breaker-probes"] },
 };

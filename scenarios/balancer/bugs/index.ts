@@ -202,4 +202,15 @@ export const BUGS: readonly Bug[] = [
     difficulty: "easy",
     rule: 2,
   },
+  {
+    id: "L4LB-17",
+    title: "The TCP proxy's weighted round-robin ignores the circuit breakers",
+    source: "invented",
+    mechanism:
+      "With unequal weights, every backend keeps its turn. Clients wait for a failed backend before the proxy tries another, and are reset if it may try only one.",
+    invariant: "an open breaker allows one probe in each backoff while another backend is available",
+    scenario: "balancer-tcp",
+    checks: ["balancer-proxy-choice"],
+    difficulty: "easy",
+  },
 ];
