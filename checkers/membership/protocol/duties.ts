@@ -1,4 +1,5 @@
 /** What a node has to do within a bound. Bounds count on its own clock, and begin again after a pause. */
+import type { Numbers } from "./boundary.ts";
 
 /** A bound is twice the time that the options allow, plus this, so that another jitter or batching meets it too. */
 const GRACE_US = 1_000_000;
@@ -87,4 +88,16 @@ export class Duties {
     this.open.set(key, duty);
     this.#agenda.schedule(duty);
   }
+}
+
+/**
+ * Returns a function that counts an event, and reports whether the events exceed twice the allowed rate. Two more than
+ * the burst may come together, because a pause delays timers.
+ */
+export function rateLimit({ burst, everyUs }: Numbers<"burst" | "everyUs">): (nowUs: number) => boolean {
+  let paidUs = Number.NEGATIVE_INFINITY;
+  return (nowUs) => {
+    paidUs = Math.max(paidUs, nowUs) + everyUs / 2;
+    return paidUs - nowUs > ((burst + 2) * everyUs) / 2;
+  };
 }

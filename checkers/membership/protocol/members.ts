@@ -1,13 +1,17 @@
 /** Global membership: a node accepts the newer records that reach it, trims stale ones, and keeps its own current. */
 import type { AddedObligations } from "../../design-rule.ts";
-import type { Numbers, Version } from "./boundary.ts";
+import type { GmWire, Numbers, Version } from "./boundary.ts";
+import { rateLimit } from "./duties.ts";
 import type { NodeModel } from "./node.ts";
 import { type SyncLimits, syncRules } from "./sync.ts";
 import { compareVersions, matches, shown } from "./values.ts";
 
-export type MemberLimits = SyncLimits & Numbers<"refreshUs" | "trimAfterUs" | "trimEveryUs" | "updateUs">;
+export type MemberLimits = SyncLimits & Numbers<"refreshUs" | "trimAfterUs" | "trimEveryUs" | "updateUs" | "floodUs">;
 
-export function memberRules(node: NodeModel, limits: MemberLimits, ruleSet: AddedObligations): void {
+/** Returns the virtual time since any node first held this version. */
+export type AgeOf = (version: Version) => number;
+
+export function memberRules(node: NodeModel, limits: MemberLimits, ruleSet: AddedObligations, ageOf: AgeOf): void {
   const obligations = node.obligations("membership-gossip");
   const trimmed = new Map<string, Version>();
 
@@ -32,25 +36,43 @@ export function memberRules(node: NodeModel, limits: MemberLimits, ruleSet: Adde
 
   ownRecordRules(node, limits, ruleSet);
   if (!ruleSet.hasProgressBounds) return;
-  trimRules(node, limits);
+  trimRules(node, limits, ageOf);
+  floodRules(node, limits);
   syncRules(node, limits, isNews);
 }
 
-function trimRules(node: NodeModel, { trimAfterUs, trimEveryUs }: MemberLimits): void {
+function trimRules(node: NodeModel, { trimAfterUs, trimEveryUs }: MemberLimits, ageOf: AgeOf): void {
   const obligations = node.obligations("membership-gossip");
   const trim = obligations.duties((about) => `trim the stale record of ${about}`);
-  const acceptedUs = new Map<string, number>();
 
-  node.on("record", ({ about, after }) => {
+  node.on("record", ({ about, before, after }) => {
     if (after !== undefined) {
-      acceptedUs.set(about, node.nowUs);
       if (about !== node.self) trim.renew(trimAfterUs + trimEveryUs, about);
       return;
     }
     trim.settle(about);
-    const ageUs = node.nowUs - (acceptedUs.get(about) ?? 0);
+    // A node may count the time for which others held the record, and no clock runs twice as fast as it should.
+    const ageUs = before === undefined ? trimAfterUs : ageOf(before);
     if (ageUs < trimAfterUs / 2)
       obligations.fail(`trimmed the record of ${about} after ${ageUs} us, but records are kept for ${trimAfterUs} us`);
+  });
+}
+
+/** Rounds of flooding save little in a small cluster, so the costs would not notice their loss. */
+function floodRules(node: NodeModel, { floodUs }: MemberLimits): void {
+  const obligations = node.obligations("membership-gossip");
+  const links = new Map<string, { roundUs: number; readonly isTooFast: (nowUs: number) => boolean }>();
+
+  node.onSent("gm", (message, peer) => {
+    const cause = node.handling?.layer === "gm" ? (node.handling.message as GmWire).type : "records";
+    if (message.type !== "records" || cause !== "records") return;
+    // A node may send its own record, or correct that of the peer, at once.
+    if (message.records.every((record) => record.node === node.self || record.node === peer)) return;
+    const link = links.get(peer) ?? { roundUs: -1, isTooFast: rateLimit({ burst: 2, everyUs: floodUs }) };
+    links.set(peer, link);
+    if (link.roundUs !== node.nowUs && link.isTooFast(node.nowUs))
+      obligations.fail(`flooded records to ${peer} far more often than once in ${floodUs} us`);
+    link.roundUs = node.nowUs;
   });
 }
 

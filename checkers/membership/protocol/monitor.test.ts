@@ -13,7 +13,15 @@ const NEVER_US = 1e12;
 const LIMITS = {
   overlay: { saveUs: NEVER_US },
   detector: PING,
-  gm: { refreshUs: NEVER_US, trimAfterUs: NEVER_US, trimEveryUs: 0, updateUs: 0, resyncUs: NEVER_US, digestUs: 0 },
+  gm: {
+    refreshUs: NEVER_US,
+    trimAfterUs: NEVER_US,
+    trimEveryUs: 0,
+    updateUs: 0,
+    resyncUs: NEVER_US,
+    digestUs: 0,
+    floodUs: 50 * MS,
+  },
   routes: { advertiseBurst: 2, advertiseUs: NEVER_US },
   multicast: { announceUs: 0, announceTimes: 0, graftUs: 0, keepUs: 5e6, keepCountMax: 9, missingMax: 9, windowMax: 9 },
   kv: { pendingMax: 9, rejectBytes: 9, flushUs: 10 * MS },
@@ -45,7 +53,7 @@ const pause = (ms) => [[["host.paused", "n1"]], ms, [["host.resumed", "n1"]]];
 const OWN = record("n1", 1, 1, "n2");
 const LOST = gets("gm", { type: "records", records: [{ node: "n1", epoch: 5, clock: 1, activeView: [] }] });
 const digest = (clock) => gets("gm", { type: "digest", versions: [{ node: "n3", epoch: 1, clock }] });
-const RECORDS = sends("gm", { type: "records" });
+const RECORDS = sends("gm", { type: "records", records: [{ node: "n3" }] });
 const NAME = { origin: "n3", boot: 1, number: 1 };
 const PACKET = { type: "packet", packet: NAME };
 const HAVE = gets("multicast", { type: "have", names: [NAME] });
@@ -91,6 +99,12 @@ test("a node must not stay below an epoch that it has lost", () => {
 test("advertisements may come in a burst, but not in a flood", () => {
   expect(violationsOf(Array(3).fill(reach("n1")))).toEqual([]);
   expect(violationsOf(Array(5).fill(reach("n1")))).toEqual([expect.stringContaining("more than 2 changes at once")]);
+});
+
+test("records are flooded in rounds, each of which may have many messages", () => {
+  const rounds = (gapMs) => Array(5).fill([RECORDS, RECORDS, gapMs]).flat(1);
+  expect(violationsOf(rounds(25))).toEqual([]);
+  expect(violationsOf(rounds(1))).toEqual([expect.stringContaining("far more often than once in 50000 us")]);
 });
 
 test("the changes of a key are reported in batches", () => {

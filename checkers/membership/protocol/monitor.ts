@@ -7,7 +7,7 @@ import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../../m
 import { objectsOf } from "../objects.ts";
 import type { MembershipRecords } from "../record.ts";
 import { VIOLATIONS_MAX } from "../views.ts";
-import type { BoundaryRecord } from "./boundary.ts";
+import type { BoundaryRecord, Version } from "./boundary.ts";
 import { type MapLimits, mapRules } from "./map.ts";
 import { MapValues } from "./map-values.ts";
 import { type MemberLimits, memberRules } from "./members.ts";
@@ -55,6 +55,7 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
       const after = removed === true ? undefined : { node: about, epoch, clock, activeView };
       if (after === undefined) node.records.delete(about);
       else node.records.set(about, after);
+      if (after !== undefined && !this.#madeUs.has(nameOf(after))) this.#madeUs.set(nameOf(after), this.#timeUs);
       node.emit("record", { about, before, after });
     }),
     "membership.reach": this.#at((node, { reachable }) => {
@@ -91,6 +92,8 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
   readonly #pausedAtUs: Map<string, number> = new Map();
   readonly #hosts: Set<string> = new Set();
   readonly #values: MapValues = new MapValues();
+  /** When each version of a record first appeared, in virtual time. */
+  readonly #madeUs: Map<string, number> = new Map();
   /** The time and the node of the last record. */
   #timeUs = 0;
   #latest: NodeModel | null = null;
@@ -162,7 +165,8 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
     const ruleSet = this.#ruleSet;
     suspicionRules(node, detector, ruleSet);
     if (detector.kind === "swim") swimNewsRules(node, ruleSet);
-    memberRules(node, gm, ruleSet);
+    // A node can trim only a version that it has held.
+    memberRules(node, gm, ruleSet, (version) => this.#timeUs - this.#madeUs.get(nameOf(version))!);
     routeRules(node, routes, ruleSet);
     mapRules(node, kv, ruleSet, this.#values);
     subscriptionRules(node, kv, ruleSet);
@@ -180,4 +184,8 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
     node.agenda.resumed();
     node.emit("resumed", { pausedAtUs });
   }
+}
+
+function nameOf({ node, epoch, clock }: Version): string {
+  return `${node} ${epoch} ${clock}`;
 }

@@ -1,6 +1,7 @@
 /** Routes and reachability follow from the records that a node holds. Any of several shortest ways will do. */
 import type { AddedObligations } from "../../design-rule.ts";
 import type { Branch, Numbers, RouteAnswers } from "./boundary.ts";
+import { rateLimit } from "./duties.ts";
 import type { NodeModel } from "./node.ts";
 import { matches, sorted, without } from "./values.ts";
 
@@ -74,12 +75,11 @@ function flawedWay(node: NodeModel, query: RouteAnswers, distances: ReadonlyMap<
   return matches(children, below, true) ? null : "children";
 }
 
-/** The costs do not count calls of listeners, so their documented rate is an obligation, with a factor of two. */
+/** The costs do not count calls of listeners, so their documented rate is an obligation. */
 function advertisementRules(node: NodeModel, { advertiseBurst, advertiseUs }: RouteLimits): void {
   const obligations = node.obligations("membership-routing");
   const advertise = obligations.duties(() => "advertise a change of the nodes that it reaches");
-  /** When the advertisements so far would end, if they were sent at twice the allowed rate. */
-  let paidUs = Number.NEGATIVE_INFINITY;
+  const isTooFast = rateLimit({ burst: advertiseBurst, everyUs: advertiseUs });
 
   node.on("record", ({ before, after }) => {
     if (before !== undefined && matches(after?.activeView, before.activeView)) return;
@@ -89,9 +89,7 @@ function advertisementRules(node: NodeModel, { advertiseBurst, advertiseUs }: Ro
 
   node.on("reach", () => {
     advertise.settle();
-    paidUs = Math.max(paidUs, node.nowUs) + advertiseUs / 2;
-    // One more than the burst may come together, because a pause delays a timer.
-    if (paidUs - node.nowUs > ((advertiseBurst + 2) * advertiseUs) / 2)
+    if (isTooFast(node.nowUs))
       obligations.fail(`advertised more than ${advertiseBurst} changes at once and one in each ${advertiseUs} us`);
   });
 }
