@@ -15,6 +15,7 @@ import type { Control } from "../../sim/control.ts";
 import type { MembershipOptions } from "../../systems/membership/options.ts";
 import { outlasted } from "../floors.ts";
 import { watchAcquaintance } from "./acquaintance.ts";
+import { countMembershipWork } from "./costs.ts";
 import { hasSlack, listenTo, type MonitorWatch, ruleSetOf, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
 
@@ -105,6 +106,7 @@ class MembershipWatch {
     // Its figures are counted in any case.
     if (!options.judgesDetection) listenTo(control, this.#detection.listens, this.#nodes);
     this.#follow();
+    countMembershipWork(control);
     // The first boots precede the watch.
     for (const node of this.#running()) {
       this.#detection.up(control.nowUs, node);

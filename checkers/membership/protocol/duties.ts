@@ -1,13 +1,17 @@
 /** What a node has to do within a bound. Bounds count on its own clock, and begin again after a pause. */
 import type { Numbers } from "./boundary.ts";
 
-/** A bound is twice the time that the options allow, plus this, so that another jitter or batching meets it too. */
 const GRACE_US = 1_000_000;
 
 /** The time that work on the disk may take once faults have ended. */
 const DISK_US = 500_000;
 
 type Duty = { dueUs: number; readonly withinUs: number; readonly needsDisk: boolean };
+
+/** The bound for what the options allow `usualUs` for. Another jitter or batching meets it too. */
+export function boundOf(usualUs: number): number {
+  return 2 * usualUs + GRACE_US;
+}
 
 /** The duties of one boot. */
 export class Agenda {
@@ -84,7 +88,7 @@ export class Duties {
 
   #add(key: string, usualUs: number, needsDisk: boolean): void {
     if (this.open.has(key)) return;
-    const duty = { dueUs: Number.POSITIVE_INFINITY, withinUs: 2 * usualUs + GRACE_US, needsDisk };
+    const duty = { dueUs: Number.POSITIVE_INFINITY, withinUs: boundOf(usualUs), needsDisk };
     this.open.set(key, duty);
     this.#agenda.schedule(duty);
   }

@@ -107,6 +107,12 @@ test("records are flooded in rounds, each of which may have many messages", () =
   expect(violationsOf(rounds(1))).toEqual([expect.stringContaining("far more often than once in 50000 us")]);
 });
 
+test("a kept packet must expire", () => {
+  const offerAfter = (ms) => [gets("multicast", PACKET), ms, sends("multicast", { type: "have", names: [NAME] })];
+  expect(violationsOf(offerAfter(10_000))).toEqual([]);
+  expect(violationsOf(offerAfter(12_000))).toEqual([expect.stringContaining("still offers n3#1/1")]);
+});
+
 test("the changes of a key are reported in batches", () => {
   const change = (count) => [
     ...observe("kv-taken", { key: "k", clock: { a: count } }),

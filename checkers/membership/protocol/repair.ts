@@ -1,8 +1,9 @@
 /**
- * Multicast repair: a node announces what arrived, asks for what it lacks, and serves what it keeps. The trees usually
- * bring a packet first, so a broken repair would otherwise show only after an unlucky loss.
+ * Multicast repair: a node announces what arrived, asks for what it lacks, serves what it keeps, and lets it expire.
+ * The trees usually bring a packet first, so a broken repair would otherwise show only after an unlucky loss.
  */
 import type { Numbers, PacketName } from "./boundary.ts";
+import { boundOf } from "./duties.ts";
 import type { NodeModel } from "./node.ts";
 import { idOf } from "./values.ts";
 
@@ -66,6 +67,13 @@ function offerRules(node: NodeModel, limits: RepairLimits): (id: string, unaware
     if (packet.unaware.length === 0) announce.settle(id);
   };
 
+  const onAnnounced = (id: string): void => {
+    announce.settle(id);
+    const keptUs = node.nowUs - Math.max(kept.get(id)?.atUs ?? node.nowUs, node.awakeUs);
+    if (keptUs > boundOf(limits.keepUs))
+      obligations.fail(`still offers ${id} after ${keptUs} us, but packets are kept for ${limits.keepUs} us`);
+  };
+
   node.on("view", ({ dropped }) => {
     for (const peer of dropped) for (const id of announce.open.keys()) release(id, peer);
   });
@@ -84,7 +92,7 @@ function offerRules(node: NodeModel, limits: RepairLimits): (id: string, unaware
   });
 
   node.onSent("multicast", (message, peer) => {
-    if (message.type === "have") for (const name of message.names) announce.settle(idOf(name));
+    if (message.type === "have") for (const name of message.names) onAnnounced(idOf(name));
     else if (message.type === "packet") {
       release(idOf(message.packet), peer);
       serve.settle(idOf(message.packet));
