@@ -10,19 +10,14 @@ import type { Control } from "../../sim/control.ts";
 export function countMembershipWork(control: Control): void {
   if (!behavioursOn(control.world).countsMembershipWork) return;
   const { properties } = control.world;
-  const count = (name: string, items: readonly unknown[]): void => {
-    for (let i = 0; i < items.length; i++) properties.mark(name);
-  };
   let isHandlingDigest = false;
   listenTo<ProtocolRecords>(control, {
     "membership.recommended": () => properties.mark("gm.lost-node-probed"),
     "membership.boundary": ({ event: { name, data } }) => {
       if (name === "received") isHandlingDigest = "versions" in data.message;
       else if (name === "handled") isHandlingDigest = false;
-      else if (name === "sent") {
-        if ("news" in data.message) count("swim.news-sent", data.message.news);
-        if ("records" in data.message && isHandlingDigest) count("gm.record-sent-for-digest", data.message.records);
-      }
+      else if (name === "sent" && isHandlingDigest && "records" in data.message)
+        for (const _record of data.message.records) properties.mark("gm.record-sent-for-digest");
     },
   });
 }
