@@ -40,7 +40,7 @@ import { floorsOf } from "../floors.ts";
 import { lastLoss, olderLastWipe } from "../last-losses.ts";
 import { CORE } from "../listed.ts";
 
-/** The protocol monitor doubles the cost of a run, so it watches only a sample of the larger clusters. */
+/** The protocol monitor sees every datagram, which is slow, so it watches only a sample of the larger clusters. */
 function isObserved({ settings }: MembershipContext): boolean {
   return settings.nodes <= 6 || settings.isObserved;
 }
@@ -101,7 +101,7 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
       isObserved(context)
         ? observedNode(optionsOf(context), name === context.nodes.at(-1))
         : plainNode(optionsOf(context), (host, membership) => {
-            // Only here, because the protocol monitor would find no cause for what these listeners send.
+            // Only here, because the protocol monitor would take a listener's write for that of the current request.
             if (variant.hasReentrantListeners && behavioursOf(context.settings).hasAwkwardCallbacks)
               listenReentrantly(host, membership, optionsOf(context).kv.flushUs);
             // In a large cluster, comparing all records would dominate the cost of a run.

@@ -43,8 +43,7 @@ export function observedNode(options: MembershipOptions, isSubscriber: boolean):
     const host = tapped(bare, layers);
     const report = reporter(host);
     const membership = await startMembership(host, options);
-    const topics = [MEMBERSHIP_TOPIC, kv.topic];
-    for (const subscribed of topics)
+    for (const subscribed of [MEMBERSHIP_TOPIC, kv.topic])
       membership.multicast.subscribe(subscribed, ({ id, origin, topic, payload }) =>
         report("delivered", { id, origin, topic, ...(topic === kv.topic ? { entry: keyClockOf(payload) } : {}) }),
       );
@@ -53,7 +52,6 @@ export function observedNode(options: MembershipOptions, isSubscriber: boolean):
     if (isSubscriber) subscribe(membership.kv, report);
     mirror(host, membership);
     serveMembership(host, membership, SERVICE_PORT);
-    report("started", { topics });
   };
 }
 

@@ -122,8 +122,6 @@ export type BoundaryEvents = {
   readonly received: Datagram;
   readonly handled: null;
   readonly sent: Datagram;
-  /** All layers run, and the program has subscribed to `topics`. */
-  readonly started: { readonly topics: Names };
   readonly delivered: {
     readonly id: string;
     readonly origin: string;
