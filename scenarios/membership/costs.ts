@@ -1,0 +1,23 @@
+/**
+ * Counts work that is too small a share of any message type for the costs to show it. The counts are marks of the run,
+ * but not of a node, so they trigger no fault and change no digest.
+ */
+import type { ProtocolRecords } from "../../checkers/membership/protocol/monitor.ts";
+import { listenTo } from "../../run/monitors.ts";
+import { behavioursOn } from "../../sim/behaviours.ts";
+import type { Control } from "../../sim/control.ts";
+
+export function countMembershipWork(control: Control): void {
+  if (!behavioursOn(control.world).countsMembershipWork) return;
+  const { properties } = control.world;
+  let isHandlingDigest = false;
+  listenTo<ProtocolRecords>(control, {
+    "membership.recommended": () => properties.mark("gm.lost-node-probed"),
+    "membership.boundary": ({ event: { name, data } }) => {
+      if (name === "received") isHandlingDigest = "versions" in data.message;
+      else if (name === "handled") isHandlingDigest = false;
+      else if (name === "sent" && isHandlingDigest && "records" in data.message)
+        for (const _record of data.message.records) properties.mark("gm.record-sent-for-digest");
+    },
+  });
+}
