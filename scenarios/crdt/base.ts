@@ -8,8 +8,7 @@ import { HistoryError, type PlainJson } from "../../checkers/history.ts";
 import type { CrdtSpec } from "../../checkers/crdt/record.ts";
 import { checkReplicas } from "../../checkers/crdt/replicas.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
-import type { FaultChains } from "../../nemesis/draw/chains.ts";
-import { FAULT_KINDS, type FaultKind, UNDETECTABLE_KINDS, WALL_CLOCK_KINDS } from "../../nemesis/kinds/registry.ts";
+import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Random } from "../../sim/random.ts";
 import { KEYED_ROUND_BYTES_MIN } from "../../systems/crdt-store/backend.ts";
@@ -18,6 +17,7 @@ import type { StoreKind } from "../../systems/crdt-store/kind.ts";
 import type { StoreOptions } from "../../systems/crdt-store/server.ts";
 import { unknownVerdict } from "../../run/checks.ts";
 import { StoreProcess } from "./client.ts";
+import { faultsOf } from "./faults.ts";
 import { type StoreRequest, historyOfClients } from "./history.ts";
 import { converged, type Replication, withProtocolMonitor } from "./protocol-watch.ts";
 import { agreement, survivorsOf, withSurvivors } from "./survivors.ts";
@@ -35,10 +35,7 @@ import {
   scenario,
 } from "../../run/scenario.ts";
 import type { NoSettings, Settings, SettingsSpec } from "../../run/settings.ts";
-import { unite } from "../../run/compose/faults.ts";
-import { CORE_DISK_POINTS } from "../features.ts";
 import { floorsOf } from "../floors.ts";
-import { lastLoss, olderLastWipe } from "../last-losses.ts";
 import { CORE } from "../listed.ts";
 import { withAnyOrder } from "./any-order.ts";
 import { awkwardCalls } from "./awkward.ts";
@@ -97,23 +94,6 @@ export type CrdtFamily<S extends SettingsSpec> = {
   readonly covers?: Scenario["covers"];
 };
 
-/**
- * What a replica's durable state survives: everything but a sector that stays unreadable (disk-latent), which keeps a
- * boot from reading its files. Harm may come to any number of disks: the obligations know which. For types that read
- * the wall clock.
- */
-export const KINDS_WITH_WALL_CLOCK: readonly FaultKind[] = FAULT_KINDS.filter((kind) => kind !== "disk-latent");
-
-/** Most types never read the wall clock. */
-const KINDS: readonly FaultKind[] = KINDS_WITH_WALL_CLOCK.filter((kind) => !WALL_CLOCK_KINDS.includes(kind));
-
-/** Each way of replication has its own messages and marks. A trigger on those of another would never fire. */
-const POINTS = {
-  deltas: { disk: CORE_DISK_POINTS, message: ["delta", "digest", "ack", "want", "part"], mark: ["crdt.delta-gap"] },
-  operations: { disk: CORE_DISK_POINTS, message: ["operations", "have"], mark: ["crdt.held-back"] },
-  keyed: { disk: CORE_DISK_POINTS, message: ["objects", "nodes", "have", "want"], mark: [] },
-};
-
 export function crdtScenario<const S extends SettingsSpec = NoSettings>(
   family: Declaring<S, CrdtFamily<NoInfer<S>>>,
 ): Scenario;
@@ -155,19 +135,7 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
       agreement(0, context),
       ...survivorsOf(context).map((at) => ({ process: 0, afterUs: 0, f: "final", value: { at } })),
     ],
-    faults: {
-      kinds: family.kinds ?? KINDS,
-      // Any number of disks may be harmed, unless trimming rests on some that are not.
-      lastingHarmMax: (settings) => trimmingOf(settings)?.catchUpPeers ?? settings.nodes,
-      // A replica whose disk has forgotten something writes under a new actor name and takes everything from its peers.
-      selfQuarantined: UNDETECTABLE_KINDS,
-      killsClients: true,
-      storms: true,
-      intensityPerMille: 2000,
-      points: unite(Object.values(POINTS)),
-      variant: (settings) => ({ points: POINTS[family.types[settings.type]!.kind.isKeyed ? "keyed" : settings.mode] }),
-      episodes: (settings) => episodesOf(family.types[settings.type]!.kind, settings),
-    },
+    faults: faultsOf(family),
     targets: STORE_TARGETS,
     watch: (control, context, options) => {
       const { spec } = typeOf(context);
@@ -187,21 +155,6 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
     floors: floorsOf(15),
     limits: { livenessUsMax: 5_000_000 },
   });
-}
-
-/** A replica recovers by rewriting its files and catching up. Transfers are whole states and comparisons of trees. */
-function episodesOf({ isKeyed }: StoreKind, settings: CrdtContext["settings"]): FaultChains {
-  const { mode, healing } = settings;
-  const transfers = isKeyed ? ["nodes", "bucket", "want", "objects"] : ["part", "want"];
-  const updates = isKeyed ? "objects" : mode === "deltas" ? "delta" : "operations";
-  const recovery = { disk: ["write", "sync", "rename"], message: [...transfers, updates] };
-  const abandoned = {
-    transfers: isKeyed ? transfers : ["part", "part", updates],
-    perMillion: 700_000,
-    hasLateJoiners: true,
-  };
-  const last = { ...olderLastWipe(settings), ...lastLoss(settings) };
-  return { recovery, transfers, ...last, ...(healing !== "all" && { abandoned }) };
 }
 
 function storeOptions(name: string, { nodes, settings }: CrdtContext): Omit<StoreOptions, "trimming"> {

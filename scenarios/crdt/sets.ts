@@ -9,7 +9,8 @@ import {
   twoPhaseSetSpec,
 } from "../../checkers/crdt/sets.ts";
 import { SET_KINDS } from "../../systems/crdt-store/sets.ts";
-import { type CrdtType, crdtScenario, KINDS_WITH_WALL_CLOCK, type PlannedCall } from "./base.ts";
+import { type CrdtType, crdtScenario, type PlannedCall } from "./base.ts";
+import { KINDS_WITH_WALL_CLOCK } from "./faults.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 import { LOSSES } from "../../nemesis/draw/last-loss.ts";

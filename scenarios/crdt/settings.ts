@@ -118,7 +118,7 @@ const OWN_SETTINGS = {
   healing: HEALING_ALL as typeof HEALING_ALL,
 } as const;
 
-type CrdtSettings = typeof OWN_SETTINGS & {
+export type CrdtSettings = typeof OWN_SETTINGS & {
   readonly hasOutsiders: Feature;
   readonly pace: typeof PACE_SETTING;
   readonly type: {

@@ -6,6 +6,7 @@
  * own, because the bound of detection is made of them.
  */
 import type { Sentences } from "../../run/definition/sentences.ts";
+import type { FaultChains } from "../../nemesis/draw/chains.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import { behavioursOf } from "../../sim/behaviours.ts";
 import {
@@ -34,7 +35,7 @@ import {
 import { listenReentrantly } from "./reentrant-listeners.ts";
 import { MEMBERSHIP_SETTINGS, type MembershipContext, type MembershipSettingsOverride } from "./settings.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
-import type { Setting } from "../../run/settings.ts";
+import type { Setting, Settings } from "../../run/settings.ts";
 import { CORE_DISK_POINTS, lastingChains } from "../features.ts";
 import { floorsOf } from "../floors.ts";
 import { lastLoss, olderLastWipe } from "../last-losses.ts";
@@ -123,19 +124,7 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
         message: ["join-success", "neighbour-accept", "disconnect", "gm-records", "multicast-packet", "kv-entry"],
         mark: ["kv.journal-replaced", "multicast.grafted"],
       },
-      episodes: (settings) => ({
-        ...(variant.hasLastingChains && lastingChains(settings, TRANSFERS, { boundUs: CUT_US })),
-        ...(variant.hasLastingChains && olderLastWipe(settings)),
-        ...lastLoss(settings),
-        recovery: {
-          disk: ["sync", "rename"],
-          message: ["join-success", "neighbour-accept", "gm-digest", "kv-page", "kv-entry"],
-          mark: ["gm.epoch-lost", "kv.peer-booted"],
-        },
-        transfers: TRANSFERS,
-        damage: ["wipe"],
-        lateCopiesUs: 1_000_000,
-      }),
+      episodes: (settings) => chainsOf(variant, settings),
     },
     targets: MEMBERSHIP_TARGETS,
     watch: (control, context, options) =>
@@ -153,6 +142,22 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
     ...(variant.limits === undefined ? {} : { limits: variant.limits }),
     floors: floorsOf(variant.operationsMin ?? 10),
   });
+}
+
+function chainsOf(variant: MembershipVariant, settings: Settings): FaultChains {
+  return {
+    ...(variant.hasLastingChains && lastingChains(settings, TRANSFERS, { boundUs: CUT_US })),
+    ...(variant.hasLastingChains && olderLastWipe(settings)),
+    ...lastLoss(settings),
+    recovery: {
+      disk: ["sync", "rename"],
+      message: ["join-success", "neighbour-accept", "gm-digest", "kv-page", "kv-entry"],
+      mark: ["gm.epoch-lost", "kv.peer-booted"],
+    },
+    transfers: TRANSFERS,
+    damage: ["wipe"],
+    lateCopiesUs: 1_000_000,
+  };
 }
 
 /** lashup's, with a base of its own. */
