@@ -56,6 +56,10 @@ const DELETED_KINDS: readonly string[] = [
   "balancer-listener: balancer.reach-ignored",
   "balancer-publisher: balancer.publish-exact",
   "balancer-traffic: balancer.choice-history",
+  "crdt-protocol: crdt-inputs",
+  "crdt-protocol: crdt-progress",
+  "crdt-protocol: crdt-status",
+  "crdt-protocol: crdt-traffic",
   "membership-protocol: membership-entropy",
   "membership-protocol: membership-overlay",
 ];

@@ -78,8 +78,6 @@ export type CrdtType<S extends SettingsSpec = NoSettings> = {
   resolve?(value: PlainJson, shown: PlainJson): PlainJson;
   /** A call that every replica can take at any time: what must succeed after healing. */
   always(serial: number): PlannedCall;
-  /** It rejects a delta whose causes have not arrived. */
-  readonly hasPreconditions?: boolean;
   /** How often it is drawn among the types of its family; default 1. */
   readonly weight?: number;
 };
@@ -222,10 +220,10 @@ function storeOptions(name: string, { nodes, settings }: CrdtContext): Omit<Stor
 
 function replicationOf(
   { nodes, settings }: CrdtContext,
-  { kind, hasPreconditions = false }: CrdtType<SettingsSpec>,
+  { kind }: CrdtType<SettingsSpec>,
   trimming: StoreOptions["trimming"],
 ): Replication {
-  const single = { ...settings, nodes, trimming, hasPreconditions };
+  const single = { ...settings, nodes, trimming };
   if (!kind.isKeyed) return single;
   return { ...single, mode: "keyed", roundBytesMax: Math.max(KEYED_ROUND_BYTES_MIN, settings.roundBytesMax) };
 }

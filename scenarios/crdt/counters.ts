@@ -33,7 +33,6 @@ export const crdtCounters: Scenario = crdtScenario({
     "bounded-counter": {
       kind: COUNTER_KINDS["bounded-counter"]!,
       spec: counterSpec("bounded-counter", { isBounded: true }),
-      hasPreconditions: true,
       ...increments,
       weight: 2,
       call: (random, _serial, { settings }) => {

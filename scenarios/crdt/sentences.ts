@@ -91,7 +91,7 @@ class Replicas {
     const text = `${deed} to ${words}, ${seenText(declined)}`;
     const [wrong] = this.#audit.check(() => {
       if (judgeDeclined(declined, new UpdateIndex(updates.records), subject().spec) === null) return null;
-      return { text, news: [], sides: [this.#audit.latest(host, probe.keyed === undefined ? "" : record.call.key!)] };
+      return { text, news: [], sides: [this.#audit.latest(host, probe.isKeyed ? record.call.key! : "")] };
     });
     return wrong ?? updates.say(text, [], { about: subjectsIn(words) });
   }

@@ -28,7 +28,7 @@ export type TapRecord = Started | { readonly step: Step };
 
 export type Message = ReplicaMessage | OpMessage | KeyedMessage;
 
-type Cause = { readonly kind: "round"; readonly delayUs: number } | ({ readonly kind: "message" | "handled" } & Input);
+type Cause = { readonly kind: "round" } | ({ readonly kind: "message" | "handled" } & Input);
 
 /** The types of messages whose handlers wait for the disk. */
 const WRITTEN = ["delta", "operations", "objects", "part"];
@@ -41,7 +41,6 @@ export class Tap {
   #probe: Probe | null = null;
   #input: Input<Message> | null = null;
   #sent: Sent[] = [];
-  #deliveries = 0;
 
   /** `port`: that of the replica. */
   constructor(host: Host, port: number) {
@@ -50,7 +49,7 @@ export class Tap {
       options.port === port ? (this.#open(host, options as never) as never) : host.net.open(options);
     // A replica's only timer is that of its rounds.
     const after: Host["timers"]["after"] = (delayUs, round) =>
-      host.timers.after(delayUs, () => this.#step({ kind: "round", delayUs }, round));
+      host.timers.after(delayUs, () => this.#step({ kind: "round" }, round));
     this.host = { ...host, net: { ...host.net, open }, timers: { ...host.timers, after } };
   }
 
@@ -65,14 +64,12 @@ export class Tap {
   #open(host: Host, options: DatagramOptions<Message>): DatagramSocket<Message> {
     this.#codec = options.codec;
     const deliver = (message: Message, address: Address, isSpoiled: boolean): void | Promise<void> => {
-      const [from, delivery] = [address.host, ++this.#deliveries];
-      const cause = { kind: "message", from, message, isSpoiled, delivery } as const;
+      const from = address.host;
+      const cause = { kind: "message", from, message, isSpoiled } as const;
       this.#input = cause;
       const handled = this.#step(cause, () => options.onMessage(isSpoiled ? spoiled(message) : message, address));
       if (!WRITTEN.includes(message.type)) return handled;
-      return Promise.resolve(handled).then(() =>
-        this.#step({ kind: "handled", from, message, isSpoiled, delivery }, () => {}),
-      );
+      return Promise.resolve(handled).then(() => this.#step({ kind: "handled", from, message, isSpoiled }, () => {}));
     };
     const socket = host.net.open<Message>({
       ...options,

@@ -17,7 +17,6 @@ import {
   WHOLE,
 } from "../crdt/index.ts";
 import { countsOf } from "../crdt/replication/observation.ts";
-import { encodeRecord } from "../crdt/replication/record.ts";
 import type { Host, PlainData } from "../../sim/host.ts";
 import { ActorNames } from "./actor-names.ts";
 import type { PreparedOperation, Service, StoreCall } from "./kind.ts";
@@ -56,8 +55,6 @@ export type ReplicaStatus = {
   readonly unacknowledgedCount: number;
   readonly heldBackCount: number;
   readonly refusedCount: number;
-  /** Calls that wait for the replica to catch up. */
-  readonly blockedCount: number;
 };
 
 export type Backend = {
@@ -65,8 +62,8 @@ export type Backend = {
   /** For explanations, which must not change a state. The key of a single object is "". */
   readonly service: Service<unknown, unknown>;
   stateOf(key: string): unknown;
-  /** For objects by key: the replica's digest, and the size of an object's record. */
-  readonly keyed?: { digest(): string; sizeOf(key: string): number };
+  /** Whether it has an object for each key. */
+  readonly isKeyed: boolean;
   /** For each actor how many of its updates are held. Objects have actors of their own: "<key>|<actor>". */
   held(): Clock;
   /**
@@ -107,7 +104,6 @@ export async function singleBackend<S, O>(
     options.mode === "deltas"
       ? await Replica.start(host, { ...common, deltaCountMax: logCountMax })
       : await OpReplica.start(host, { ...common, operationCountMax: logCountMax, holdBackCountMax });
-  let blockedCount = 0;
   return {
     status: () => ({
       objects: new Map<string, Clock>().set("", replica.seen.copy()),
@@ -116,15 +112,13 @@ export async function singleBackend<S, O>(
       unacknowledgedCount: replica.unacknowledgedCount,
       heldBackCount: replica.heldBackCount,
       refusedCount: replica.refusedCount,
-      blockedCount,
     }),
     service: service as Service<unknown, unknown>,
     stateOf: () => replica.state,
+    isKeyed: false,
     held: () => replica.seen.copy(),
     update: (call, copies, outcomes) => {
-      blockedCount += 1;
       const prepare = (state: S, actor: Actor): O | null => {
-        blockedCount -= 1;
         const held = replica.seen.copy();
         return decide({ actor, held, sequence: held.get(actor) + 1 }, outcomes, () => {
           const context = call.context === undefined ? null : contextOf(service, call.context.clock);
@@ -179,15 +173,10 @@ export async function keyedBackend<S, O>(
       unacknowledgedCount: replica.pendingCount,
       heldBackCount: 0,
       refusedCount: replica.refusedCount,
-      blockedCount: 0,
     }),
     service: service as Service<unknown, unknown>,
     stateOf,
-    keyed: {
-      digest: () => replica.digest,
-      sizeOf: (key) =>
-        encodeRecord({ kind: "state", key, seen: replica.seenOf(key), bytes: encodeState(type, stateOf(key)) }).length,
-    },
+    isKeyed: true,
     held: () => {
       const held = new Clock();
       for (const key of replica.keys())

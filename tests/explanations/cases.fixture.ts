@@ -44,7 +44,7 @@ export const CASES: { readonly [name: string]: Case } = {
       /n1 makes .*: add m0/,
       /makes .*: remove m0/,
       /merges .*\(add m0\).*shows \[m0/,
-      /shows m0, though .*<- first wrong step/,
+      /shows m0, though .*<- violation/,
     ],
   },
   "crdt-state-refused": {
@@ -86,13 +86,7 @@ export const CASES: { readonly [name: string]: Case } = {
   },
   "crdt-object-not-resent": {
     subject: catalogued("ACK-1"),
-    cause: [
-      /n2 makes .*copies wanted: 1/,
-      "n1 restarts",
-      /n2 .*sends "objects"/,
-      /n2 gets "have" \(boot 2/,
-      /n2 begins a round.*<- violation/,
-    ],
+    cause: [/n2 makes .*copies wanted: 2/, /n2 .*sends "objects"/, "n1 restarts", /n2 gets .* from n1.*<- violation/],
   },
   "crdt-encoding-undecodable": {
     subject: subjects.onPatched("crdt-lists"),

@@ -3,7 +3,7 @@
  * stops the damaged ones, so no run would otherwise execute a decoder.
  */
 import type { Violation } from "../../monitor.ts";
-import type { DeltaMessage, Header, KeyedMessage, OperationMessage } from "./step.ts";
+import type { Header, Message } from "./step.ts";
 
 export type FramedCodec = {
   encode(message: Header): Uint8Array;
@@ -78,7 +78,7 @@ function alter(codec: FramedCodec, message: Header): string | null {
 }
 
 /** Messages that can be encoded, and that no replica may act on. */
-function senseless(message: DeltaMessage | OperationMessage | KeyedMessage): [string, Header][] {
+function senseless(message: Message): [string, Header][] {
   const but = (what: string, fields: object): [string, Header] => [what, { ...message, ...fields }];
   const delta = { kind: "delta", key: "", actor: "a", from: 1, through: 1, bytes: new Uint8Array(0) };
   switch (message.type) {

@@ -1,19 +1,16 @@
-/** The acknowledgements that have arrived at a replica, and what it may conclude from them. */
+/** Acknowledgements must be true: those that a replica sends to its peers, and those that it gives to its callers. */
 import type { Boot } from "./boot.ts";
+import { countOf, covers, NONE, nameOf } from "./counts.ts";
+import { type Input, type Message, type Sent, type Status, seenOf } from "./step.ts";
 
-type Waiting = { readonly key: string; readonly sequence: number; readonly copies: number; stages: number };
-
-const STAGES = ["made", "durable"];
-const isStored = ({ stages }: Waiting): boolean => stages === STAGES.length;
+/** An own update whose caller has no answer yet. */
+type Waiting = { readonly key: string; readonly sequence: number; readonly copies: number; isStored: boolean };
 
 export class Copies {
   readonly #boot: Boot;
-  /** By peer and key: how many own updates the peer's newest boot has acknowledged. */
+  /** By peer and key, how many own updates the peer's newest boot has acknowledged. */
   readonly #acks: Map<string, Map<string, number>> = new Map();
   readonly #waiting: Map<string, Waiting> = new Map();
-  /** The observations of copies in this step: those that acknowledgements call for, and those that were made. */
-  #due: string[] = [];
-  #told: string[] = [];
 
   constructor(boot: Boot) {
     this.#boot = boot;
@@ -23,75 +20,61 @@ export class Copies {
     return this.#acks.get(peer)?.get(key) ?? 0;
   }
 
-  /** The keys of the durable updates that wait for copies. */
-  get waitingKeys(): string[] {
-    return [...this.#waiting.values()].filter(isStored).map(({ key }) => key);
+  /** The durable updates whose callers wait for copies. */
+  get awaited(): readonly Waiting[] {
+    return [...this.#waiting.values()].filter(({ isStored }) => isStored);
   }
 
-  /** An acknowledgement has arrived. Returns whether it is news. */
-  take(peer: string, key: string, count: number): boolean {
-    const before = this.ackedBy(peer, key);
-    if (count <= before) return false;
-    this.#acks.set(peer, (this.#acks.get(peer) ?? new Map<string, number>()).set(key, count));
-    for (let sequence = before + 1; sequence <= count; sequence++)
-      this.#due.push(`${this.#countOf(key, sequence)} of ${this.#nameOf(key, sequence)}`);
-    return true;
+  /** Notes the acknowledgements in a message that the replica must take. */
+  take({ from, message }: Input<Message>): void {
+    if ("have" in message) this.#raise(from, "", message.have);
+    else if ("durable" in message) this.#raise(from, "", countOf(message.durable, this.#boot.actor));
+    else if ("acks" in message) for (const { key, count } of message.acks) this.#raise(from, key, count);
   }
 
+  /** A new boot of the peer may have lost what the last one acknowledged. */
   forget(peer: string): void {
     this.#acks.delete(peer);
   }
 
   made(key: string, sequence: number, copies: number): void {
-    this.#waiting.set(this.#nameOf(key, sequence), { key, sequence, copies, stages: 0 });
+    this.#waiting.set(nameOf(key, this.#boot.actor, sequence), { key, sequence, copies, isStored: false });
   }
 
-  /** An update is observed as "made", then as "durable". Its "copies" may come at any time. */
-  reached(key: string, sequence: number, stage: string, copies: number): void {
-    const name = this.#nameOf(key, sequence);
-    const waiting = this.#waiting.get(name);
-    if (stage === "copies") this.#told.push(`${copies} of ${name}`);
-    else if (waiting !== undefined && STAGES[waiting.stages] === stage) waiting.stages += 1;
-    else this.#boot.violate("crdt-status", `observed the stage "${stage}" of ${name} out of turn`);
+  stored(key: string, sequence: number): void {
+    const waiting = this.#waiting.get(nameOf(key, this.#boot.actor, sequence));
+    if (waiting !== undefined) waiting.isStored = true;
   }
 
-  /** The replica tells its caller that the update is safe. */
+  /** The replica reports to its caller that the update is safe. */
   resolved(key: string, sequence: number): void {
-    const name = this.#nameOf(key, sequence);
+    const name = nameOf(key, this.#boot.actor, sequence);
     const waiting = this.#waiting.get(name);
     this.#waiting.delete(name);
-    if (waiting === undefined || this.#isSafe(waiting)) return;
-    const lacks = isStored(waiting)
-      ? `${this.#countOf(key, sequence)} of ${waiting.copies} peers had acknowledged it in their newest boots`
+    const count = this.#boot.peers.filter((peer) => this.ackedBy(peer, key) >= sequence).length;
+    if (waiting === undefined || (waiting.isStored && count >= waiting.copies)) return;
+    const lacks = waiting.isStored
+      ? `${count} of ${waiting.copies} peers had acknowledged it in their newest boots`
       : "it was not durable";
-    this.#boot.breach("crdt-releases", `acknowledged ${name} when ${lacks}`);
+    this.#boot.violate("crdt-releases", `acknowledged ${name} when ${lacks}`);
   }
 
-  beginRound(): void {
-    for (const [name, waiting] of this.#waiting) {
-      if (this.#isSafe(waiting))
-        this.#boot.violate("crdt-progress", `has not acknowledged ${name}, which has its ${waiting.copies} copies`);
-    }
+  checkSent({ to, message }: Sent<Message>, status: Status): void {
+    if (!isTruthful(message, this.#boot.actorOf(to), status))
+      this.#boot.violate("crdt-releases", `told ${to} in "${message.type}" something other than what is durable`);
   }
 
-  endStep(): void {
-    if (this.#due.length + this.#told.length === 0) return;
-    const [told, due] = [this.#told.join(", "), this.#due.join(", ")];
-    if (told !== due)
-      this.#boot.violate("crdt-status", `reported the copies [${told}], but the acknowledgements give [${due}]`);
-    this.#due = [];
-    this.#told = [];
+  #raise(peer: string, key: string, count: number): void {
+    if (count > this.ackedBy(peer, key))
+      this.#acks.set(peer, (this.#acks.get(peer) ?? new Map<string, number>()).set(key, count));
   }
+}
 
-  #isSafe(waiting: Waiting): boolean {
-    return isStored(waiting) && this.#countOf(waiting.key, waiting.sequence) >= waiting.copies;
-  }
-
-  #countOf(key: string, sequence: number): number {
-    return this.#boot.peers.filter((peer) => this.ackedBy(peer, key) >= sequence).length;
-  }
-
-  #nameOf(key: string, sequence: number): string {
-    return `${key === "" ? "" : `${key}|`}${this.#boot.actor}/${sequence}`;
-  }
+/** Whether a message to `actor` acknowledges no more than its sender has. */
+function isTruthful(message: Message, actor: string, status: Status): boolean {
+  const durable = status.durable ?? NONE;
+  if ("have" in message) return message.have <= countOf(durable, actor);
+  if ("durable" in message) return covers(durable, message.durable);
+  // A keyed replica does not publish what is durable, so the monitor of the disks checks that.
+  return !("acks" in message) || message.acks.every(({ key, count }) => count <= countOf(seenOf(status, key), actor));
 }

@@ -33,6 +33,22 @@ export function joined(a: Counts, b: Counts): Counts {
   return b.entries.reduce((all, { actor, counter }) => raised(all, actor, counter), a);
 }
 
+/** The key of a replica's only object is "". */
+export function nameOf(key: string, actor: string, sequence: number): string {
+  return `${key === "" ? "" : `${key}|`}${actor}/${sequence}`;
+}
+
+/** For each actor of which `have` lacks something of `all`, the name of the first such update. */
+export function firstMissing(have: Counts, all: Counts, key = ""): string[] {
+  const missing = all.entries.filter(({ actor, counter }) => countOf(have, actor) < counter);
+  return missing.map(({ actor }) => nameOf(key, actor, countOf(have, actor) + 1));
+}
+
+/** Counts that cover all updates of the actor, for comparisons that must ignore it. */
+export function ignoring(counts: Counts, actor: string): Counts {
+  return raised(counts, actor, Number.POSITIVE_INFINITY);
+}
+
 export function textOf({ entries }: Counts): string {
   const names = entries.map(({ actor, counter }) => `${actor}/${counter > 1 ? "1-" : ""}${counter}`);
   return `{${names.sort((a, b) => (a < b ? -1 : 1)).join(" ")}}`;

@@ -1,190 +1,179 @@
 import { describe, expect, it } from "vitest";
 import { findUnrest } from "./rest.ts";
-import { counts, Script } from "./script.fixture.ts";
+import { type Body, counts, Script, type Send } from "./script.fixture.ts";
 
-type Send = [string, { type: string; [field: string]: unknown }, number[]?];
+const deltas = (): Script => new Script({ mode: "deltas" });
+const operations = (): Script => new Script({ mode: "operations" });
+const trimming = (incarnation = 1, rules = {}): Script =>
+  new Script({ mode: "deltas", trimming: { catchUpPeers: 1 }, ...rules }, incarnation);
+const delta = { type: "delta", from: 1, through: 1 };
 
-describe("deltas", () => {
-  const digest: Send = ["b", { type: "digest" }];
-  const delta = (to: string, bytes = 10, through = 1): Send => [to, { type: "delta", from: 1, through }, [bytes]];
-  const start = (): Script => new Script({ mode: "deltas" });
-  const updated = (copies = 0): Script => start().update(1, { seen: "a1", unacknowledgedCount: 1 }, copies);
-  const offered = (): Script => updated().round({ sent: [delta("b"), delta("c"), digest] });
-
-  it("demands that a delta which follows is taken and acknowledged, and that one of an ended boot is not", () => {
-    const input = { type: "delta", from: 1, through: 2 };
-    const ack: Send = ["b", { type: "ack", have: 2 }];
-    expect(start().receive("b", input, { seen: "b2" }, { sent: [ack] }).found).toBeNull();
-    expect(start().receive("b", input).found).toBe(
-      'crdt-inputs: a after "delta" from b contains {}, but its inputs give {b#1/1-2}.',
-    );
-    expect(start().receive("b", input, { seen: "b2" }, {}).found).toMatch(/^crdt-progress: a did not store and ack/);
-    const rebooted = (): Script => start().receive("b", { type: "ack", boot: 2 });
-    expect(rebooted().receive("b", input).found).toBeNull();
-    expect(rebooted().receive("b", input, { seen: "b2" }).found).toMatch(/^crdt-inputs/);
-  });
-
-  it("demands a retransmission after three silent rounds, and none before", () => {
-    const again = { sent: [delta("b"), delta("c"), digest] };
-    expect(
-      offered()
-        .round({ sent: [digest] }, 2)
-        .round(again).found,
-    ).toBeNull();
-    expect(offered().round({ sent: [digest] }, 3).found).toBe(
-      "crdt-progress: a did not send a#1/1 to b, which has not acknowledged it.",
-    );
-    expect(offered().round(again).found).toBe('crdt-traffic: a after a round sent b "delta" without a cause.');
-  });
-
-  it("reads the time of a retransmission from the system, and lets a few rounds go without a summary", () => {
-    const tuning = { retryRounds: 5, relayRounds: 4, idleRoundsMax: 8, comparingShare: 4 };
-    const all = { sent: [delta("b"), delta("c"), digest] };
-    const tuned = (): Script =>
-      new Script({ mode: "deltas", hasSlack: true, tuning })
-        .update(1, { seen: "a1", unacknowledgedCount: 1 })
-        .round(all);
-    expect(
-      tuned()
-        .round({}, 3)
-        .round({ sent: [digest] })
-        .round(all).found,
-    ).toBeNull();
-    expect(
-      tuned()
-        .round({ sent: [digest] }, 2)
-        .round(all).found,
-    ).toMatch(/"delta" without a cause/);
-    expect(tuned().round({}, 4).found).toMatch(/sent no digest/);
-  });
-
-  it("lets only a single update exceed the budget", () => {
-    expect(updated().round({ sent: [delta("b", 1001), delta("c"), digest] }).found).toBeNull();
-    const two = updated().update(2, { seen: "a2", unacknowledgedCount: 2 });
-    expect(two.round({ sent: [delta("b", 1001, 2)] }).found).toMatch(/^crdt-traffic: a sent b 1001 bytes/);
-  });
-
-  it("releases a delta, and its caller, only on acknowledgements", () => {
-    const acked = (script: Script, peer: string, copies: number, unacknowledgedCount: number): Script => {
-      script.boot.reached({ key: "", sequence: 1, stage: "copies", copies, operation: null });
-      return script.receive(peer, { type: "ack", have: 1 }, { unacknowledgedCount });
+describe("acknowledgements", () => {
+  it("lets a caller go only when the newest boots of enough peers have acknowledged its update", () => {
+    const resolved = (...acks: [string, object][]): string | null => {
+      const script = deltas().update(1, { seen: "a1" }, 2);
+      for (const [peer, fields] of acks) script.receive(peer, { type: "ack", have: 1, ...fields });
+      script.boot.copies.resolved("", 1);
+      return script.found;
     };
-    const [both, one] = [acked(acked(updated(2), "b", 1, 1), "c", 2, 0), acked(updated(2), "b", 1, 1)];
-    for (const script of [both, one]) script.boot.copies.resolved("", 1);
-    expect(both.found).toBeNull();
-    expect(one.found).toMatch(/^crdt-releases: a acknowledged a#1\/1 when 1 of 2 peers/);
-    expect(acked(updated(), "b", 1, 0).found).toBe("crdt-releases: a keeps 0 deltas, though peers may lack 1.");
-    expect(acked(updated(), "b", 2, 1).found).toMatch(/^crdt-status: a reported the copies \[2 of/);
+    const lacking = "crdt-releases: a acknowledged a#1/1 when 1 of 2 peers had acknowledged it in their newest boots.";
+    expect(resolved(["b", {}], ["c", {}])).toBeNull();
+    expect(resolved(["b", {}], ["b", {}])).toBe(lacking);
+    expect(resolved(["b", {}], ["c", { of: 0 }])).toBe(lacking);
+    expect(resolved(["b", {}], ["c", {}], ["c", { boot: 2, have: 0 }])).toBe(lacking);
   });
 
-  it("demands that a transfer is continued for eight idle rounds, and given up then", () => {
-    const want: Send = ["b", { type: "want", seen: counts(""), transfer: 1, offset: 5 }];
-    const part = { type: "part", transfer: 1, offset: 0, total: 9, bytes: new Uint8Array(5) };
-    const idle = (rounds: number): Script =>
-      start()
-        .receive("b", part, { sent: [want] })
-        .round({ sent: [digest, want] }, rounds);
-    expect(idle(8).round({ sent: [digest] }).found).toBeNull();
-    expect(idle(7).round({ sent: [digest] }).found).toMatch(/^crdt-releases: a gave up transfer 1 from b at byte 5/);
-    expect(idle(9).found).toMatch(/^crdt-traffic/);
+  it("rejects an answer before the update is durable", () => {
+    const script = deltas();
+    script.boot.made("", 1, { copies: 0, time: 0 });
+    script.boot.copies.resolved("", 1);
+    expect(script.found).toBe("crdt-releases: a acknowledged a#1/1 when it was not durable.");
   });
 
-  it("demands that an undecodable update has no effect", () => {
-    const spoiled = { type: "delta", from: 1, through: 1, isSpoiled: true };
-    expect(start().receive("b", spoiled).found).toBeNull();
-    expect(start().receive("b", spoiled, { seen: "b1" }).found).toMatch(/^crdt-inputs/);
+  it.each([
+    ["deltas", (have: number): Body => ({ type: "ack", have })],
+    ["operations", (count: number): Body => ({ type: "have", durable: counts(`b${count}`) })],
+    ["keyed", (count: number): Body => ({ type: "have", acks: [{ key: "", count }] })],
+  ] as const)("lets a replica of %s claim less than it has, but no more", (mode, ack) => {
+    const found = (count: number): string | null =>
+      new Script({ mode, hasProgressBounds: false }).receive("b", ack(0), { seen: "b2", sent: [["b", ack(count)]] })
+        .found;
+    expect([found(1), found(2)]).toEqual([null, null]);
+    expect(found(3)).toMatch(/^crdt-releases: a told b in "(ack|have)" something other than what is durable/);
   });
+});
 
-  it("lets a restarted replica update when it has caught up, and no sooner or later", () => {
-    const reported = (seen: string): Script =>
-      new Script({ mode: "deltas", trimming: { everyRounds: 5, catchUpPeers: 1 } }, 2).receive(
-        "b",
-        { type: "report", seen: counts(seen), boots: counts(""), time: 0 },
-        { blockedCount: 1 },
-      );
-    expect(reported("").update(1, {}).found).toBeNull();
-    expect(reported("b1").update(1, {}).found).toMatch(/^crdt-releases: a made an update when it had yet to catch up/);
-    expect(reported("b1").round({ sent: [digest] }).found).toBeNull();
-    expect(reported("").round({ sent: [digest] }).found).toMatch(/^crdt-progress: a keeps an update waiting/);
-  });
+describe("trimming", () => {
+  const boots = { entries: ["a", "b", "c"].map((actor) => ({ actor, counter: 1 })) };
+  const report = { type: "report", seen: counts("a1"), boots, time: 1 };
+  const reported = (ofC: object, rules = {}): Script =>
+    trimming(1, rules)
+      .update(1, { seen: "a1" })
+      .receive("b", report)
+      .receive("c", { ...report, ...ofC });
+  const trimmed = (script: Script, trimmedAt = 1): string | null => script.round({ trimmedAt }).found;
 
   it("allows a trim only on reports from all peers about the same boots", () => {
-    const boots = { entries: ["a", "b", "c"].map((actor) => ({ actor, counter: 1 })) };
-    const report = { type: "report", seen: counts("a1"), boots, time: 1 };
-    const trimmed = (ofC: object): string | null =>
-      new Script({ mode: "deltas", trimming: { everyRounds: 5, catchUpPeers: 1 } })
-        .update(1, { seen: "a1", unacknowledgedCount: 1 })
-        .receive("b", report)
-        .receive("c", { ...report, ...ofC })
-        .round({ sent: [delta("b"), delta("c"), digest], trimmedAt: 1 }).found;
-    expect(trimmed({})).toBeNull();
-    expect(trimmed({ time: 0 })).toBe("crdt-releases: a trimmed its history up to time 1, though only 0 is stable.");
-    expect(trimmed({ boots: counts("") })).toMatch(/though c reported the boots/);
-    expect(trimmed({ seen: counts("c1") })).toMatch(/though c reported updates that are not durable here/);
+    expect(trimmed(reported({}))).toBeNull();
+    expect(trimmed(reported({ boots: counts("") }))).toBe(
+      "crdt-releases: a trimmed its history up to time 1, though c reported the boots {}, not {a/1 b/1 c/1}.",
+    );
+    expect(trimmed(reported({ of: 0 }))).toMatch(/^crdt-releases: .* though c has not reported\.$/);
+  });
+
+  it("allows a trim only up to a time that all have reached, with updates that are durable here", () => {
+    expect(trimmed(reported({ time: 0 }))).toMatch(/^crdt-stability: a trimmed .* though c has not reported it/);
+    expect(trimmed(reported({ seen: counts("c1") }))).toMatch(/^crdt-stability: .* though c has not reported it/);
+    const ahead = reported({ time: 2 }).receive("b", { ...report, time: 2 });
+    expect(trimmed(ahead, 2)).toMatch(/^crdt-stability: .* no update of that time is durable here/);
+  });
+
+  it("accepts a trim on an earlier report, and one that comes with a whole state", () => {
+    expect(trimmed(reported({}).receive("c", { ...report, seen: counts("c1"), time: 2 }))).toBeNull();
+    expect(trimming().receive("b", { type: "part" }, { trimmedAt: 5 }).found).toBeNull();
+  });
+
+  it("checks an older repro only for the obligations of its release", () => {
+    expect(trimmed(reported({ time: 0 }, { hasProgressBounds: false }))).toBeNull();
+    expect(trimmed(reported({ of: 0 }, { hasProgressBounds: false }))).toMatch(/^crdt-releases/);
+    expect(trimmed(reported({ of: 0 }, { hasProgressBounds: false, hasAddedObligations: false }))).toBeNull();
+  });
+
+  it("rejects a report that promises too much", () => {
+    const found = (fields: object): string | null =>
+      reported({}).round({ sent: [["b", { ...report, ...fields }]] }).found;
+    expect([found({}), found({ time: 0 })]).toEqual([null, null]);
+    expect(found({ time: 2 })).toMatch(/^crdt-stability: a sent b a report of the time 2/);
+    expect(found({ seen: counts("") })).toMatch(/^crdt-stability: a sent b a report of {}/);
+    expect(found({ boots: { entries: [{ actor: "c", counter: 2 }] } })).toMatch(/^crdt-stability: .* the boots {c/);
+  });
+
+  it("lets a restarted replica make an update only when it has caught up", () => {
+    const found = (seen: string): string | null =>
+      trimming(2)
+        .receive("b", { ...report, seen: counts(seen) })
+        .update(1, {}).found;
+    expect(found("")).toBeNull();
+    expect(found("b1")).toMatch(/^crdt-stability: a made an update when it had yet to catch up with 1 of its peers/);
   });
 });
 
-describe("operations", () => {
-  const have = (durable: string, isGap = false): Send => ["b", { type: "have", durable: counts(durable), isGap }];
-  const list = (sequence: number): Send[1] => ({
-    type: "operations",
-    entries: [{ actor: "b#1", sequence, needs: counts("") }],
-  });
-  const start = (): Script => new Script({ mode: "operations" });
-  const delivered = (): Script =>
-    start().receive("b", list(1), { seen: "b1", unacknowledgedCount: 1 }, { sent: [have("b1")] });
+describe("intake", () => {
+  const list = (actor: string): Body => ({ type: "operations", entries: [{ actor, sequence: 1, needs: counts("") }] });
 
-  it("demands that an early operation waits, and is delivered with its cause", () => {
-    const waiting = (): Script => start().receive("b", list(2), { heldBackCount: 1 }, { sent: [have("", true)] });
-    expect(waiting().receive("b", list(1), { seen: "b2", unacknowledgedCount: 2, heldBackCount: 0 }).found).toBeNull();
-    expect(waiting().receive("b", list(1), { seen: "b1" }).found).toMatch(/^crdt-inputs/);
-  });
-
-  it("demands a relay after four rounds", () => {
-    const ripe = (): Script =>
-      delivered()
-        .receive("b", have("b1")[1])
-        .round({ sent: [have("b1")] }, 3);
-    expect(ripe().round({ sent: [have("b1"), ["c", list(1), [10]]] }).found).toBeNull();
-    expect(ripe().round({ sent: [have("b1")] }).found).toBe(
-      "crdt-progress: a did not send c b#1/1, which it has held for 4 rounds and c has not acknowledged.",
+  it("lets a replica refuse only what a fault has damaged", () => {
+    expect(deltas().receive("b", { ...delta, isSpoiled: true }, { refusedCount: 1 }).found).toBeNull();
+    expect(deltas().receive("b", delta, { refusedCount: 1 }).found).toBe(
+      'crdt-admission: a refused an update in an undamaged "delta" from b.',
     );
+    const later = operations()
+      .receive("b", { ...list("b#1"), isSpoiled: true }, { heldBackCount: 1 })
+      .receive("c", list("c#1"), { seen: "c1", heldBackCount: 0, refusedCount: 1 });
+    expect(later.found).toBeNull();
+    expect(later.receive("b", list("b#1"), { refusedCount: 2 }).found).toMatch(/^crdt-admission/);
   });
 
-  it("rejects a drop without acknowledgements, and an acknowledgement of what is not durable", () => {
-    expect(delivered().round({ sent: [have("b1")], unacknowledgedCount: 0 }).found).toMatch(
-      /^crdt-releases: a dropped/,
+  it("rejects an update from a stranger or from a damaged message", () => {
+    expect(deltas().receive("b", delta, { seen: "b1" }).found).toBeNull();
+    expect(deltas().receive("x", delta).found).toBeNull();
+    expect(deltas().receive("x", delta, { seen: "x1" }).found).toBe(
+      'crdt-admission: a took x#1/1 from a "delta" of x, which is not its peer.',
     );
-    expect(delivered().round({ sent: [have("b2")] }).found).toMatch(/^crdt-releases: a told b/);
+    expect(deltas().receive("b", { ...delta, isSpoiled: true }, { seen: "b1" }).found).toMatch(/undecodable/);
+  });
+
+  it("rejects an update of an ended boot only in a replica that trims", () => {
+    const late = (script: Script): string | null =>
+      script.receive("b", { type: "ack", boot: 2 }).receive("b", delta, { seen: "b1" }).found;
+    expect(late(deltas())).toBeNull();
+    expect(late(trimming())).toMatch(/^crdt-admission: .* from or for an ended boot/);
+  });
+
+  it("demands causal order of operations, but not of deltas", () => {
+    const found = (script: Script, seen: string): string | null =>
+      script.updateAt("b", "c1").receive("b", { type: "part" }, { seen }).found;
+    expect([found(operations(), "b1 c1"), found(deltas(), "b1")]).toEqual([null, null]);
+    expect(found(operations(), "b1")).toBe("crdt-causality: a contains b#1/1 without c#1/1, which its maker had seen.");
   });
 });
 
-describe("objects by key", () => {
-  const root: Send = ["b", { type: "nodes", level: 0, nodes: [{ index: 0, digest: "root" }] }];
-  const push = (to: string): Send => [to, { type: "objects", records: [{ key: "k", seen: counts("a1") }] }, [10]];
-  const updated = (): Script =>
-    new Script({ mode: "keyed" }).update(
-      1,
-      { objects: new Map([["k", counts("a1")]]), unacknowledgedCount: 2 },
-      0,
-      "k",
-    );
+it("demands equal digests of equal updates that are trimmed equally", () => {
+  const digest = (...bytes: number[]): Send[] => [["b", { type: "digest", bytes: Uint8Array.from(bytes) }]];
+  const first = (): Script => deltas().round({ sent: digest(1, 2) });
+  expect(first().round({ sent: [...digest(1, 2), ...digest(7)] }).found).toBeNull();
+  expect(
+    first()
+      .round({ seen: "b1", sent: digest(1, 2) })
+      .round({ sent: digest(3, 4) }).found,
+  ).toBeNull();
+  expect(
+    first()
+      .receive("b", { type: "part" }, { trimmedAt: 1 })
+      .round({ sent: digest(3, 4) }).found,
+  ).toBeNull();
+  expect(first().round({ sent: digest(3, 4) }).found).toBe(
+    "crdt-digests: a has the same updates as a#1 had, but another digest of its state.",
+  );
+  const root = (digest: string): Send[] => [["b", { type: "nodes", level: 0, nodes: [{ index: 0, digest }] }]];
+  expect(new Script({ mode: "keyed" }).round({ sent: root("1") }).round({ sent: root("2") }).found).toMatch(
+    /^crdt-digests/,
+  );
+});
 
-  it("demands that an updated object goes to every peer, and stays queued until it is acknowledged", () => {
-    const sent = [root, push("b"), push("c")];
-    expect(updated().round({ sent }).found).toBeNull();
-    expect(updated().round({ sent: [root, push("b")] }).found).toMatch(/^crdt-progress: a did not send c the object k/);
-    expect(updated().round({ sent, unacknowledgedCount: 0 }).found).toMatch(/^crdt-releases/);
-  });
-
-  it("rejects a comparison that descends where nothing differs", () => {
-    expect(updated().receive("b", root[1]).found).toBeNull();
-    expect(updated().receive("b", root[1], { sent: [root] }).found).toMatch(/^crdt-traffic/);
-  });
+it("lets only a single update far exceed the budget of a round", () => {
+  const send = (through: number, bytes: number): Send => ["b", { ...delta, through }, [bytes]];
+  expect(deltas().round({ sent: [send(1, 9000)] }).found).toBeNull();
+  expect(deltas().repeat(5, (script) => script.round({ sent: [send(2, 1000)] })).found).toBeNull();
+  expect(deltas().round({ sent: [send(2, 2001)] }).found).toBe(
+    "crdt-budget: a sent b 2001 bytes in a round that allows 1000.",
+  );
+  const piece: Send = ["b", { type: "part" }, [1000]];
+  const answers = deltas().repeat(3, (script) => script.receive("b", { type: "ack" }, { sent: [piece] }));
+  expect(answers.found).toMatch(/^crdt-budget/);
 });
 
 it("finds replicas that differ or have work left", () => {
-  const zeros = { trimmedAt: 0, unacknowledgedCount: 0, heldBackCount: 0, refusedCount: 0, blockedCount: 0 };
+  const zeros = { trimmedAt: 0, unacknowledgedCount: 0, heldBackCount: 0, refusedCount: 0 };
   const status = { objects: new Map([["", counts("a1")]]), durable: counts("a1"), ...zeros };
   const unrest = (changes: object): string | null =>
     findUnrest(new Map(Object.entries({ a: status, b: { ...status, ...changes } })));

@@ -1,40 +1,29 @@
 /**
- * Checks each step of a replica against its inputs. Every rule is local and counts the replica's own rounds, so all of
- * them hold during any fault. Together they bound how long an update takes between two replicas that hear each other.
- * Most are design rules; the obligations call `breach`.
+ * Checks the obligations of each replica against its inputs and outputs. They depend only on what has reached the
+ * replica, so they hold during any fault. They prescribe no batching, order or exact time; waste is left to the costs.
  */
-import { addViolation } from "../../design-rule.ts";
 import type { Violation } from "../../monitor.ts";
-import { Boot, type ModeRules, type Owed, type ProtocolOptions, type Shared, Turn } from "./boot.ts";
+import { Boot, type ProtocolOptions, type Shared } from "./boot.ts";
+import { Budget } from "./budget.ts";
 import { Copies } from "./copies.ts";
-import { covers, NONE } from "./counts.ts";
-import { DeltaRules } from "./deltas.ts";
-import { KeyedRules } from "./keyed.ts";
-import { type Observation, Observations } from "./observations.ts";
-import { OperationRules } from "./operations.ts";
-import type { Header, Input, Probe, Sent, Step } from "./step.ts";
-
-/** `operation`: the description of the update, which belongs to the stage "made". */
-export type Stage = {
-  readonly key: string;
-  readonly sequence: number;
-  readonly stage: string;
-  readonly copies: number;
-  readonly operation: unknown;
-};
-
-const RULES = { deltas: DeltaRules, operations: OperationRules, keyed: KeyedRules };
+import { nameOf } from "./counts.ts";
+import { checkDigests } from "./digests.ts";
+import { Intake } from "./intake.ts";
+import { Progress } from "./progress.ts";
+import { type Input, type Message, type Probe, type Sent, type Step, seenOf } from "./step.ts";
+import { Trimming } from "./trimming.ts";
 
 export class ProtocolMonitor {
   readonly violations: Violation[] = [];
   readonly #options: ProtocolOptions;
   readonly #shared: Shared = {
     origins: new WeakMap(),
-    sizes: new Map(),
-    times: new Map(),
-    // After a violation the monitor and the replica disagree, so further ones would say nothing.
-    add: (property, host, message, designRule) =>
-      addViolation(this.violations, { property, host, message, about: ["updates", "rounds"], designRule }, 1),
+    updates: new Map(),
+    digests: new Map(),
+    add: (property, host, message) => {
+      // Later violations are mostly consequences of the first.
+      if (this.violations.length === 0) this.violations.push({ property, host, message, about: ["updates", "rounds"] });
+    },
   };
 
   constructor(options: ProtocolOptions) {
@@ -47,147 +36,82 @@ export class ProtocolMonitor {
     if (origin !== undefined) this.#shared.origins.set(received, origin);
   }
 
-  /** Begins to check a boot, before its first step. `starts`: its observations so far, if they are checked. */
-  follow(host: string, incarnation: number, probe: Probe, starts?: readonly Observation[]): BootMonitor {
-    return new BootMonitor(new Boot(host, incarnation, probe, this.#options, this.#shared), starts);
+  /** Begins to check a boot, before its first step. */
+  follow(host: string, incarnation: number, probe: Probe): BootMonitor {
+    return new BootMonitor(new Boot(host, incarnation, this.#options, this.#shared), probe);
   }
 }
 
 export class BootMonitor {
   readonly copies: Copies;
-  readonly observations: Observations | null;
   readonly #boot: Boot;
-  readonly #rules: ModeRules<Header>;
-  /** Answers that handlers owe, by the delivery of their message, and those sent by handlers that are about to end. */
-  readonly #owed: Map<number, Owed<Header>> = new Map();
-  readonly #answers: Sent[] = [];
+  readonly #probe: Probe;
+  readonly #trimming: Trimming;
+  readonly #intake: Intake;
+  readonly #budget: Budget;
+  readonly #progress: Progress;
 
-  constructor(boot: Boot, starts: readonly Observation[] | undefined) {
-    this.observations = starts === undefined ? null : new Observations(boot, starts);
+  constructor(boot: Boot, probe: Probe) {
     this.#boot = boot;
+    this.#probe = probe;
     this.copies = new Copies(boot);
-    this.#rules = new RULES[boot.options.mode](boot, this.copies) as unknown as ModeRules<Header>;
+    this.#trimming = new Trimming(boot);
+    this.#intake = new Intake(boot);
+    this.#budget = new Budget(boot);
+    this.#progress = new Progress(boot, this.copies, this.#budget);
   }
 
-  /** A caller's update is about to be applied. `time`: its logical time, for a type that trims. */
-  made(key: string, sequence: number, copies: number, time: number): void {
-    const { shared, actor, probe } = this.#boot;
-    shared.times.set(`${actor}/${sequence}`, time);
+  /** A caller's update is about to be applied. `time` is its logical time, for a type that trims. */
+  made(key: string, sequence: number, { copies, time }: { readonly copies: number; readonly time: number }): void {
+    const { shared, actor, options } = this.#boot;
     this.copies.made(key, sequence, copies);
-    this.#rules.made(key, sequence, probe.status());
+    const status = this.#probe.status();
+    shared.updates.set(nameOf(key, actor, sequence), { time, past: seenOf(status, key) });
+    if (options.hasProgressBounds) this.#trimming.checkCaughtUp(status);
   }
 
-  /** The replica has observed a stage of the update that `made` announced. */
-  reached({ key, sequence, stage, copies, operation }: Stage): void {
-    this.copies.reached(key, sequence, stage, copies);
-    if (stage === "durable") this.#rules.stored(key);
-    if ((operation !== null) !== (stage === "made"))
-      this.#boot.violate(
-        "crdt-status",
-        `observed the stage "${stage}" with the operation ${JSON.stringify(operation)}`,
-      );
+  /** The replica counts an own update as durable. */
+  stored(key: string, sequence: number): void {
+    this.copies.stored(key, sequence);
+    this.#progress.stored(key, sequence);
   }
 
-  step(step: Step): void {
-    if (step.kind === "handled") {
-      this.#checkHeaders(step);
-      this.#handled(step);
-      return;
+  /** `clockUs` is the time on the replica's monotonic clock. */
+  step(step: Step<Message>, clockUs: number): void {
+    const { options, shared } = this.#boot;
+    const isTaken = step.kind === "message" && this.#admit(step);
+    if (isTaken) {
+      this.copies.take(step);
+      if (step.message.type === "report") this.#trimming.take(step.from, step.message);
     }
-    const turn = new Turn(step);
-    if (this.#answers.length > 0) turn.unclaimed.push(...this.#answers.splice(0));
-    // A round trims after it has sent.
-    for (const { message } of step.sent) this.#boot.shared.origins.set(message, step.before);
-    this.observations?.compare(step.after);
-    if (step.kind === "round") this.#round(turn, step.delayUs);
-    else this.#message(turn, step);
-    this.#checkHeaders(step);
-    this.#checkEffects(turn, step);
-    this.#rules.status(step.after);
-    this.copies.endStep();
+    if (step.kind === "round" && options.hasAddedObligations) this.#trimming.checkBoots(step);
+    const sent = step.sent.filter((each) => this.#isForKnownBoot(each));
+    for (const each of sent) this.copies.checkSent(each, step.after);
+    if (!options.hasProgressBounds) return;
+    for (const { message } of sent) shared.origins.set(message, step.before);
+    this.#trimming.checkEvidence(step);
+    if (step.kind === "message") this.#intake.check(step, isTaken);
+    checkDigests(this.#boot, step);
+    this.#budget.check(step);
+    this.#progress.step(sent, clockUs);
+    if (isTaken) this.#progress.check(step);
   }
 
-  #round(turn: Turn<Header>, delayUs: number): void {
-    const { roundUs, hasSlack } = this.#boot.options;
-    const slack = hasSlack ? 2 : 1;
-    if (2 * slack * delayUs < roundUs || delayUs > slack * roundUs)
-      this.#boot.violate("crdt-traffic", `waited ${delayUs} µs for a round of ${roundUs} µs`);
-    this.#boot.beginRound();
-    this.copies.beginRound();
-    this.#rules.round(turn);
-  }
-
-  /** Only a message from a newer boot is a cause to believe that a peer's boot has ended. */
-  #message(turn: Turn<Header>, input: Input): void {
+  /** Returns whether the message is from the newest known boot of a peer, and is meant for this boot. */
+  #admit({ from, message }: Input): boolean {
     const boot = this.#boot;
-    const { from, message } = input;
-    const known = boot.heard.get(from) ?? 0;
-    if (!boot.peers.includes(from) || message.boot < known) return;
-    if (message.boot > known) {
+    if (!boot.peers.includes(from) || message.boot < boot.bootOf(from)) return false;
+    if (message.boot > boot.bootOf(from)) {
       boot.heard.set(from, message.boot);
       this.copies.forget(from);
-      this.#rules.forget(from);
+      this.#progress.forget(from);
     }
-    if (message.of !== boot.incarnation) {
-      const answer = turn.claim(this.#rules.answer, from) as Sent<{ readonly isGap?: boolean }> | undefined;
-      if (answer === undefined || answer.message.isGap === true)
-        boot.violate("crdt-progress", `did not introduce itself to ${from}, which addressed another boot`);
-      return;
-    }
-    this.#rules.message(turn, input);
-    if (turn.owed === null) return;
-    this.#owed.set(input.delivery, turn.owed);
-    const answer = turn.claim(this.#rules.answer, from);
-    if (answer !== undefined) this.#answers.push(answer);
+    return message.of === boot.incarnation;
   }
 
-  #handled({ from, message, delivery, sent, after }: Step & Input): void {
-    this.#answers.push(...sent);
-    const owed = this.#owed.get(delivery);
-    if (owed === undefined) return;
-    this.#owed.delete(delivery);
-    const at = this.#answers.findIndex(
-      (it) => it.to === from && it.message.type === this.#rules.answer && owed.isAnswer(it.message),
-    );
-    if (at >= 0 && covers(after.durable ?? NONE, owed.durable ?? NONE)) this.#answers.splice(at, 1);
-    else this.#boot.violate("crdt-progress", `did not store and acknowledge the "${message.type}" from ${from}`);
-  }
-
-  #checkHeaders({ kind, sent, after }: Step): void {
+  /** A peer takes no other message, so no other one claims or offers anything. */
+  #isForKnownBoot({ to, message }: Sent): boolean {
     const boot = this.#boot;
-    for (const one of sent) {
-      const { to, message } = one;
-      if (!boot.peers.includes(to) || message.boot !== boot.incarnation || message.of !== (boot.heard.get(to) ?? 0))
-        boot.violate(
-          "crdt-traffic",
-          `addressed "${message.type}" to ${to}#${message.of}, but has heard ${boot.actorOf(to)}`,
-        );
-      else if (!this.#rules.isTruthful(one, after, kind !== "handled")) {
-        const what = `told ${to} in "${message.type}" something other than what is durable`;
-        if (this.#rules.isTruthful(one, after, false)) boot.violate("crdt-releases", what);
-        else boot.breach("crdt-releases", what);
-      }
-    }
+    return boot.peers.includes(to) && message.boot === boot.incarnation && message.of === boot.bootOf(to);
   }
-
-  #checkEffects(turn: Turn<Header>, step: Step): void {
-    const boot = this.#boot;
-    const { after } = turn;
-    const wrong = turn.wrongContents();
-    if (wrong !== null) boot.violate("crdt-inputs", `after ${causeOf(step)} ${wrong}`);
-    if (after.trimmedAt !== turn.trimmedAt) {
-      const property = after.trimmedAt > turn.trimmedAt ? "crdt-releases" : "crdt-progress";
-      boot.violate(
-        property,
-        `after ${causeOf(step)} is trimmed up to time ${after.trimmedAt}, but ${turn.trimmedAt} is stable`,
-      );
-    }
-    for (const { to, message } of turn.unclaimed)
-      if (message.type !== this.#rules.answer || !boot.mayGreet(to))
-        boot.violate("crdt-traffic", `after ${causeOf(step)} sent ${to} "${message.type}" without a cause`);
-  }
-}
-
-function causeOf(step: Step): string {
-  return step.kind === "round" ? "a round" : `"${step.message.type}" from ${step.from}`;
 }

@@ -2,14 +2,15 @@
 import type { ProtocolOptions } from "./boot.ts";
 import type { Counts } from "./counts.ts";
 import { type BootMonitor, ProtocolMonitor } from "./monitor.ts";
-import type { Effects as StepEffects, Header, Status } from "./step.ts";
+import type { Message, Effects as StepEffects, Status } from "./step.ts";
 
-type Body = { readonly type: string; readonly [field: string]: unknown };
-/** What a step sends, as [peer, message, sizes], and what it changes. */
-type Effects = Partial<Status> & {
-  readonly seen?: string;
-  readonly sent?: readonly [string, Body, number[]?][];
-};
+export type Body = { readonly type: string; readonly [field: string]: unknown };
+export type Send = readonly [peer: string, message: Body, sizes?: number[]];
+/** What a step sends, and what it changes. `seen` is also durable, unless `durable` is given. */
+type Effects = Partial<Status> & { readonly seen?: string; readonly sent?: readonly Send[] };
+
+const ROUND_US = 100;
+const EMPTY = { objects: new Map(), trimmedAt: 0, unacknowledgedCount: 0, heldBackCount: 0, refusedCount: 0 };
 
 /** "a2 b1": two updates of a#1 and one of b#1. */
 export function counts(text: string): Counts {
@@ -18,23 +19,22 @@ export function counts(text: string): Counts {
 }
 
 export class Script {
-  readonly #monitor: ProtocolMonitor;
   readonly boot: BootMonitor;
+  readonly #monitor: ProtocolMonitor;
+  readonly #mode: ProtocolOptions["mode"];
   readonly #heard: Map<string, number> = new Map();
   readonly #incarnation: number;
   #status: Status;
-  #deliveries = 0;
+  #clockUs = 0;
 
   constructor(options: Partial<ProtocolOptions> & Pick<ProtocolOptions, "mode">, incarnation = 1) {
+    this.#mode = options.mode;
     this.#incarnation = incarnation;
-    const isKeyed = options.mode === "keyed";
-    const zeros = { trimmedAt: 0, unacknowledgedCount: 0, heldBackCount: 0, refusedCount: 0, blockedCount: 0 };
-    this.#status = { objects: new Map(), durable: isKeyed ? null : counts(""), ...zeros };
-    const limits = { roundUs: 100, roundBytesMax: 1000, logCountMax: 4, holdBackCountMax: 4, trimming: null };
-    const nodes = ["a", "b", "c"];
-    this.#monitor = new ProtocolMonitor({ nodes, ...limits, hasPreconditions: false, bucketOf: () => 0, ...options });
-    const keyed = { digest: () => "root", sizeOf: () => 10 };
-    this.boot = this.#monitor.follow("a", incarnation, { status: () => this.#status, keyed });
+    this.#status = { ...EMPTY, durable: options.mode === "keyed" ? null : counts("") };
+    const limits = { roundUs: ROUND_US, roundBytesMax: 1000, waitRoundsMax: 8, trimming: null };
+    const rules = { hasAddedObligations: true, hasProgressBounds: true };
+    this.#monitor = new ProtocolMonitor({ nodes: ["a", "b", "c"], ...limits, ...rules, ...options });
+    this.boot = this.#monitor.follow("a", incarnation, { status: () => this.#status });
   }
 
   /** The violation so far, as "<property>: <sentence>". */
@@ -45,40 +45,70 @@ export class Script {
 
   /** Makes an own update durable, at the logical time of its number. */
   update(sequence: number, effects: Effects, copies = 0, key = ""): this {
-    this.boot.made(key, sequence, copies, sequence);
-    this.boot.reached({ key, sequence, stage: "made", copies: 0, operation: "update" });
+    this.boot.made(key, sequence, { copies, time: sequence });
     this.#apply(effects);
-    this.boot.reached({ key, sequence, stage: "durable", copies: 0, operation: null });
+    this.boot.stored(key, sequence);
     if (copies === 0) this.boot.copies.resolved(key, sequence);
     return this;
   }
 
-  round(effects: Effects, times = 1): this {
-    for (let i = 0; i < times; i++) this.boot.step({ kind: "round", delayUs: 60, ...this.#apply(effects) });
+  /** A peer that contains `seen` makes its first update. */
+  updateAt(peer: string, seen: string): this {
+    this.#follow(peer, new Map([["", counts(seen)]])).made("", 1, { copies: 0, time: 1 });
     return this;
   }
 
-  /** `answers`: what the handler sends after the disk has worked. */
-  receive(from: string, body: Body, effects: Effects = {}, answers?: Effects): this {
-    const message = { boot: 1, of: this.#incarnation, have: 0, ...body };
-    const isSpoiled = body.isSpoiled === true;
+  /** Lets the time of some rounds pass without a step. */
+  wait(rounds: number): this {
+    this.#clockUs += rounds * ROUND_US;
+    return this;
+  }
+
+  round(effects: Effects = {}): this {
+    this.wait(1).boot.step({ kind: "round", ...this.#apply(effects) }, this.#clockUs);
+    return this;
+  }
+
+  /** `body.origin` has the objects of the sender, and `body.isSpoiled` makes the updates undecodable. */
+  receive(from: string, body: Body, effects: Effects = {}): this {
+    const message = this.#headed(body, { boot: 1, of: this.#incarnation });
+    if (body.origin !== undefined) this.#originate(from, message, body.origin as Status["objects"]);
     this.#heard.set(from, Math.max(message.boot, this.#heard.get(from) ?? 0));
-    const input = { from, message, isSpoiled, delivery: ++this.#deliveries };
-    this.boot.step({ kind: "message", ...input, ...this.#apply(effects) });
-    if (answers !== undefined) this.boot.step({ kind: "handled", ...input, ...this.#apply(answers) });
+    const input = { from, message, isSpoiled: body.isSpoiled === true };
+    this.boot.step({ kind: "message", ...input, ...this.#apply(effects) }, this.#clockUs);
     return this;
   }
 
-  #apply({ sent = [], seen, ...changes }: Effects): StepEffects {
+  /** Calls `act` with the numbers from 1 to `times`. */
+  repeat(times: number, act: (script: this, count: number) => unknown): this {
+    for (let count = 1; count <= times; count++) act(this, count);
+    return this;
+  }
+
+  #follow(peer: string, objects: Status["objects"]): BootMonitor {
+    return this.#monitor.follow(peer, 1, { status: () => ({ ...EMPTY, objects, durable: null }) });
+  }
+
+  /** The peer sends a message, of which `message` is the network's copy. */
+  #originate(peer: string, message: Message, objects: Status["objects"]): void {
+    const status = { ...EMPTY, objects, durable: null };
+    const original = { ...message, boot: 1, of: 0 };
+    const sent = [{ to: "a", message: original, sizes: [] }];
+    this.#follow(peer, objects).step({ kind: "round", before: status, after: status, sent }, 0);
+    this.#monitor.copied(original, message);
+  }
+
+  #headed(body: Body, header: { readonly boot: number; readonly of: number }): Message {
+    return { ...header, ...(this.#mode === "deltas" && { have: 0 }), ...body } as Message;
+  }
+
+  #apply({ sent = [], seen, ...changes }: Effects): StepEffects<Message> {
     const before = this.#status;
     const contents = seen === undefined ? {} : { objects: new Map([["", counts(seen)]]), durable: counts(seen) };
     this.#status = { ...before, ...contents, ...changes };
-    const headed = (to: string, body: Body): Header =>
-      ({ boot: this.#incarnation, of: this.#heard.get(to) ?? 0, have: 0, ...body }) as Header;
-    return {
-      before,
-      after: this.#status,
-      sent: sent.map(([to, body, sizes = []]) => ({ to, message: headed(to, body), sizes })),
-    };
+    const messages = sent.map(([to, body, sizes = []]) => {
+      return { to, message: this.#headed(body, { boot: this.#incarnation, of: this.#heard.get(to) ?? 0 }), sizes };
+    });
+    return { before, after: this.#status, sent: messages };
   }
 }

@@ -7,8 +7,8 @@ import { type Counts, NONE } from "./counts.ts";
 export type Header = { readonly type: string; readonly boot: number; readonly of: number };
 type Payload = { readonly length: number };
 
-export type Want = { readonly type: "want"; readonly seen: Counts; readonly transfer: number; readonly offset: number };
-export type Part = {
+type Want = { readonly type: "want"; readonly seen: Counts; readonly transfer: number; readonly offset: number };
+type Part = {
   readonly type: "part";
   readonly transfer: number;
   readonly offset: number;
@@ -16,12 +16,11 @@ export type Part = {
   readonly bytes: Payload;
 };
 export type Report = { readonly type: "report"; readonly seen: Counts; readonly boots: Counts; readonly time: number };
-export type SharedMessage = Header & (Want | Part | Report);
 
-export type DeltaMessage = Header & { readonly have: number } & (
+type DeltaMessage = Header & { readonly have: number } & (
     | { readonly type: "ack" }
     | { readonly type: "gap" }
-    | { readonly type: "digest" }
+    | { readonly type: "digest"; readonly bytes: Uint8Array }
     | { readonly type: "delta"; readonly from: number; readonly through: number }
     | Want
     | Part
@@ -29,12 +28,12 @@ export type DeltaMessage = Header & { readonly have: number } & (
   );
 
 export type Operation = { readonly actor: string; readonly sequence: number; readonly needs: Counts };
-export type OperationMessage =
-  | SharedMessage
+type OperationMessage =
+  | (Header & (Want | Part | Report))
   | (Header & { readonly type: "operations"; readonly entries: readonly Operation[] })
   | (Header & { readonly type: "have"; readonly durable: Counts; readonly isGap: boolean });
 
-export type KeyedMessage = Header &
+type KeyedMessage = Header &
   (
     | {
         readonly type: "nodes";
@@ -53,6 +52,8 @@ export type KeyedMessage = Header &
     | { readonly type: "have"; readonly acks: readonly { readonly key: string; readonly count: number }[] }
   );
 
+export type Message = DeltaMessage | OperationMessage | KeyedMessage;
+
 export type Status = {
   /** The updates of each object. A replica of one object has the key "". */
   readonly objects: ReadonlyMap<string, Counts>;
@@ -63,8 +64,6 @@ export type Status = {
   readonly unacknowledgedCount: number;
   readonly heldBackCount: number;
   readonly refusedCount: number;
-  /** Calls whose update is not yet prepared, because the replica is catching up. */
-  readonly blockedCount: number;
 };
 
 /** `sizes`: the encoded bytes of each delta, operation, object or piece in the message. */
@@ -79,27 +78,24 @@ export type Effects<M = Header> = {
 export type Input<M = Header> = {
   readonly from: string;
   readonly message: M;
-  /** Numbers the arrivals at a boot: the network may deliver one message twice. */
-  readonly delivery: number;
   /** Its updates were made undecodable on the way, under a valid checksum. */
   readonly isSpoiled: boolean;
 };
 
 export type Step<M = Header> = Effects<M> &
   (
-    | { readonly kind: "round"; readonly delayUs: number }
+    | { readonly kind: "round" }
     /** What the handler of a message did before it waited for the disk. */
     | ({ readonly kind: "message" } & Input<M>)
     /** The handler of a message that carries updates has ended. */
     | ({ readonly kind: "handled" } & Input<M>)
   );
 
+/** The step in which a message arrives. */
+export type Arrival = Effects<Message> & Input<Message>;
+
 /** Reads a running replica. */
-export type Probe = {
-  status(): Status;
-  /** Of a keyed replica: the digest of all objects, and the encoded size of one. */
-  readonly keyed?: { digest(): string; sizeOf(key: string): number };
-};
+export type Probe = { status(): Status };
 
 export function seenOf({ objects }: Status, key = ""): Counts {
   return objects.get(key) ?? NONE;

@@ -1,79 +1,86 @@
 /**
- * Rules for trimming. A trim releases a replica from keeping history, so it needs evidence that has arrived: a report
- * from every peer, all about the same boots, of contents that are durable here. Reports must be true in turn.
+ * A trim releases a replica from keeping history, so it needs evidence that has arrived: a report from every peer, all
+ * about the same boots, of contents that are durable here. Reports must be true in turn.
+ * systems/crdt/replication/stability.ts argues why each of these conditions is needed.
  */
-import type { Boot, Turn } from "./boot.ts";
-import { type Counts, covers, isSame, NONE, raised, textOf } from "./counts.ts";
-import { type Header, type Report, type SharedMessage, type Status, seenOf } from "./step.ts";
+import type { Boot } from "./boot.ts";
+import { type Counts, covers, isSame, NONE, nameOf, raised, textOf } from "./counts.ts";
+import { type Message, type Report, type Status, type Step, seenOf } from "./step.ts";
 
 export class Trimming {
   readonly #boot: Boot;
-  readonly #reports: Map<string, Report> = new Map();
-  /** What there is to catch up with: the first report of each peer, or of its next boot if it was not stored by then. */
-  readonly #offers: Map<string, Header & Report> = new Map();
+  /** The reports of each peer, in the order of their arrival. */
+  readonly #reports: ReadonlyMap<string, Report[]>;
 
   constructor(boot: Boot) {
     this.#boot = boot;
+    this.#reports = new Map(boot.peers.map((peer) => [peer, []]));
   }
 
-  take(peer: string, report: Header & Report, { durable }: Status): void {
-    this.#reports.set(peer, report);
-    const offer = this.#offers.get(peer);
-    const stands = offer !== undefined && (offer.boot === report.boot || covers(durable ?? NONE, offer.seen));
-    if (!stands) this.#offers.set(peer, report);
+  take(peer: string, report: Report): void {
+    this.#reports.get(peer)?.push(report);
   }
 
-  made(status: Status): void {
-    const missing = this.#peersToCatchUp(status);
-    if (missing > 0)
-      this.#boot.violate("crdt-releases", `made an update when it had yet to catch up with ${missing} of its peers`);
-  }
-
-  /** The boot that forms the cluster has lost nothing. */
-  #peersToCatchUp({ durable }: Status): number {
+  /** A restarted replica may have lost its clock with its disk, and would make updates below a trimmed time. */
+  checkCaughtUp({ durable }: Status): void {
     const { incarnation, options } = this.#boot;
-    if (incarnation === 1 || options.trimming === null) return 0;
-    const done = [...this.#offers.values()].filter(({ seen }) => covers(durable ?? NONE, seen));
-    return options.trimming.catchUpPeers - done.length;
+    if (incarnation === 1 || options.trimming === null) return;
+    const done = [...this.#reports.values()].filter((all) => all.some(({ seen }) => covers(durable ?? NONE, seen)));
+    const missing = options.trimming.catchUpPeers - done.length;
+    if (missing > 0)
+      this.#boot.violate("crdt-stability", `made an update when it had yet to catch up with ${missing} of its peers`);
   }
 
-  round(turn: Turn<SharedMessage>): void {
-    const boot = this.#boot;
-    const { trimming } = boot.options;
-    if (turn.before.blockedCount > 0 && this.#peersToCatchUp(turn.before) <= 0)
-      boot.violate("crdt-progress", "keeps an update waiting, though it has caught up");
-    if (trimming === null) return;
-    const durable = turn.before.durable ?? NONE;
-    const time = Math.max(0, ...durable.entries.map(({ actor, counter }) => this.#timeOf(actor, counter)));
-    let boots = raised(NONE, boot.host, boot.incarnation);
-    for (const [peer, incarnation] of boot.heard) boots = raised(boots, peer, incarnation);
-    for (const peer of boot.rounds % trimming.everyRounds === 0 ? boot.peers : []) {
-      const report = turn.claim("report", peer)?.message;
-      if (report === undefined) boot.violate("crdt-progress", `sent ${peer} no report in round ${boot.rounds}`);
-      else if (report.time !== time || !isSame(report.boots, boots) || !isSame(report.seen, seenOf(turn.before))) {
-        const truth = `${textOf(seenOf(turn.before))}, the boots ${textOf(boots)} and the durable time ${time}`;
-        boot.violate("crdt-releases", `sent ${peer} a report that differs from its contents ${truth}`);
-      }
+  /** Until all peers have named the same boots, one of them may still accept an older update from an ended boot. */
+  checkBoots({ before, after }: Step): void {
+    if (this.#boot.options.trimming === null || after.trimmedAt <= before.trimmedAt) return;
+    const boots = this.#knownBoots();
+    if ([...this.#reports.values()].every((all) => isSame(all.at(-1)?.boots ?? NONE, boots))) return;
+    const why = this.#obstacle(before.durable ?? NONE, boots);
+    this.#boot.violate("crdt-releases", `trimmed its history up to time ${after.trimmedAt}, though ${why}`);
+  }
+
+  /** Checks the time of a trim, and the reports that the step sends. */
+  checkEvidence(step: Step<Message>): void {
+    for (const { to, message } of step.sent) {
+      const flaw = message.type === "report" ? this.#flawOf(message, step) : null;
+      if (flaw !== null) this.#boot.violate("crdt-stability", `sent ${to} a report ${flaw}`);
     }
-    const obstacle = this.#obstacle(durable, boots);
-    const stable = obstacle === null ? Math.min(time, ...[...this.#reports.values()].map((it) => it.time)) : 0;
-    turn.trimmedAt = Math.max(turn.trimmedAt, stable);
-    if (turn.after.trimmedAt <= turn.trimmedAt) return;
-    const why = obstacle ?? `only ${stable} is stable`;
-    const what = `trimmed its history up to time ${turn.after.trimmedAt}, though ${why}`;
-    // Until all peers have named the same boots, one of them may still accept an older update from an ended boot.
-    const isUnsafe = boot.peers.some((peer) => !isSame(this.#reports.get(peer)?.boots ?? NONE, boots));
-    if (isUnsafe && boot.options.hasAddedObligations) boot.breach("crdt-releases", what);
-    else boot.violate("crdt-releases", what);
+    const { trimmedAt, durable } = step.after;
+    // A whole state brings its sender's trim along.
+    if (trimmedAt <= step.before.trimmedAt || (step.kind === "message" && step.message.type === "part")) return;
+    const isEvidence = ({ time, seen }: Report): boolean => time >= trimmedAt && covers(durable ?? NONE, seen);
+    const what = `trimmed its history up to time ${trimmedAt}`;
+    for (const [peer, all] of this.#reports) {
+      if (all.findLast(isEvidence) === undefined)
+        this.#boot.violate("crdt-stability", `${what}, though ${peer} has not reported it with updates durable here`);
+    }
+    if (trimmedAt > this.#durableTime(step.after))
+      this.#boot.violate("crdt-stability", `${what}, though no update of that time is durable here`);
   }
 
-  #timeOf(actor: string, sequence: number): number {
-    return this.#boot.shared.times.get(`${actor}/${sequence}`) ?? 0;
+  #flawOf({ time, seen, boots }: Report, { before, after }: Step): string | null {
+    const durableTime = this.#durableTime(after);
+    if (time > durableTime) return `of the time ${time}, though its durable updates end at time ${durableTime}`;
+    if (!covers(seen, seenOf(before))) return `of ${textOf(seen)}, though it contains ${textOf(seenOf(before))}`;
+    return covers(this.#knownBoots(), boots) ? null : `of the boots ${textOf(boots)}, though it has not heard them all`;
+  }
+
+  #durableTime({ durable }: Status): number {
+    const { updates } = this.#boot.shared;
+    const newest = (durable ?? NONE).entries.map(({ actor, counter }) => updates.get(nameOf("", actor, counter)));
+    return Math.max(0, ...newest.map((update) => update?.time ?? 0));
+  }
+
+  #knownBoots(): Counts {
+    let boots = raised(NONE, this.#boot.host, this.#boot.incarnation);
+    for (const [peer, incarnation] of this.#boot.heard) boots = raised(boots, peer, incarnation);
+    return boots;
   }
 
   #obstacle(durable: Counts, boots: Counts): string | null {
-    for (const peer of this.#boot.peers) {
-      const report = this.#reports.get(peer);
+    for (const [peer, all] of this.#reports) {
+      const report = all.at(-1);
       if (report === undefined) return `${peer} has not reported`;
       if (!isSame(report.boots, boots))
         return `${peer} reported the boots ${textOf(report.boots)}, not ${textOf(boots)}`;

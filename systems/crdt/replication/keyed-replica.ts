@@ -379,6 +379,3 @@ function sizeOf({ key }: KeyDigest): number {
 function sizeOfAll(entries: readonly KeyDigest[]): number {
   return entries.reduce((sum, entry) => sum + sizeOf(entry), 0);
 }
-
-/** The protocol monitor reads it, so that it follows a change. */
-export { COMPARING_SHARE };
