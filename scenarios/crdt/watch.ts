@@ -28,6 +28,7 @@ import type { CrdtRecords } from "./records.ts";
 import type { CrdtContext } from "./settings.ts";
 import { plainDecoded, shown } from "./states.ts";
 import { survivorsOf } from "./survivors.ts";
+import { markWaste } from "./waste.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 
 /** What plans may name: the store that holds the least, and the one that took the most updates. */
@@ -40,6 +41,7 @@ const STATES_MAX = 3;
 
 export function watchStores(spec: CrdtSpec): (control: Control, context: CrdtContext, options: WatchOptions) => Watch {
   return (control, context, options) => {
+    markWaste(control);
     const watch = new StoreWatch(spec, control, context, options).watch();
     const monitored = withNameMonitor(withDiskMonitor(watch, control, context, options), control, options);
     return withAcknowledgements(monitored, control);

@@ -1,0 +1,29 @@
+/** Marks waste that the counts of messages would hide in their noise, so that a comparison of costs finds it. */
+import { countOf, covers } from "../../checkers/crdt/protocol/counts.ts";
+import { type Message, type Status, seenOf } from "../../checkers/crdt/protocol/step.ts";
+import { listenTo } from "../../run/monitors.ts";
+import type { Control } from "../../sim/control.ts";
+import type { CrdtRecords } from "./records.ts";
+import { TAP_KIND } from "./tap.ts";
+
+export function markWaste(control: Control): void {
+  // Unlike those of a host, these marks are no points at which faults aim.
+  const { properties } = control.world;
+  listenTo<CrdtRecords>(control, {
+    [TAP_KIND]: (record) => {
+      if ("probe" in record || record.step.kind !== "message") return;
+      const { from, message, before } = record.step;
+      const count = countKnown(message as Message, from, before);
+      for (let i = 0; i < count; i++) properties.mark(`crdt.known-${message.type}`);
+    },
+  });
+}
+
+/** How many of the deltas, operations or objects in a message its receiver had already. */
+function countKnown(message: Message, sender: string, status: Status): number {
+  if (message.type === "delta") return Number(message.from <= countOf(seenOf(status), `${sender}#${message.boot}`));
+  if (message.type === "operations")
+    return message.entries.filter(({ actor, sequence }) => sequence <= countOf(seenOf(status), actor)).length;
+  if (message.type !== "objects") return 0;
+  return message.records.filter(({ key, seen }) => covers(seenOf(status, key), seen)).length;
+}
