@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import { segmentName } from "../../systems/raft/recovery.ts";
 import { snapshotName } from "../../systems/raft/snapshot-file.ts";
-import { encodeBatch } from "../../systems/raft/wal-format.ts";
 import { RaftFilesMonitor } from "./files-monitor.ts";
 import { RaftWireMonitor } from "./wire-monitor.ts";
 
@@ -20,27 +19,19 @@ test("a node may hear only what was sent, and a message must survive the codec",
   expect(play({ ...beat, notEncoded: 1 }, beat)).toEqual([expect.stringMatching(/decodes to another message/)]);
 });
 
-const segment = (number, ...lastIndexesBefore) => {
-  const state = { term: 1, vote: 0, commit: 0, baseIndex: 0, baseTerm: 0, entries: [] };
-  const batches = lastIndexesBefore.flatMap((lastIndexBefore, i) => [
-    ...encodeBatch({ ...state, segment: number, number: i, syncedBytes: 512 * i, lastIndexBefore }),
-  ]);
-  return { [segmentName(number)]: Uint8Array.from(batches) };
-};
-const SNAPSHOT = { [snapshotName(5)]: new Uint8Array(1) };
-
 test.each([
-  [null, { ...SNAPSHOT, ...segment(1, 0, 4), ...segment(2, 6) }],
-  ["its file is not durable", segment(1, 0)],
-  ["it keeps /raft/snapshot", { ...SNAPSHOT, [snapshotName(2)]: new Uint8Array(1), ...segment(1, 0) }],
-  ["it closed /raft/wal", { ...SNAPSHOT, ...segment(1, 0), ...segment(2, 6) }],
-  ["it keeps /raft/wal", { ...SNAPSHOT, ...segment(1, 0, 4), ...segment(2, 5) }],
-  ["it appended to", { ...SNAPSHOT, ...segment(1, 0, 4, 6) }],
-])("files after a snapshot: %s", (flaw, contents) => {
-  const files = Object.entries(contents).map(([name, bytes]) => ({ path: `/raft/${name}`, bytes }));
-  const sizes = files.map(({ path, bytes }) => ({ path, bytes: bytes.length, durableBytes: bytes.length }));
-  const monitor = new RaftFilesMonitor(() => ({ durableFiles: () => files, fileSizes: () => sizes }));
-  const input = { kind: "boot", options: { segmentBytes: 1_024 } };
-  monitor.listens["raft.turn"]({ input, after: { snapshotIndex: 5 } }, { host: "n1" });
+  [null, { [snapshotName(5)]: 8, [segmentName(1)]: 8 }],
+  [null, { [snapshotName(2)]: 8, [snapshotName(5)]: 8, [segmentName(1)]: 8, [segmentName(2)]: 0 }],
+  ["its file is not durable", { [segmentName(1)]: 8 }],
+  ["its file is not durable", { [snapshotName(5)]: 4, [segmentName(1)]: 8 }],
+  ["it has no log", { [snapshotName(5)]: 8 }],
+])("files after a snapshot: %s", (flaw, durable) => {
+  const sizes = Object.entries(durable).map(([name, durableBytes]) => ({
+    path: `/raft/${name}`,
+    bytes: 8,
+    durableBytes,
+  }));
+  const monitor = new RaftFilesMonitor(() => ({ fileSizes: () => sizes }));
+  monitor.listens["raft.turn"]({ input: { kind: "snapshot-taken" }, after: { snapshotIndex: 5 } }, { host: "n1" });
   expect(messagesOf(monitor)).toEqual(flaw === null ? [] : [expect.stringContaining(flaw)]);
 });

@@ -1,5 +1,5 @@
 /** Raft's monitors for the groups of nested hosts: each group gets its own instance, under one verdict for all. */
-import type { RuleSet } from "../../checkers/design-rule.ts";
+import type { AddedObligations } from "../../checkers/design-rule.ts";
 import type { Listeners, Moment, Monitor, Violation } from "../../checkers/monitor.ts";
 import { RaftCountsMonitor } from "../../checkers/raft/counts-monitor.ts";
 import { RaftDistrustMonitor } from "../../checkers/raft/distrust-monitor.ts";
@@ -76,7 +76,7 @@ class EachGroup implements Monitor<GroupRecords> {
   }
 }
 
-export type GroupChecks = RuleSet & { readonly isWatchedClosely: boolean; readonly hasInputChecks: boolean };
+export type GroupChecks = AddedObligations & { readonly isWatchedClosely: boolean; readonly hasInputChecks: boolean };
 
 /** The monitors of watch.ts, chosen by the same settings. */
 export function groupMonitors(control: Control, checks: GroupChecks): Monitor<GroupRecords>[] {

@@ -1,5 +1,5 @@
 /** Watches a Raft group from inside: monitors, who leads, and the numbers that floors are stated in. */
-import type { RuleSet } from "../../checkers/design-rule.ts";
+import type { AddedObligations } from "../../checkers/design-rule.ts";
 import type { Monitor } from "../../checkers/monitor.ts";
 import { RaftCountsMonitor } from "../../checkers/raft/counts-monitor.ts";
 import { RaftDistrustMonitor } from "../../checkers/raft/distrust-monitor.ts";
@@ -96,7 +96,7 @@ function monitorsOf(
   control: Control,
   { nodes, settings }: RaftContext,
   founders: number | null,
-  ruleSet: RuleSet,
+  obligations: AddedObligations,
 ): Monitor<RaftRecords>[] {
   // Damage that a node can detect never excuses it for coming back with less than it had.
   const group = { voters: founders ?? nodes.length, isForgiven: (host: string) => control.quarantined.has(host) };
@@ -109,7 +109,7 @@ function monitorsOf(
       : [new RaftMonitor(group)]),
     new RaftDistrustMonitor(),
     ...(settings.hasInputChecks
-      ? [new RaftTurnsMonitor(ruleSet), new RaftWireMonitor(), new RaftFilesMonitor(diskOf)]
+      ? [new RaftTurnsMonitor(obligations), new RaftWireMonitor(), new RaftFilesMonitor(diskOf)]
       : []),
   ];
 }

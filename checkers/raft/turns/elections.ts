@@ -1,189 +1,103 @@
 /**
- * Each change of a node's term, vote, role or leader needs a cause among its inputs, and each such cause must have its
- * effect (paper, figure 2; thesis, sections 3.10, 4.2.3 and 9.6).
- *
- * A node suspects its leader only after the shortest election timeout of silence, and at the latest after the longest.
+ * A node must help to elect a leader if it has none, and must not help to depose one that works (paper, section 5.2;
+ * thesis, sections 3.10, 4.2.3 and 9.6).
  */
-import { isQuorumOf, isVoterOf, membersIn } from "../configurations.ts";
-import type { RaftMessageRecord, RaftView } from "../record.ts";
-import type { Debts } from "./debts.ts";
-import { describe, isOverdue, type MessageOf, type Turn } from "./turn.ts";
+import { isQuorumOf, isVoterOf } from "../configurations.ts";
+import type { RaftMessageRecord } from "../record.ts";
+import { describe, isFromLeader, patienceUsMax, Streak, type Turn } from "./turn.ts";
 
-type Standing = Pick<RaftView, "term" | "vote" | "role" | "leader">;
+export class VoterDuties {
+  #leaderHeardUs: number;
+  /** When it last had a reason not to campaign, other than a leader. */
+  #deferredUs: number;
+  /** When its timer last expired, or its role changed. */
+  #timedOutUs: number;
+  #campaignedUs: number;
+  /** The requests of candidates that deserve its vote, and have not got it. */
+  readonly #refusals = new Streak();
+  /** The nodes that have voted for it in its present term. */
+  readonly #voters: Set<number> = new Set();
 
-export function isFromLeader(
-  message: RaftMessageRecord,
-): message is MessageOf<"append" | "heartbeat" | "snapshot-chunk"> {
-  return message.kind === "append" || message.kind === "heartbeat" || message.kind === "snapshot-chunk";
-}
-
-export class ElectionRules {
-  readonly #debts: Debts;
-  /** The standing that the inputs so far call for. */
-  readonly #due: { -readonly [Field in keyof Standing]: Standing[Field] };
-  readonly #backers: Set<number> = new Set();
-  /** When the election timeout last began. */
-  #quietSinceUs: number;
-  readonly #bootUs: number;
-  #leaderHeardUs = 0;
-  /** With lease reads, the node helps no candidate until then. */
-  #promisedUntilUs = 0;
-  #hasRefusedLog = false;
-
-  constructor(boot: Turn, debts: Debts) {
-    const { term, vote } = boot.after;
-    this.#debts = debts;
-    this.#due = { term, vote, role: "follower", leader: 0 };
-    this.#bootUs = boot.nowUs;
-    this.#quietSinceUs = boot.nowUs;
-    if (term > 0) this.#promise(boot);
+  constructor({ nowUs, after }: Turn) {
+    this.#deferredUs = nowUs;
+    this.#timedOutUs = nowUs;
+    this.#campaignedUs = nowUs;
+    // The boot before may have answered a leader just now.
+    this.#leaderHeardUs = after.term > 0 ? nowUs : Number.NEGATIVE_INFINITY;
   }
 
-  /** `isInstalling`: the node is writing a received snapshot, and must not campaign. */
-  judge(turn: Turn, isInstalling: boolean): void {
-    const { input, message, before, after, nowUs, options, report } = turn;
-    const due = this.#due;
-    const quietUs = nowUs - this.#quietSinceUs;
-    if (before.role !== "leader" && isOverdue(turn, this.#quietSinceUs + options.electionTimeoutUsMax))
-      report("raft.elections", `has heard no leader for ${quietUs} us, and its election timeout has not expired`);
-    if (message !== null) this.#hear(turn, message, isInstalling);
-    else if (input.kind === "saved" && due.role === "candidate" && after.durableTerm === due.term)
-      this.#count(turn, turn.node);
-    else if (input.kind === "tick" && before.role !== "leader") {
-      const firstUs = this.#quietSinceUs === this.#bootUs ? options.firstElectionUs : undefined;
-      if (quietUs < (firstUs ?? options.electionTimeoutUsMin))
-        report("raft.elections", `timed out after only ${quietUs} us without a leader`);
-      this.#quietSinceUs = nowUs;
-      if (!isInstalling) this.#campaign(turn, false);
-    }
-    // LeadershipRules judges whether a leader may resign.
-    if (before.role === "leader" && due.role === "leader" && after.role === "follower") this.#follow(turn, 0);
-    if (due.term !== after.term || due.vote !== after.vote || due.role !== after.role || due.leader !== after.leader)
-      report("raft.elections", `is ${textOf(after)} after ${describe(input)}, but should be ${textOf(due)}`);
+  judge(turn: Turn): void {
+    const { node, input, message, before, after, nowUs, breach } = turn;
+    if (message !== null && isFromLeader(message) && message.term === after.term) this.#leaderHeardUs = nowUs;
+    if (hasVoted(turn) || after.role === "leader" || turn.isResuming || !isVoterOf(after.configuration, node))
+      this.#deferredUs = nowUs;
+    if (input.kind === "tick" || before.role !== after.role) this.#timedOutUs = nowUs;
+    const waitedUs = nowUs - Math.max(this.#deferredUs, this.#timedOutUs, this.#leaderHeardUs);
+    if (waitedUs > patienceUsMax(turn))
+      breach("raft.elections", `has had no leader for ${waitedUs} us, but starts no election`);
+    if (message !== null && isVoterOf(before.configuration, message.from)) this.#judgeResponse(turn, message);
+    if (!turn.hasProgressBounds) return;
+    this.#judgeCampaign(turn);
+    this.#judgeRefusal(turn);
   }
 
-  #hear(turn: Turn, message: RaftMessageRecord, isInstalling: boolean): void {
-    const due = this.#due;
-    const isPoll = message.kind === "pre-vote" || (message.kind === "pre-vote-reply" && message.isGranted);
-    if (message.term > due.term && !isPoll) {
-      const isLoyal = this.#hasLiveLeader(turn) || turn.nowUs < this.#promisedUntilUs;
-      if (message.kind === "vote" && !message.isTransfer && isLoyal) return;
-      due.term = message.term;
-      due.vote = 0;
-      this.#follow(turn, 0);
-    }
-    // A pre-vote shows that its sender has reached the term before, which deposes a leader that would not step down.
-    if (
-      message.kind === "pre-vote" &&
-      due.role === "leader" &&
-      !turn.options.hasCheckQuorum &&
-      message.term - 1 > due.term
-    ) {
-      due.term = message.term - 1;
-      due.vote = 0;
-      this.#follow(turn, 0);
-    }
-    if (message.kind === "vote" || message.kind === "pre-vote") this.#answerCandidate(turn, message);
-    else if (message.kind === "pre-vote-reply") {
-      if (due.role === "pre-candidate" && message.isGranted && message.term === due.term + 1)
-        this.#count(turn, message.from);
-    } else if (message.term !== due.term) return;
-    else if (message.kind === "vote-reply") {
-      if (due.role === "candidate" && message.isGranted) this.#count(turn, message.from);
-    } else if (message.kind === "timeout-now") {
-      if (due.leader === message.from && !isInstalling) this.#campaign(turn, true);
-    } else if (isFromLeader(message)) {
-      this.#follow(turn, message.from);
-      this.#leaderHeardUs = turn.nowUs;
-      this.#hasRefusedLog = false;
-      this.#promise(turn);
-    }
+  #judgeResponse(turn: Turn, message: RaftMessageRecord): void {
+    const { before, after, sent, nowUs, options, breach } = turn;
+    if (message.kind === "vote" && message.isTransfer && after.term < message.term)
+      breach("raft.elections", `ignored ${describe(message)}, so a leader cannot hand over`);
+    const isLeased = options.hasLeaseReads && nowUs - this.#leaderHeardUs < options.electionTimeoutUsMin;
+    const isNewVote = hasVoted(turn) && (before.term !== after.term || before.vote === 0);
+    if (isLeased && isNewVote && message.kind === "vote" && !message.isTransfer)
+      breach("raft.responses", `voted for node ${message.from} while its last leader may still read under a lease`);
+    if (message.kind !== "pre-vote" || message.isTransfer) return;
+    if (before.leader === 0 && message.term <= before.term && !sent.some(({ to }) => to === message.from))
+      breach(
+        "raft.responses",
+        `has no leader, but hides its term from node ${message.from}, which then cannot be elected`,
+      );
+    const hasLeader =
+      before.leader !== 0 &&
+      before.leader !== message.from &&
+      2 * (nowUs - this.#leaderHeardUs) < options.electionTimeoutUsMin;
+    if (options.hasCheckQuorum && hasLeader && sent.some(isPreVoteGrant))
+      breach("raft.responses", `granted node ${message.from} a pre-vote, which lets it depose a working leader`);
   }
 
-  #follow({ nowUs }: Turn, leader: number): void {
-    if (this.#due.role !== "follower" || leader !== 0) this.#quietSinceUs = nowUs;
-    this.#due.role = "follower";
-    this.#due.leader = leader;
+  /** A timer that expires is not enough: the node must ask for votes, and lead once it has them. */
+  #judgeCampaign(turn: Turn): void {
+    const { node, input, message, before, after, sent, nowUs, breach } = turn;
+    if (sent.some(({ kind }) => kind === "vote" || kind === "pre-vote")) this.#campaignedUs = nowUs;
+    const waitedUs = nowUs - Math.max(this.#deferredUs, this.#campaignedUs, this.#leaderHeardUs, turn.waitedForDiskUs);
+    if (waitedUs > patienceUsMax(turn))
+      breach("raft.elections", `has had no leader for ${waitedUs} us, but asks no node for its vote`);
+    const givesUp = input.kind === "tick" && before.role === "candidate" && after.role !== "leader";
+    const hasOwnVote = before.durableTerm === before.term;
+    if (givesUp && hasOwnVote && isQuorumOf(before.configuration, (id) => id === node || this.#voters.has(id)))
+      breach("raft.elections", `has the votes of a quorum in term ${before.term}, but does not lead`);
+    if (after.term !== before.term) this.#voters.clear();
+    else if (message?.kind === "vote-reply" && message.isGranted && message.term === after.term)
+      this.#voters.add(message.from);
   }
 
-  #promise({ options, nowUs }: Turn): void {
-    if (options.hasLeaseReads) this.#promisedUntilUs = nowUs + options.electionTimeoutUsMin;
-  }
-
-  #hasLiveLeader({ options, nowUs }: Turn): boolean {
-    const { role, leader } = this.#due;
-    const isHeard = role === "leader" || nowUs - this.#leaderHeardUs < options.electionTimeoutUsMin;
-    return options.hasCheckQuorum && leader !== 0 && isHeard;
-  }
-
-  #answerCandidate(turn: Turn, request: MessageOf<"vote" | "pre-vote">): void {
-    const { before, nowUs } = turn;
-    const { from: to, term, lastTerm, lastIndex } = request;
-    const due = this.#due;
-    const isUpToDate = lastTerm === before.lastTerm ? lastIndex >= before.lastIndex : lastTerm > before.lastTerm;
-    const hasLiveLeader = this.#hasLiveLeader(turn);
-    if (!isUpToDate && !hasLiveLeader) this.#hasRefusedLog = true;
-    if (request.kind === "pre-vote") {
-      const isGranted = isUpToDate && term > due.term && due.role !== "leader";
-      if (!hasLiveLeader)
-        this.#debts.oweNow({ kind: "pre-vote-reply", to, term: isGranted ? term : due.term, isGranted });
+  #judgeRefusal(turn: Turn): void {
+    const { message, before, after, sent, breach } = turn;
+    if (hasVoted(turn) || after.role === "leader" || sent.some(isPreVoteGrant)) {
+      this.#refusals.end();
       return;
     }
-    const isFree = due.vote === to || (due.vote === 0 && due.leader === 0);
-    const isGranted =
-      isUpToDate && term === due.term && isFree && (request.isTransfer || nowUs >= this.#promisedUntilUs);
-    if (isGranted) {
-      due.vote = to;
-      due.role = "follower";
-      this.#quietSinceUs = nowUs;
-    }
-    this.#debts.oweWhenDurable({ kind: "vote-reply", to, term: due.term, isGranted });
-  }
-
-  #campaign(turn: Turn, isTransfer: boolean): void {
-    const { node, before, options, nowUs } = turn;
-    this.#due.leader = 0;
-    this.#quietSinceUs = nowUs;
-    if (!this.#mayCampaign(turn)) return;
-    this.#hasRefusedLog = false;
-    const isAlone = isQuorumOf(before.configuration, (id) => id === node);
-    this.#stand(turn, options.hasPreVote && !isTransfer && !isAlone ? "pre-vote" : "vote", isTransfer);
-  }
-
-  /** While a change is uncommitted, a node that is not a voter may have been one before it, so either is accepted. */
-  #mayCampaign({ node, before, after, sent }: Turn): boolean {
-    const { configuration } = before;
-    if (isVoterOf(configuration, node) || (this.#hasRefusedLog && configuration.learners.includes(node))) return true;
-    return !before.isConfigurationCommitted && (after.term > this.#due.term || sent.length > 0);
-  }
-
-  #stand({ node, before, nowUs }: Turn, kind: "vote" | "pre-vote", isTransfer: boolean): void {
-    const { configuration, lastIndex, lastTerm } = before;
-    const due = this.#due;
-    const term = due.term + 1;
-    this.#quietSinceUs = nowUs;
-    this.#backers.clear();
-    if (kind === "vote") Object.assign(due, { term, vote: node, role: "candidate" });
-    else {
-      due.role = "pre-candidate";
-      this.#backers.add(node);
-    }
-    for (const to of membersIn(configuration)) {
-      if (to === node || !isVoterOf(configuration, to)) continue;
-      const request = { kind, to, term, lastIndex, lastTerm, isTransfer };
-      if (kind === "vote") this.#debts.oweWhenDurable(request);
-      else this.#debts.oweNow(request);
-    }
-  }
-
-  #count(turn: Turn, backer: number): void {
-    this.#backers.add(backer);
-    if (!isQuorumOf(turn.before.configuration, (id) => this.#backers.has(id))) return;
-    if (this.#due.role === "pre-candidate") this.#stand(turn, "vote", false);
-    else Object.assign(this.#due, { role: "leader", leader: turn.node });
+    if ((message?.kind !== "vote" && message?.kind !== "pre-vote") || message.term <= before.term) return;
+    const lead = message.lastTerm - before.lastTerm || message.lastIndex - before.lastIndex;
+    // A candidate with a longer log may know of a change that has made it a voter (thesis, section 4.1).
+    const deservesVote = lead > 0 || (lead === 0 && isVoterOf(before.configuration, message.from));
+    if (deservesVote && this.#refusals.extend(turn, Math.max(this.#leaderHeardUs, turn.resumedUs)))
+      breach("raft.elections", `has no leader, but keeps refusing node ${message.from}, whose log is up to date`);
   }
 }
 
-function textOf({ role, term, vote, leader }: Standing): string {
-  return `${role} in term ${term} (vote ${vote}, leader ${leader})`;
+function hasVoted({ message, after }: Turn): boolean {
+  return message?.kind === "vote" && message.term === after.term && after.vote === message.from;
+}
+
+function isPreVoteGrant(message: RaftMessageRecord): boolean {
+  return message.kind === "pre-vote-reply" && message.isGranted;
 }

@@ -1,46 +1,36 @@
 /**
- * The duties of a leader in one term. It sends heartbeats on time, commits what a quorum has acknowledged, and resigns
- * when a quorum has been silent for an election timeout or its own removal is committed.
+ * The obligations of a leader in one term. It keeps in touch with all members, commits what a quorum has acknowledged,
+ * completes a change of the group, and resigns if no quorum responds.
  */
 import { isQuorumOf, isVoterOf, membersIn } from "../configurations.ts";
 import type { RaftConfigurationRecord } from "../record.ts";
-import { ReplicationRules } from "./replication.ts";
-import { describe, isOverdue, patienceUsMax, type Turn } from "./turn.ts";
+import { Follower } from "./replication.ts";
+import { patienceUsMax, type Turn } from "./turn.ts";
 
-export type Follower = {
-  readonly replication: ReplicationRules;
-  /** When it last responded; null if it never has. */
-  heardUs: number | null;
-  readonly joinedUs: number;
-  /** It has responded, or joined, since the last check for a quorum. */
-  isActive: boolean;
-  /** The highest round of heartbeats that it has answered. */
-  round: number;
-};
-
-export class LeadershipRules {
+export class LeaderDuties {
   readonly followers: Map<number, Follower> = new Map();
   /** The index of the first entry of this term. */
   readonly firstIndex: number;
-  #beatUs: number;
-  #checkedUs: number;
   /** Since when it has run without a pause, and under the same configuration. */
   #steadyUs: number;
+  /** When a follower last acknowledged a new entry. */
+  #acknowledgedUs: number;
+  /** When it last had no committed change to complete. */
+  #settledUs: number;
   #wasChanged = false;
 
   /** `election` is the turn in which the node became leader. Pass it to `judge` too. */
   constructor(election: Turn) {
     this.firstIndex = election.before.lastIndex + 1;
-    this.#beatUs = election.nowUs;
-    this.#checkedUs = election.nowUs;
     this.#steadyUs = election.nowUs;
-    this.#admit(election, election.before.lastIndex);
+    this.#acknowledgedUs = election.nowUs;
+    this.#settledUs = election.nowUs;
+    this.#admit(election);
   }
 
-  /** Whether this member has responded within an election timeout. */
-  isUp({ node, nowUs, options }: Turn, id: number): boolean {
-    const heardUs = this.followers.get(id)?.heardUs ?? null;
-    return id === node || (heardUs !== null && nowUs - heardUs < options.electionTimeoutUsMax);
+  /** The highest index that this follower has acknowledged in the term. */
+  matchOf(id: number): number {
+    return this.followers.get(id)?.match ?? 0;
   }
 
   judge(turn: Turn): void {
@@ -50,113 +40,62 @@ export class LeadershipRules {
       for (const id of this.followers.keys())
         if (!membersIn(before.configuration).includes(id)) this.followers.delete(id);
     this.#wasChanged = after.configuration !== before.configuration;
-    const hasCounted = this.#hear(turn);
-    this.#judgeCommit(turn, hasCounted);
+    this.#hear(turn);
     if (turn.isResuming || this.#wasChanged) this.#steadyUs = turn.nowUs;
-    if (turn.hasSlack) this.#judgeSilence(turn);
-    else this.#judgeResignation(turn);
     if (after.role !== "leader") return;
-    if (this.#wasChanged) this.#admit(turn, after.lastIndex);
-    for (const { replication } of this.followers.values()) replication.judge(turn);
-    this.#judgeHeartbeats(turn);
+    this.#judgeSilence(turn);
+    if (this.#wasChanged) this.#admit(turn);
+    for (const follower of this.followers.values()) follower.judge(turn);
+    if (!turn.hasProgressBounds) return;
+    this.#judgeCommit(turn);
+    this.#judgeChange(turn);
   }
 
-  #admit({ node, after, nowUs }: Turn, prevIndex: number): void {
-    for (const id of membersIn(after.configuration)) {
-      if (id === node || this.followers.has(id)) continue;
-      const replication = new ReplicationRules(id, prevIndex);
-      this.followers.set(id, { replication, heardUs: null, joinedUs: nowUs, isActive: true, round: 0 });
-    }
+  #admit({ node, after, nowUs }: Turn): void {
+    for (const id of membersIn(after.configuration))
+      if (id !== node && !this.followers.has(id)) this.followers.set(id, new Follower(id, nowUs));
   }
 
-  /** Returns true if the input added to what the members hold. */
-  #hear(turn: Turn): boolean {
-    const { message, input, before, nowUs } = turn;
-    if (message === null) return input.kind === "saved" && before.role === "leader";
-    const follower = this.followers.get(message.from);
-    const { kind } = message;
-    const isResponse = kind === "append-reply" || kind === "heartbeat-reply" || kind === "snapshot-reply";
-    if (follower === undefined || !isResponse || message.term !== before.term) return false;
-    const { match } = follower.replication;
-    follower.heardUs = nowUs;
-    follower.isActive = true;
-    if (message.kind === "heartbeat-reply") follower.round = Math.max(follower.round, message.round);
-    follower.replication.hear(turn, message);
-    return follower.replication.match > match;
-  }
-
-  #judgeCommit({ node, input, before, after, report }: Turn, hasCounted: boolean): void {
-    const holds = (id: number): number =>
-      id === node ? after.durableIndex : (this.followers.get(id)?.replication.match ?? 0);
-    const held = hasCounted ? reachedByQuorum(before.configuration, holds) : 0;
-    const commit = held < this.firstIndex ? before.commit : Math.max(held, before.commit);
-    if (after.commit !== commit)
-      report("raft.leadership", `has the commit index ${after.commit} after ${describe(input)}, instead of ${commit}`);
+  #hear(turn: Turn): void {
+    const { message, before, nowUs } = turn;
+    if (message === null || message.term !== before.term) return;
+    const { kind, from } = message;
+    if (kind !== "append-reply" && kind !== "heartbeat-reply" && kind !== "snapshot-reply") return;
+    const match = this.matchOf(from);
+    this.followers.get(from)?.hear(turn, message);
+    if (this.matchOf(from) > match) this.#acknowledgedUs = nowUs;
   }
 
   /** When a leader checks its quorum is its own choice. */
   #judgeSilence(turn: Turn): void {
-    const { node, input, before, after, nowUs, options, report, breach } = turn;
-    const isSilentFor = (us: number): boolean =>
-      options.hasCheckQuorum &&
-      !isQuorumOf(before.configuration, (id) => {
-        const follower = this.followers.get(id);
-        return id === node || (follower !== undefined && nowUs - (follower.heardUs ?? follower.joinedUs) < us);
-      });
+    const { node, input, before, nowUs, options, breach } = turn;
     const limitUs = patienceUsMax(turn);
-    if (after.role !== "leader") {
-      if (!isDismissed(turn) && !isSilentFor(options.electionTimeoutUsMin))
-        report("raft.leadership", `resigned after ${describe(input)} without cause`);
-    } else if (isDismissed(turn))
-      report("raft.leadership", "still leads, though it is not a voter of the committed configuration");
-    else if (input.kind === "tick" && nowUs - this.#steadyUs > limitUs && isSilentFor(limitUs))
+    if (!options.hasCheckQuorum || input.kind !== "tick" || nowUs - this.#steadyUs <= limitUs) return;
+    const isHeard = (id: number): boolean => nowUs - (this.followers.get(id)?.heardUs ?? -Infinity) < limitUs;
+    if (!isQuorumOf(before.configuration, (id) => id === node || isHeard(id)))
       breach("raft.leadership", `still leads, though no quorum has responded for ${limitUs} us`);
   }
 
-  /** The exact rule, for older repros. */
-  #judgeResignation(turn: Turn): void {
-    const { node, input, before, after, nowUs, options, report } = turn;
-    let cause: string | null = null;
-    if (input.kind === "tick" && nowUs >= this.#checkedUs + options.electionTimeoutUsMax) {
-      const isHeard = isQuorumOf(
-        before.configuration,
-        (id) => id === node || this.followers.get(id)?.isActive === true,
-      );
-      if (options.hasCheckQuorum && !isHeard) cause = "no quorum has responded for an election timeout";
-      for (const follower of this.followers.values()) follower.isActive = false;
-      this.#checkedUs = nowUs;
-    } else if (isOverdue(turn, this.#checkedUs + options.electionTimeoutUsMax))
-      report("raft.leadership", `has not checked its quorum for ${nowUs - this.#checkedUs} us`);
-    if (isDismissed(turn)) cause = "it is not a voter of the committed configuration";
-    if (cause === null && after.role !== "leader")
-      report("raft.leadership", `resigned after ${describe(input)} without cause`);
-    if (cause !== null && after.role === "leader") report("raft.leadership", `still leads, though ${cause}`);
+  #judgeCommit(turn: Turn): void {
+    const { node, after, nowUs, breach } = turn;
+    const waitedUs = nowUs - Math.max(this.#acknowledgedUs, turn.waitedForDiskUs);
+    if (after.commit === after.lastIndex || waitedUs <= patienceUsMax(turn)) return;
+    const held = reachedByQuorum(after.configuration, (id) => (id === node ? after.durableIndex : this.matchOf(id)));
+    if (held >= this.firstIndex && held > after.commit)
+      breach("raft.leadership", `has not committed entry ${held}, which a quorum has held for ${waitedUs} us`);
   }
 
-  #judgeHeartbeats(turn: Turn): void {
-    const { input, after, nowUs, options, steps, sent, report } = turn;
-    const dueUs = this.#beatUs + options.heartbeatUs;
-    const isDue = input.kind === "tick" && nowUs >= dueUs;
-    if (!steps.some(({ name }) => name === "start-round")) {
-      if (isDue || isOverdue(turn, dueUs))
-        report("raft.leadership", `has sent no heartbeat for ${nowUs - this.#beatUs} us`);
-      return;
-    }
-    // ReadRules judges the rounds that other inputs start.
-    if (input.kind === "tick" && !isDue)
-      report("raft.leadership", `sent heartbeats again after only ${nowUs - this.#beatUs} us`);
-    this.#beatUs = nowUs;
-    for (const [id, { replication }] of this.followers) {
-      const commit = Math.min(replication.match, after.commit);
-      if (!sent.some((message) => message.kind === "heartbeat" && message.to === id && message.commit === commit))
-        report("raft.leadership", `sent node ${id} no heartbeat with the commit index ${commit}`);
-    }
+  /** Any leader completes the change that it finds committed (paper, section 6). */
+  #judgeChange(turn: Turn): void {
+    const { node, after, nowUs, breach } = turn;
+    const isJoint = after.configuration.outgoing.length > 0;
+    const isCommitted = after.isConfigurationCommitted && after.commit >= this.firstIndex;
+    if (!isCommitted || (!isJoint && isVoterOf(after.configuration, node))) this.#settledUs = nowUs;
+    const waitedUs = nowUs - Math.max(this.#settledUs, this.#steadyUs);
+    if (waitedUs <= patienceUsMax(turn)) return;
+    const what = isJoint ? "has not left its joint configuration" : "still leads without a vote";
+    breach("raft.leadership", `${what}, ${waitedUs} us after that configuration was committed`);
   }
-}
-
-/** The turn committed entries under a final configuration in which the leader has no vote. */
-export function isDismissed({ node, before, after }: Turn): boolean {
-  return after.commit > before.commit && after.isConfigurationCommitted && !isVoterOf(after.configuration, node);
 }
 
 /** The highest value that all members of some quorum have reached. */

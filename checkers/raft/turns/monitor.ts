@@ -1,25 +1,25 @@
 /**
- * Watches the inputs of each Raft node, and checks that the node does what each input requires and nothing else.
+ * Watches the inputs and outputs of each Raft node, and checks the obligations whose breach clients seldom notice.
  *
- * Timeouts and retries hide a node that ignores a message, repeats work or gives up too early: clients only see a delay.
- * These rules are local. They use one node's inputs and its own clock, so they hold under every fault. Most are design
- * rules; the obligations call `breach`.
+ * Another election or a restart hides a node that neglects a duty, unless a bare quorum is left. These obligations are
+ * local: they use one node's inputs and its own clock, so they hold under every fault. None of them prescribes which
+ * messages a node sends, or in which order. The comparison of costs finds a node that sends too many.
  */
-import { addViolation, designRule, type RuleSet } from "../../design-rule.ts";
+import type { AddedObligations } from "../../design-rule.ts";
 import type { Listeners, Moment, Monitor, Violation } from "../../monitor.ts";
 import { objectsOf } from "../objects.ts";
-import type { RaftRecords, RaftStateRecord, RaftStepRecord, RaftTurnRecord } from "../record.ts";
-import { CompactionRules } from "./compaction.ts";
-import { Debts } from "./debts.ts";
-import { Duties } from "./duties.ts";
-import { ElectionRules } from "./elections.ts";
-import { FollowerRules } from "./following.ts";
-import { LeadershipRules } from "./leadership.ts";
-import { ConfirmationRules, ReaderRules } from "./reads.ts";
-import { judgeRequestOfFollower, RequestRules } from "./requests.ts";
-import { TIMER_SLACK_US, type Turn, type TurnProperty } from "./turn.ts";
+import type { RaftRecords, RaftStateRecord, RaftStepRecord, RaftTurnRecord, RaftView } from "../record.ts";
+import { VoterDuties } from "./elections.ts";
+import { FollowerDuties } from "./following.ts";
+import { LeaderDuties } from "./leadership.ts";
+import { ConfirmationDuties, ReaderDuties } from "./reads.ts";
+import { RequestDuties } from "./requests.ts";
+import type { Turn, TurnProperty } from "./turn.ts";
 
-/** The parts of a node's state that the rules of each property depend on. */
+/** How late a timer of a running process may be. It covers rounding and the order of simultaneous events. */
+const TIMER_SLACK_US = 1_000;
+
+/** The parts of a node's state that the obligations of each property depend on. */
 const STATE_OF: { readonly [property in TurnProperty]: readonly string[] } = {
   "raft.elections": ["role"],
   "raft.responses": ["log", "role"],
@@ -27,9 +27,19 @@ const STATE_OF: { readonly [property in TurnProperty]: readonly string[] } = {
   "raft.leadership": ["role", "log", "configuration"],
   "raft.requests": ["log", "configuration", "role"],
   "raft.reads": ["role", "log"],
-  "raft.compaction": ["snapshot", "log"],
   "raft.reports": ["log", "role"],
 };
+
+const REPORTED = [
+  "term",
+  "vote",
+  "role",
+  "commit",
+  "durableTerm",
+  "durableVote",
+  "durableIndex",
+  "snapshotIndex",
+] as const;
 
 export class RaftTurnsMonitor implements Monitor<RaftRecords> {
   readonly name = "raft.turns";
@@ -40,13 +50,13 @@ export class RaftTurnsMonitor implements Monitor<RaftRecords> {
     "host.resumed": (host, { timeUs }) => void this.#resumedUs.set(host, timeUs),
   };
   readonly violations: Violation[] = [];
-  readonly #nodes: Map<string, NodeRules> = new Map();
+  readonly #nodes: Map<string, NodeDuties> = new Map();
   readonly #resumedUs: Map<string, number> = new Map();
-  readonly #ruleSet: Required<RuleSet>;
+  readonly #obligations: Required<AddedObligations>;
   #judged = 0;
 
-  constructor({ hasSlack = false, hasAddedObligations = false }: RuleSet = {}) {
-    this.#ruleSet = { hasSlack, hasAddedObligations };
+  constructor({ hasAddedObligations = false, hasProgressBounds = false }: AddedObligations = {}) {
+    this.#obligations = { hasAddedObligations, hasProgressBounds };
   }
 
   judged(): number {
@@ -60,61 +70,44 @@ export class RaftTurnsMonitor implements Monitor<RaftRecords> {
       return;
     }
     this.#judged += 1;
-    const { input } = record;
+    const { input, after, nowUs } = record;
     if (input.kind !== "boot") {
       const resumedUs = Math.max(this.#resumedUs.get(host) ?? -Infinity, blockedUntilUs ?? -Infinity);
       this.#nodes.get(host)?.onTurn(record, timeUs <= resumedUs + TIMER_SLACK_US);
       return;
     }
-    // After a departure the design rules no longer know the node's state, so only the first one counts.
-    const add = (property: TurnProperty, what: string, fields: Partial<Violation> = {}): void => {
+    const breach: Turn["breach"] = (property, what) => {
+      if (this.violations.length > 0) return;
       const about = [...STATE_OF[property], ...objectsOf(this.#nodes.get(host)?.last ?? record)];
-      addViolation(this.violations, { property, host, message: `${host} ${what}.`, about, ...fields }, 1);
+      this.violations.push({ property, host, message: `${host} ${what}.`, about });
     };
-    const report: Turn["report"] = (property, what, differences = []) => {
-      if (this.violations.length === 0) add(property, what, { differences, designRule: designRule() });
-    };
-    const rest = { before: record.after, options: input.options, message: null, steps: [], terms: [], report };
-    const boot = { ...record, ...rest, isResuming: false, ...this.#ruleSet, breach: add };
-    this.#nodes.set(host, new NodeRules(boot));
+    const times = { isResuming: false, resumedUs: nowUs, waitedForDiskUs: nowUs };
+    const rest = { before: after, options: input.options, message: null, steps: [], breach };
+    this.#nodes.set(host, new NodeDuties({ ...record, ...times, ...rest, ...this.#obligations }));
   }
 }
 
-const REPORTED = [
-  "term",
-  "vote",
-  "role",
-  "commit",
-  "durableTerm",
-  "durableVote",
-  "durableIndex",
-  "snapshotIndex",
-] as const;
-
 type Leading = {
-  readonly leadership: LeadershipRules;
-  readonly requests: RequestRules;
-  readonly confirmations: ConfirmationRules;
+  readonly leader: LeaderDuties;
+  readonly requests: RequestDuties;
+  readonly confirmations: ConfirmationDuties;
 };
 
-/** The rules for one boot of one node. */
-class NodeRules {
-  readonly #debts = new Debts();
-  readonly #following = new FollowerRules(this.#debts);
-  readonly #reader = new ReaderRules(this.#debts);
-  readonly #compaction = new CompactionRules();
-  readonly #elections: ElectionRules;
-  readonly #duties: Duties;
-  readonly #terms: number[] = [];
+/** The obligations of one boot of one node. */
+class NodeDuties {
+  readonly #follower = new FollowerDuties();
+  readonly #reader = new ReaderDuties();
+  readonly #voter: VoterDuties;
   #leading: Leading | null = null;
   #steps: RaftStepRecord[] = [];
   #last: Turn;
   #state: RaftStateRecord | null = null;
+  /** The newest snapshot whose last chunk has arrived. The node may be writing it until it has committed that index. */
+  #receivedIndex = 0;
 
   constructor(boot: Turn) {
     this.#last = boot;
-    this.#duties = new Duties(boot);
-    this.#elections = new ElectionRules(boot, this.#debts);
+    this.#voter = new VoterDuties(boot);
   }
 
   get last(): Turn {
@@ -126,11 +119,7 @@ class NodeRules {
   }
 
   onState(state: RaftStateRecord): void {
-    const { change } = state;
     this.#state = state;
-    if (change === null) return;
-    let index = change.kind === "suffix" ? change.from : change.baseIndex + 1;
-    for (const { term } of change.entries) this.#terms[index++] = term;
   }
 
   onStep(step: RaftStepRecord): void {
@@ -139,70 +128,73 @@ class NodeRules {
     else this.#steps.push(step);
   }
 
-  onTurn({ node, nowUs, input, sent, after }: RaftTurnRecord, isResuming: boolean): void {
-    const { after: before, options, hasSlack, hasAddedObligations, report, breach } = this.#last;
-    const isMessage = "from" in input;
-    const message = isMessage && input.to === node && input.kind !== "repair-request" ? input : null;
-    const steps = this.#steps;
-    const terms = this.#terms;
-    const turn: Turn = {
+  onTurn(record: RaftTurnRecord, isResuming: boolean): void {
+    // The store may make a request in the middle of a turn, but a message arrives only between turns.
+    if (this.#last.hasProgressBounds && "from" in record.input) {
+      this.#reader.judgeOpenReads(this.#last, this.#applied);
+      this.#judgeReport(this.#last);
+    }
+    const turn = this.#turnOf(record, isResuming);
+    this.#last = turn;
+    this.#steps = [];
+    if (turn.hasAddedObligations) this.#voter.judge(turn);
+    if (turn.hasProgressBounds) this.#follower.judge(turn);
+    this.#reader.judge(turn);
+    this.#judgeLeader(turn);
+  }
+
+  #turnOf({ node, nowUs, input, sent, after }: RaftTurnRecord, isResuming: boolean): Turn {
+    const last = this.#last;
+    const before = last.after;
+    const message = "from" in input && input.to === node && input.kind !== "repair-request" ? input : null;
+    if (message?.kind === "snapshot-chunk" && message.offset + message.data.length >= message.totalBytes)
+      this.#receivedIndex = Math.max(this.#receivedIndex, message.snapshotIndex);
+    const waitsForDisk = !isDurable(before) || !isDurable(after) || before.commit < this.#receivedIndex;
+    return {
       node,
       nowUs,
       input,
       sent,
       after,
       before,
-      options,
+      options: last.options,
       message,
-      steps,
-      terms,
+      steps: this.#steps,
       isResuming,
-      hasSlack,
-      hasAddedObligations,
-      report,
-      breach,
+      resumedUs: isResuming ? nowUs : last.resumedUs,
+      waitedForDiskUs: isResuming || waitsForDisk ? nowUs : last.waitedForDiskUs,
+      hasAddedObligations: last.hasAddedObligations,
+      hasProgressBounds: last.hasProgressBounds,
+      breach: last.breach,
     };
-    // The store may make a request in the middle of a turn, but a message arrives only between turns.
-    if (isMessage) {
-      this.#reader.judgeLeftovers(this.#last, this.#applied);
-      this.#judgeReport(this.#last);
-    }
-    this.#last = turn;
-    this.#steps = [];
-    if (hasAddedObligations) this.#duties.judgeVoter(turn);
-    this.#elections.judge(turn, this.#following.isInstalling);
-    this.#following.judge(turn);
-    this.#reader.judge(turn);
-    this.#judgeLeader(turn);
-    this.#compaction.judge(turn, this.#leading?.leadership ?? null);
-    this.#debts.settle(turn);
   }
 
   /** The safety monitors see only "raft.state" records, so no change may be missing from those. */
-  #judgeReport({ after, report }: Turn): void {
+  #judgeReport({ after, breach }: Turn): void {
     const state = this.#state;
     const field =
       state?.base?.index === after.baseIndex ? REPORTED.find((each) => state[each] !== after[each]) : "baseIndex";
-    if (field !== undefined) report("raft.reports", `has not reported its ${field}, ${after[field]}`);
+    if (field !== undefined) breach("raft.reports", `has not reported its ${field}, ${after[field]}`);
   }
 
   #judgeLeader(turn: Turn): void {
     const { before, after } = turn;
     if (this.#leading === null && after.role === "leader") {
-      const leadership = new LeadershipRules(turn);
-      const confirmations = new ConfirmationRules(leadership, this.#reader, this.#debts);
-      this.#leading = { leadership, confirmations, requests: new RequestRules(leadership) };
+      const leader = new LeaderDuties(turn);
+      const confirmations = new ConfirmationDuties(leader, this.#reader);
+      this.#leading = { leader, confirmations, requests: new RequestDuties(leader) };
     }
     const leading = this.#leading;
-    if (leading === null) judgeRequestOfFollower(turn, this.#debts);
-    else if (after.term === before.term) {
-      leading.leadership.judge(turn);
-      if (turn.hasAddedObligations) this.#duties.judgeLeader(turn, leading.leadership);
+    if (leading !== null && after.term === before.term) {
+      leading.leader.judge(turn);
+      leading.confirmations.judgeIndexesAndLease(turn);
       leading.requests.judge(turn);
-      leading.confirmations.judge(turn);
+      leading.confirmations.judgeRounds(turn);
     }
-    if (after.role === "leader") return;
-    leading?.confirmations.end(turn);
-    this.#leading = null;
+    if (after.role !== "leader") this.#leading = null;
   }
+}
+
+function isDurable(view: RaftView): boolean {
+  return view.durableTerm === view.term && view.durableVote === view.vote && view.durableIndex === view.lastIndex;
 }

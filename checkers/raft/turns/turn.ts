@@ -1,5 +1,4 @@
-/** What the rules about a node's inputs are given, and the lookups that they share. */
-import type { Difference } from "../../differences.ts";
+/** What the obligations of a node are given, and the bound that they share. */
 import type { RaftMessageRecord, RaftOptionsRecord, RaftStepRecord, RaftTurnRecord, RaftView } from "../record.ts";
 
 export type TurnProperty =
@@ -9,10 +8,7 @@ export type TurnProperty =
   | "raft.leadership"
   | "raft.requests"
   | "raft.reads"
-  | "raft.compaction"
   | "raft.reports";
-
-export type MessageOf<Kind extends RaftMessageRecord["kind"]> = RaftMessageRecord & { readonly kind: Kind };
 
 export type Turn = RaftTurnRecord & {
   readonly before: RaftView;
@@ -21,43 +17,48 @@ export type Turn = RaftTurnRecord & {
   readonly message: RaftMessageRecord | null;
   /** The steps that the input caused. */
   readonly steps: readonly RaftStepRecord[];
-  /** The terms of the log before the input, by index. Use termAt. */
-  readonly terms: readonly number[];
   /** The process has just resumed from a pause or a blocking call, so its timers may be overdue. */
   readonly isResuming: boolean;
-  readonly hasSlack: boolean;
+  /** When the process last resumed, or booted. */
+  readonly resumedUs: number;
+  /** When the node last resumed or waited for its disk. No bound applies to the speed of a disk. */
+  readonly waitedForDiskUs: number;
   readonly hasAddedObligations: boolean;
-  /** Reports a departure from the design. `what` continues a sentence that begins with the host's name. */
-  readonly report: (property: TurnProperty, what: string, differences?: readonly Difference[]) => void;
-  /** Reports a broken obligation. Its rule may rely only on inputs and outputs, as it goes on after a departure. */
+  readonly hasProgressBounds: boolean;
+  /** Reports a broken obligation. `what` continues a sentence that begins with the host's name. */
   readonly breach: (property: TurnProperty, what: string) => void;
 };
 
-/** How late a timer of a running process may be. It covers rounding and the order of simultaneous events. */
-export const TIMER_SLACK_US: number = 1_000;
-
 /** The most election timeouts that any design may wait before it retries or gives up. */
 export const PATIENCE_TIMEOUTS: number = 5;
+
+/** A node may ignore single requests, so a streak counts only from this length on. */
+export const STREAK_MIN: number = 3;
 
 export function patienceUsMax({ options }: Turn): number {
   return PATIENCE_TIMEOUTS * options.electionTimeoutUsMax;
 }
 
-export function isOverdue({ nowUs, isResuming }: Turn, dueUs: number): boolean {
-  return !isResuming && nowUs > dueUs + TIMER_SLACK_US;
+/** The occasions in a row on which a node has not done what it should. */
+export class Streak {
+  #count = 0;
+  #sinceUs = 0;
+
+  end(): void {
+    this.#count = 0;
+  }
+
+  /** Adds this turn, and returns true if the streak has outlasted the bound. Turns before `excusedUs` do not count. */
+  extend(turn: Turn, excusedUs: number): boolean {
+    if (this.#sinceUs < excusedUs) this.end();
+    if (this.#count === 0) this.#sinceUs = turn.nowUs;
+    this.#count += 1;
+    return this.#count >= STREAK_MIN && turn.nowUs - this.#sinceUs > patienceUsMax(turn);
+  }
 }
 
-/** In the log before the input; -1 outside of it. */
-export function termAt({ before, terms }: Turn, index: number): number {
-  if (index === before.baseIndex) return before.baseTerm;
-  return index < before.baseIndex || index > before.lastIndex ? -1 : terms[index]!;
-}
-
-/** The last index up to `index` at which the log could agree with one that has `term` there (paper, section 5.3). */
-export function lastAgreement(turn: Turn, index: number, term: number): number {
-  let at = Math.min(index, turn.before.lastIndex);
-  while (termAt(turn, at) > term) at -= 1;
-  return at;
+export function isFromLeader({ kind }: RaftMessageRecord): boolean {
+  return kind === "append" || kind === "heartbeat" || kind === "snapshot-chunk";
 }
 
 /** A message or other input, without its payload. */
