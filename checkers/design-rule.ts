@@ -49,7 +49,7 @@ export function placeIn(text: string): string | undefined {
   return text.split(DEPARTURE)[1]?.split("): ")[0];
 }
 
-/** Obligations find all catalogued bugs of these rules. Stored failures may still have their kinds. */
+/** Obligations or costs find all catalogued bugs of these rules. Stored failures may still have their kinds. */
 const DELETED_KINDS: readonly string[] = [
   "balancer-forwarding: balancer.forwarding",
   "balancer-history: balancer.cost",
@@ -67,8 +67,24 @@ const DELETED_KINDS: readonly string[] = [
   "membership-protocol: membership-repair",
   "membership-protocol: membership-sync",
   "membership-protocol: membership-view-file",
+  "raft.turns: raft.compaction",
 ];
 
+/** These kinds contain the path of a file. */
+const DELETED_FILE_RULES = /^raft\.files: .*, but it (keeps|closed|appended to) /;
+
+/** Each of these kinds has lost its design rules in 0.10.0, and still has obligations. */
+export const SHARED_KINDS: readonly string[] = [
+  "raft.turns: raft.elections",
+  "raft.turns: raft.leadership",
+  "raft.turns: raft.reads",
+  "raft.turns: raft.replication",
+  "raft.turns: raft.reports",
+  "raft.turns: raft.requests",
+  "raft.turns: raft.responses",
+];
+
+/** Whether all failures of this kind were of design rules that no longer exist. */
 export function isOfDeletedRule(kind: string): boolean {
-  return DELETED_KINDS.includes(kind);
+  return DELETED_KINDS.includes(kind) || DELETED_FILE_RULES.test(kind);
 }

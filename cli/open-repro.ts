@@ -2,19 +2,20 @@
  * Opens a repro: finds its scenario, builds its catalogued bug again where it has one, and says what is not as it
  * was.
  */
-import { isOfDeletedRule } from "../checkers/design-rule.ts";
 import { BUGS } from "../scenarios/bugs.ts";
 import { CORRECT_CHANGES } from "../scenarios/correct-changes.ts";
 import { buildMutant, demandSources, loadMutant, type Mutant } from "../campaign/bugs/mutant.ts";
 import { PatchError } from "../campaign/bugs/patch.ts";
 import { type Cataloged, loadScenario } from "../campaign/catalog.ts";
+import { deletedRulesOf, OR_OBLIGATION } from "../campaign/failures/deleted-rules.ts";
 import { changedCode, locateScenario } from "../campaign/failures/locate.ts";
 import { editedParts, readRepro, type Repro, soleOf } from "../campaign/failures/repro.ts";
 import { exampleKindOf } from "../campaign/failures/numbered-failures.ts";
-import { describeSignature } from "../campaign/failures/signature.ts";
+import { describeKinds, describeSignature } from "../campaign/failures/signature.ts";
 import { leadingWith } from "./report/leading-kind.ts";
 import { demandInput, reproPlaces } from "../run/definition/demand-input.ts";
 import { execute } from "../run/execute.ts";
+import type { RunOutcome } from "../run/result.ts";
 import { hashSpecification } from "../run/specification/specification-files.ts";
 import { hasSpecification, SPECIFICATION_PROPERTY } from "../run/specification/validation.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
@@ -67,8 +68,6 @@ export async function openRepro(
   const { id, title } = bug?.bug ?? {};
   const applied = title === undefined ? `the correct change ${id}` : `bug ${id} of the bug catalogue (${title})`;
   const notices = bug === null ? [] : [`applied: ${applied}`];
-  for (const kind of repro.kinds?.filter(isOfDeletedRule) ?? [])
-    notices.push(`note: the design rule of this failure has been deleted (${kind})`);
   const later = differencesOfSpecification(target, repro, scenario);
   tell(later);
   return {
@@ -80,6 +79,17 @@ export async function openRepro(
     differences: [...differences, ...later],
     notices,
   };
+}
+
+/** A note for each deleted design rule that the repro was recorded for. Only its replay rules out an obligation. */
+export function notesOnDeletedRules(repro: Repro, replayed: RunOutcome): string[] {
+  // Repros of early releases name only their property.
+  const kinds = repro.kinds ?? repro.shrunk?.signatures.map(describeSignature) ?? [repro.property ?? []].flat();
+  const rerun = { kinds: describeKinds(replayed), digest: replayed.result.digest };
+  return deletedRulesOf({ ...repro, kinds }, rerun).map(
+    ({ kind, isCertain }) =>
+      `note: the design rule of this failure has been deleted (${kind})${isCertain ? "" : OR_OBLIGATION}`,
+  );
 }
 
 function storedKind(target: string, { shrunk, kinds }: Repro): string | undefined {

@@ -1,7 +1,7 @@
 /** Adds up what the entries of the corpus did in a campaign. */
-import { isOfDeletedRule } from "../../checkers/design-rule.ts";
 import { compareText } from "../../checkers/values.ts";
 import { shortId } from "./file.ts";
+import { type DeletedRule, deletedRulesOf } from "../failures/deleted-rules.ts";
 import { isKnown } from "../failures/kinds.ts";
 import type { Repro } from "../failures/repro.ts";
 import { isLastFailure } from "../runs/run-name.ts";
@@ -39,8 +39,11 @@ export type CorpusReport = {
   readonly suspended?: readonly EntryName[];
   /** The entries whose property the scenario no longer checks; absent if none. */
   readonly unchecked?: readonly (EntryName & { readonly property: string })[];
-  /** The entries that were kept for a design rule which has been deleted; absent if none. */
-  readonly ofDeletedRules?: readonly EntryName[];
+  /**
+   * The entries that were kept for a design rule which has been deleted; absent if none. `mayBeObligation`: the entry is
+   * too old to say whether it was kept for an obligation of the same kind instead.
+   */
+  readonly ofDeletedRules?: readonly (EntryName & { readonly mayBeObligation?: true })[];
   /** A sentence for each file of entries whose scenario has moved to a file outside the campaign; absent if none. */
   readonly moved?: readonly string[];
   /** The entries that their scenario cannot run. */
@@ -74,7 +77,11 @@ export function corpusReport(
   const unchecked = lines.flatMap((line) =>
     lostProperty(line, entries).map((property) => ({ ...nameOf(line), property })),
   );
-  const ofDeletedRules = lines.filter((line) => keptOf(line, entries)?.kinds?.some(isOfDeletedRule));
+  const ofDeletedRules = lines.flatMap((line) => {
+    const rules = deletedRulesIn(line, entries);
+    const isCertain = rules.some((rule) => rule.isCertain);
+    return rules.length === 0 ? [] : { ...nameOf(line), ...(!isCertain && { mayBeObligation: true as const }) };
+  });
   return {
     entries: sum((line) => refusalOf(line) === undefined),
     known: sum(({ entry }) => entry?.known !== undefined),
@@ -90,7 +97,7 @@ export function corpusReport(
         ...(line.entry?.isOtherKind && { isOtherKind: true as const }),
       })),
     gone: lines.flatMap((line) => {
-      if (lostProperty(line, entries).length > 0 || ofDeletedRules.includes(line)) return [];
+      if (lostProperty(line, entries).length > 0 || deletedRulesIn(line, entries).length > 0) return [];
       const { known, goneKinds: kinds } = line.entry ?? {};
       return known === "gone" || kinds !== undefined
         ? { ...nameOf(line), ...(kinds && { kinds, ...repairOf(line) }) }
@@ -98,7 +105,7 @@ export function corpusReport(
     }),
     ...(unconfirmed.length > 0 && { unconfirmed }),
     ...(unchecked.length > 0 && { unchecked }),
-    ...(ofDeletedRules.length > 0 && { ofDeletedRules: ofDeletedRules.map(nameOf) }),
+    ...(ofDeletedRules.length > 0 && { ofDeletedRules }),
     ...(suspended.length > 0 && { suspended }),
     refused: lines.flatMap((line) => {
       const reason = refusalOf(line);
@@ -110,6 +117,11 @@ export function corpusReport(
 
 function keptOf({ corpusId, scenario }: RunLine, entries: readonly PlannedRun[]): Repro | undefined {
   return entries.find((each) => each.corpusId === corpusId && each.kept?.scenario === scenario)?.kept;
+}
+
+function deletedRulesIn(line: RunLine, entries: readonly PlannedRun[]): DeletedRule[] {
+  const kept = keptOf(line, entries);
+  return kept === undefined ? [] : deletedRulesOf(kept, { kinds: line.kinds ?? [], digest: line.digest });
 }
 
 /** A failure is news, whatever else is wrong with the entry. */

@@ -17,7 +17,7 @@ import { isReproFile, millisecondsSince, oneScenario } from "../input.ts";
 import { type Target, targetOf } from "../latest-campaign.ts";
 import { leadingWith } from "../report/leading-kind.ts";
 import { replayProcesses } from "../replay-processes.ts";
-import { type OpenedRepro, openRepro, recordedOptions, differencesOfNode } from "../open-repro.ts";
+import { notesOnDeletedRules, type OpenedRepro, openRepro, recordedOptions, differencesOfNode } from "../open-repro.ts";
 import { runSeed, type SeedArguments } from "../run-seed.ts";
 import { printUntil, stopSeed } from "../stop-run.ts";
 import { shellFlag } from "../../runtime/shell.ts";
@@ -107,12 +107,13 @@ function needsProcesses(args: ReplayArguments, scenario: Scenario): boolean {
 
 function conclude(
   args: ReplayArguments & Target,
-  { repro, kind, entry, differences: before, notices }: OpenedRepro,
+  { repro, kind, entry, differences: before, notices: known }: OpenedRepro,
   outcome: RunOutcome,
   wallMs: number,
 ): number {
   const terminal = makeTerminal(args);
   const { result } = outcome;
+  const notices = [...known, ...notesOnDeletedRules(repro, outcome)];
   const isSame = result.digest === repro.digest;
   const after = [...(isSame ? [] : differencesOfNode(repro)), ...changedPrograms(repro, result.programs)];
   const differences = [...before, ...after];

@@ -5,6 +5,7 @@ import type { KeptFailure, ListedEntry } from "../../campaign/corpus/edit.ts";
 import { CORPUS_FOLDER, shortId } from "../../campaign/corpus/file.ts";
 import type { Repair } from "../../campaign/corpus/report.ts";
 import { needsFaults } from "../../campaign/corpus/known-failures.ts";
+import { OR_OBLIGATION } from "../../campaign/failures/deleted-rules.ts";
 import { shellFlag, shellPath } from "../../runtime/shell.ts";
 import { counted, grouped } from "./style.ts";
 import { runLabel } from "../../campaign/runs/run-name.ts";
@@ -81,7 +82,8 @@ export function corpusConcerns({ corpus, failureKinds = [], vacuous = [] }: Repo
   const lines = [
     ...(corpus?.moved ?? []).map((sentence) => `corpus: ${sentence}`),
     ...(corpus?.ofDeletedRules ?? []).map(
-      ({ scenario, id }) => `corpus: entry ${id} of ${scenario} was kept for a design rule that has been deleted`,
+      ({ scenario, id, mayBeObligation }) =>
+        `corpus: entry ${id} of ${scenario} was kept for a design rule that has been deleted${mayBeObligation ? OR_OBLIGATION : ""}`,
     ),
     ...refused.map(
       ({ scenario, id, reason }) =>

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { corpusReport, outdatedKnown } from "../../campaign/corpus/report.ts";
+import { deletedRulesOf } from "../../campaign/failures/deleted-rules.ts";
 import { kindGroups } from "../../campaign/failures/numbered-failures.ts";
 import { Aggregate } from "../../campaign/summary/aggregate.ts";
 import { departureText } from "../../checkers/design-rule.ts";
@@ -38,4 +39,47 @@ test("a known entry of a deleted rule gets a note, and does not make the campaig
   expect(outdatedKnown(corpus)).toEqual([]);
   expect(corpusConcerns({ corpus }, String)).toEqual([expect.stringContaining("design rule that has been deleted")]);
   expect(outdatedKnown(reportOf("membership-protocol: membership-map"))).toHaveLength(1);
+});
+
+const SHARED = "raft.turns: raft.replication";
+const OF_0_7 = { settings: {} };
+const OF_0_8 = { settings: { hasFixes08: true } };
+const OF_0_9 = { settings: { hasFixes08: true, hasFixes09: true } };
+const WITH_RULES = { ...OF_0_9, designRules: "current" };
+const OF_0_10 = { ...WITH_RULES, settings: { ...OF_0_9.settings, hasFixes010: true } };
+
+test.each([
+  ["the same events hold now", WITH_RULES, [], "same", [true]],
+  ["the same events fail again", WITH_RULES, [SHARED], "same", []],
+  ["other events hold", WITH_RULES, [], "other", [false]],
+  ["other events fail alike", OF_0_8, [SHARED], "other", []],
+  ["the run of 0.7.0 may have ended at a rule", OF_0_7, [SHARED], "other", [false]],
+  ["the run of 0.7.0 fails as recorded", OF_0_7, [SHARED], "same", []],
+  ["rules only warned", OF_0_9, [], "other", []],
+  ["rules were off", { ...OF_0_8, designRules: "off" }, [], "other", []],
+  ["the rules were already gone", OF_0_10, [], "other", []],
+])("a kind that rules shared with obligations gets the right note if %s", (_what, input, kinds, digest, expected) => {
+  for (const kind of [SHARED, "raft.turns"]) {
+    const rules = deletedRulesOf({ kinds: [kind], input, digest: "same" }, { kinds, digest });
+    expect(rules.map(({ isCertain }) => isCertain)).toEqual(expected);
+  }
+});
+
+test("the deleted rules of Raft's files get a note whatever the path, and their obligations get none", () => {
+  const rulesOf = (flaw) =>
+    deletedRulesOf({ kinds: [`raft.files: … reports snapshot …, but ${flaw}`], input: OF_0_8 }, { kinds: [] });
+  expect(rulesOf("it keeps /ranges/…/raft/…, which that covers.")).toMatchObject([{ isCertain: true }]);
+  expect(rulesOf("its file is not durable.")).toEqual([]);
+});
+
+test("a known entry of a shared kind is outdated if it was of an obligation, and otherwise gets a note", () => {
+  const line = { scenario: "a", corpusId: "abc", verdict: "held", properties: [], entry: { known: "gone" } };
+  const reportOf = (input) =>
+    corpusReport([line], undefined, [
+      { corpusId: "abc", kept: { scenario: "a", kinds: [SHARED], input, digest: "1" } },
+    ]);
+  expect(outdatedKnown(reportOf(OF_0_9))).toHaveLength(1);
+  const corpus = reportOf(WITH_RULES);
+  expect(outdatedKnown(corpus)).toEqual([]);
+  expect(corpusConcerns({ corpus }, String)).toEqual([expect.stringMatching(/deleted, unless the failure was of an/)]);
 });
