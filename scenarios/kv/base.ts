@@ -1,4 +1,5 @@
 /** The KV store on Raft as a scenario: what all of kv, kv-partitions, kv-disk … share. */
+import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Host } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
 import { linkOf } from "../../run/environment.ts";
@@ -11,6 +12,7 @@ import { acceptStreams, datagrams, dialStreams } from "../../systems/kv/transpor
 import { KV } from "../../checkers/linearizability/registers.ts";
 import { durableWrites, linearizableAs } from "../../run/checks.ts";
 import { RAFT_STATES, RAFT_TARGETS } from "../raft/watch.ts";
+import { countRaftWork } from "../raft/work.ts";
 import { bootUsOf } from "../untidy.ts";
 import { foundersOf, type KV_FEATURES, type KvFeatures, specificationOf, watchFeatures } from "./features.ts";
 import { operateGroup } from "./group-operator.ts";
@@ -65,6 +67,8 @@ export type KvVariant = {
   readonly storms?: boolean;
   readonly hasLastingChains?: boolean;
   readonly covers?: Scenario["covers"];
+  /** Adds marks for the comparison of costs. They need a record of each input, which slows a run down. */
+  readonly countsWork?: boolean;
   readonly plan?: KvScenario["plan"];
   /** For a scenario without features: to call watchRaft, and watch more. */
   readonly watch?: typeof watchFeatures;
@@ -158,6 +162,7 @@ export function kvScenario(variant: KvVariant): Scenario {
     targets: [...RAFT_TARGETS, ...(variant.targets ?? []), ...(variant.hasLastingChains ? [ALMOST_QUORUM] : [])],
     watch: (control, context, watchOptions) => {
       const isReplica = has(context.settings, "isReplica");
+      if (variant.countsWork && behavioursOf(context.settings).countsRaftWork) countRaftWork(control);
       const watchGroup = isReplica ? watchReplicas : (variant.watch ?? watchFeatures);
       const group = watchGroup(control, context, watchOptions, featuresOf(context.settings));
       const watch = variant.hasLastingChains ? withLongCuts(group, control, context, watchOptions) : group;

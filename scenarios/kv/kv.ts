@@ -34,6 +34,7 @@ const underAllFaults = kvScenario({
   ],
   intensityPerMille: 1700,
   hasLastingChains: true,
+  countsWork: true,
 });
 
 export const kv: Scenario = withStorms(

@@ -9,6 +9,5 @@ export const DECLARATION: Declaration = {
     "systems/raft/message.ts",
     "systems/raft/recovery.ts",
     "systems/raft/snapshot-file.ts",
-    "systems/raft/wal-format.ts",
   ],
 };
