@@ -75,6 +75,13 @@ const DELETED_FILE_RULES = /^raft\.files: .*, but it (keeps|closed|appended to) 
 
 /** Each of these kinds has lost its design rules in 0.10.0, and still has obligations. */
 export const SHARED_KINDS: readonly string[] = [
+  "crdt-protocol: crdt-releases",
+  "membership-protocol: membership-gossip",
+  "membership-protocol: membership-map",
+  "membership-protocol: membership-news",
+  "membership-protocol: membership-routing",
+  "membership-protocol: membership-subscriptions",
+  "membership-protocol: membership-suspicion",
   "raft.turns: raft.elections",
   "raft.turns: raft.leadership",
   "raft.turns: raft.reads",

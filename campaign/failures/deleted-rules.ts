@@ -38,7 +38,8 @@ function isWithin(kind: string, kindOrProperty: string): boolean {
 }
 
 /** The run had the rules of the shared kinds, and they did more than warn. */
-function couldFailByDesign({ input }: Pick<Repro, "input">): boolean {
+function couldFailByDesign({ input }: Partial<Repro>): boolean {
+  if (input === undefined) return false;
   const { boundsProgress, warnsOfDesign } = behavioursOf(input.settings);
   return !boundsProgress && (input.designRules === undefined ? !warnsOfDesign : input.designRules === "current");
 }
