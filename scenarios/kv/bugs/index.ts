@@ -351,9 +351,7 @@ export const BUGS: readonly Bug[] = [
       "A leader can commit the entries of earlier terms only together with one of its own. Without the no-op they stay uncommitted, and reads wait, until a client happens to write.",
     invariant: "a leader commits its whole log without a further command",
     scenario: "kv",
-    // The input checks would report the missing entry at the first election.
-    settings: { hasInputChecks: "false" },
-    checks: ["raft-applied"],
+    checks: ["raft-applied", "raft.turns"],
     difficulty: "medium",
     rule: 1,
   },
@@ -365,9 +363,7 @@ export const BUGS: readonly Bug[] = [
       "A follower restarts in the middle of a transfer and asks for the first chunk. The leader takes that for a late response and repeats a later chunk, until another leader is elected.",
     invariant: "every healthy node applies all committed entries without a further command",
     scenario: "kv",
-    // The input checks would report the ignored response at once.
-    settings: { hasInputChecks: "false" },
-    checks: ["raft-applied"],
+    checks: ["raft-applied", "raft.turns"],
     difficulty: "medium",
     rule: 7,
   },
