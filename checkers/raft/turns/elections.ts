@@ -37,6 +37,7 @@ export class VoterDuties {
       breach("raft.elections", `has had no leader for ${waitedUs} us, but starts no election`);
     if (message !== null && isVoterOf(before.configuration, message.from)) this.#judgeResponse(turn, message);
     if (!turn.hasProgressBounds) return;
+    this.#judgeTimeout(turn);
     this.#judgeCampaign(turn);
     this.#judgeRefusal(turn);
   }
@@ -61,6 +62,14 @@ export class VoterDuties {
       2 * (nowUs - this.#leaderHeardUs) < options.electionTimeoutUsMin;
     if (options.hasCheckQuorum && hasLeader && sent.some(isPreVoteGrant))
       breach("raft.responses", `granted node ${message.from} a pre-vote, which lets it depose a working leader`);
+  }
+
+  /** The option promises this wait, and a leader relies on it when it spaces its heartbeats. */
+  #judgeTimeout({ input, before, after, nowUs, options, breach }: Turn): void {
+    const campaigns = input.kind === "tick" && before.role === "follower" && after.role !== "follower";
+    const quietUs = nowUs - this.#leaderHeardUs;
+    if (campaigns && before.leader !== 0 && quietUs < options.electionTimeoutUsMin)
+      breach("raft.elections", `campaigns only ${quietUs} us after it heard its leader, within electionTimeoutUsMin`);
   }
 
   /** A timer that expires is not enough: the node must ask for votes, and lead once it has them. */

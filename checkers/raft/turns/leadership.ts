@@ -1,6 +1,6 @@
 /**
  * The obligations of a leader in one term. It keeps in touch with all members, commits what a quorum has acknowledged,
- * completes a change of the group, and resigns if no quorum responds.
+ * completes a change of the group, and resigns only if no quorum responds.
  */
 import { isQuorumOf, isVoterOf, membersIn } from "../configurations.ts";
 import type { RaftConfigurationRecord } from "../record.ts";
@@ -11,10 +11,12 @@ export class LeaderDuties {
   readonly followers: Map<number, Follower> = new Map();
   /** The index of the first entry of this term. */
   readonly firstIndex: number;
+  /** It has asked another node to take over. */
+  #hasHandedOver = false;
   /** Since when it has run without a pause, and under the same configuration. */
   #steadyUs: number;
-  /** When a follower last acknowledged a new entry. */
-  #acknowledgedUs: number;
+  /** An uncommitted entry that a quorum holds, and where the log ended when that was noticed. */
+  #due: { readonly index: number; readonly lastIndex: number; sinceUs: number } | null = null;
   /** When it last had no committed change to complete. */
   #settledUs: number;
   #wasChanged = false;
@@ -23,7 +25,6 @@ export class LeaderDuties {
   constructor(election: Turn) {
     this.firstIndex = election.before.lastIndex + 1;
     this.#steadyUs = election.nowUs;
-    this.#acknowledgedUs = election.nowUs;
     this.#settledUs = election.nowUs;
     this.#admit(election);
   }
@@ -42,7 +43,11 @@ export class LeaderDuties {
     this.#wasChanged = after.configuration !== before.configuration;
     this.#hear(turn);
     if (turn.isResuming || this.#wasChanged) this.#steadyUs = turn.nowUs;
-    if (after.role !== "leader") return;
+    this.#hasHandedOver ||= turn.sent.some(({ kind }) => kind === "timeout-now");
+    if (after.role !== "leader") {
+      if (turn.hasProgressBounds) this.#judgeResignation(turn);
+      return;
+    }
     this.#judgeSilence(turn);
     if (this.#wasChanged) this.#admit(turn);
     for (const follower of this.followers.values()) follower.judge(turn);
@@ -57,32 +62,51 @@ export class LeaderDuties {
   }
 
   #hear(turn: Turn): void {
-    const { message, before, nowUs } = turn;
+    const { message, before } = turn;
     if (message === null || message.term !== before.term) return;
     const { kind, from } = message;
-    if (kind !== "append-reply" && kind !== "heartbeat-reply" && kind !== "snapshot-reply") return;
-    const match = this.matchOf(from);
-    this.followers.get(from)?.hear(turn, message);
-    if (this.matchOf(from) > match) this.#acknowledgedUs = nowUs;
+    if (kind === "append-reply" || kind === "heartbeat-reply" || kind === "snapshot-reply")
+      this.followers.get(from)?.hear(turn, message);
   }
 
   /** When a leader checks its quorum is its own choice. */
   #judgeSilence(turn: Turn): void {
-    const { node, input, before, nowUs, options, breach } = turn;
+    const { input, nowUs, options, breach } = turn;
     const limitUs = patienceUsMax(turn);
     if (!options.hasCheckQuorum || input.kind !== "tick" || nowUs - this.#steadyUs <= limitUs) return;
-    const isHeard = (id: number): boolean => nowUs - (this.followers.get(id)?.heardUs ?? -Infinity) < limitUs;
-    if (!isQuorumOf(before.configuration, (id) => id === node || isHeard(id)))
+    if (!this.#hasHeardQuorum(turn, limitUs))
       breach("raft.leadership", `still leads, though no quorum has responded for ${limitUs} us`);
   }
 
+  /** A leader may resign for a reason of its own, such as a pause or a slow disk, but not because a minority fails. */
+  #judgeResignation(turn: Turn): void {
+    const { node, input, before, nowUs, options, breach } = turn;
+    const isSteady = nowUs - this.#steadyUs > options.electionTimeoutUsMax && turn.waitedForDiskUs < nowUs;
+    const isFit = isSteady && !this.#hasHandedOver && isVoterOf(before.configuration, node);
+    if (input.kind === "tick" && isFit && this.#hasHeardQuorum(turn, options.electionTimeoutUsMin / 2))
+      breach("raft.leadership", "resigned, though a quorum has just responded");
+  }
+
+  #hasHeardQuorum({ node, before, nowUs }: Turn, withinUs: number): boolean {
+    const isHeard = (id: number): boolean => nowUs - (this.followers.get(id)?.heardUs ?? -Infinity) < withinUs;
+    return isQuorumOf(before.configuration, (id) => id === node || isHeard(id));
+  }
+
   #judgeCommit(turn: Turn): void {
-    const { node, after, nowUs, breach } = turn;
-    const waitedUs = nowUs - Math.max(this.#acknowledgedUs, turn.waitedForDiskUs);
-    if (after.commit === after.lastIndex || waitedUs <= patienceUsMax(turn)) return;
-    const held = reachedByQuorum(after.configuration, (id) => (id === node ? after.durableIndex : this.matchOf(id)));
-    if (held >= this.firstIndex && held > after.commit)
-      breach("raft.leadership", `has not committed entry ${held}, which a quorum has held for ${waitedUs} us`);
+    const { node, input, after, nowUs, breach } = turn;
+    if (this.#wasChanged || after.commit >= (this.#due?.index ?? 0)) this.#due = null;
+    if (this.#due === null && input.kind === "tick" && after.commit < after.lastIndex) {
+      const index = reachedByQuorum(after.configuration, (id) => (id === node ? after.durableIndex : this.matchOf(id)));
+      if (index >= this.firstIndex && index > after.commit)
+        this.#due = { index, lastIndex: after.lastIndex, sinceUs: nowUs };
+    }
+    const due = this.#due;
+    if (due === null) return;
+    // The leader may wait for its own disk, but not for the entries that it has appended since.
+    if (turn.isResuming || turn.before.durableIndex < due.lastIndex) due.sinceUs = nowUs;
+    const waitedUs = nowUs - due.sinceUs;
+    if (waitedUs > patienceUsMax(turn))
+      breach("raft.leadership", `has not committed entry ${due.index}, which a quorum has held for ${waitedUs} us`);
   }
 
   /** Any leader completes the change that it finds committed (paper, section 6). */

@@ -18,7 +18,7 @@ const leading = (turnsOf, changes) => [
 /** Node 1 leads, and node 2 has acknowledged nothing. */
 const probing = (turnsOf) => [...upTo("save"), ...repeated((i) => [...round(i + 1), ...turnsOf(i)], 50)];
 /** Node 1 follows node 2 in term 2, and has two entries. */
-const following = (turnsOf) => [...upTo("respond"), ...repeated(turnsOf, 50)];
+const following = (turnsOf) => [...upTo("respond"), { input: TICK, afterUs: 100_000 }, ...repeated(turnsOf, 50)];
 
 const beat = { input: heard("heartbeat", { term: 2, commit: 2, round: 1 }), sent: [out("heartbeat-reply")] };
 const offer = (prevTerm) => heard("append", { term: 2, prevIndex: 2, prevTerm, entries: entries(1) });
@@ -55,6 +55,17 @@ const OBLIGATIONS = [
     "has the votes of a quorum in term 1, but does not lead",
     (isWrong) => [...upTo("ask"), { input: heard("vote-reply", { isGranted: isWrong }) }, { input: TICK }],
   ],
+  [
+    "campaigns only 99999 us after it heard its leader",
+    (isWrong) => [...upTo("respond"), beat, { ...polling, afterUs: isWrong ? 99_999 : 100_000 }],
+  ],
+  [
+    "resigned, though a quorum has just responded",
+    (isWrong) => [
+      ...leading(() => []),
+      { input: TICK, afterUs: isWrong ? 30_000 : 60_000, after: { role: "follower" } },
+    ],
+  ],
   ["keeps refusing node 2", (isWrong) => following(() => [polling, { input: poll(isWrong ? 2 : 1) }])],
   ["keeps ignoring node 2", (isWrong) => following((i) => [{ ...beat, sent: isWrong || i % 20 ? [] : beat.sent }])],
   [
@@ -81,6 +92,17 @@ const OBLIGATIONS = [
     ],
   ],
   ["has not committed entry 2", (isWrong) => leading(() => [], isWrong ? { commitAll: { after: {} } } : {})],
+  [
+    "has not committed entry 2",
+    (isWrong) => [
+      ...upTo("commitAll", { commitAll: { after: {} } }),
+      proposal(3, 0),
+      ...repeated((i) => [
+        ...round(i + 2),
+        { ...proposal(i + 4, 0, [append(2, 1)]), after: { lastIndex: i + 4, durableIndex: isWrong ? i + 3 : 2 } },
+      ]),
+    ],
+  ],
   ["has not left its joint configuration", (isWrong) => leading(() => [], grouped([1, 2], isWrong ? [1] : []))],
   ["still leads without a vote", (isWrong) => leading(() => [], grouped(isWrong ? [2] : [1, 2], []))],
   ["keeps sending append", (isWrong) => probing(() => [{ input: rejection(isWrong ? 1 : 2), sent: [append(1, 0)] }])],
