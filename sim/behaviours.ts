@@ -162,7 +162,7 @@ const CORRECTIONS = {
       // The core's monitors.
       boundsProgress: "The core's monitors have obligations that bound progress, and one for the proxy's breaker.",
       countsMembershipWork: "The costs of membership count the probes of lost nodes, and the records of a sync.",
-      countsRaftWork: "The costs of `kv` include split batches, delayed commands, early rounds and kept entries.",
+      countsRaftWork: "The costs of `kv` include kinds of Raft's work, such as split batches and early rounds.",
       // The core's draws.
       drawsByName: "A scenario with `drawsIndependently` mixes its name into the draws of its input.",
       endsWithLoss: "Some runs of the core end with each kind of loss, after all other faults have ended.",

@@ -12,6 +12,8 @@ type Count = (name: string, amount?: number) => void;
 type Leadership = {
   /** For each follower, the last index of the latest append. */
   readonly sentUpTo: Map<number, number>;
+  /** For each follower, the highest index of any append. */
+  readonly highestSent: Map<number, number>;
   round: number;
   answeredRound: number;
 };
@@ -19,18 +21,27 @@ type Leadership = {
 /** The counts are marks that offer no point to the faults, so they change no run. */
 export function countRaftWork(control: Control): void {
   const { marks } = control.world.properties;
-  const count: Count = (name, amount = 1) => void marks.set(name, (marks.get(name) ?? 0) + amount);
+  const count: Count = (name, amount = 1) => {
+    if (amount > 0) marks.set(name, (marks.get(name) ?? 0) + amount);
+  };
   const leaderships = new Map<number, Leadership>();
   listenTo<RaftRecords>(control, {
-    "raft.turn": (turn) => {
+    "raft.turn": (turn, { host }) => {
       const { node, input, after } = turn;
-      const keptEntries = after.snapshotIndex - after.baseIndex;
-      if (input.kind === "snapshot-taken" && keptEntries > 0) count("raft.entry-kept-after-snapshot", keptEntries);
+      if (input.kind === "snapshot-taken") {
+        count("raft.entry-kept-after-snapshot", after.snapshotIndex - after.baseIndex);
+        count("raft.file-kept-after-snapshot", control.host(host).disk.fileSizes().length);
+      }
       if (after.role !== "leader") {
         leaderships.delete(node);
         return;
       }
-      const leadership = leaderships.get(node) ?? { sentUpTo: new Map(), round: 0, answeredRound: 0 };
+      const leadership = leaderships.get(node) ?? {
+        sentUpTo: new Map(),
+        highestSent: new Map(),
+        round: 0,
+        answeredRound: 0,
+      };
       leaderships.set(node, leadership);
       countAppends(turn, leadership, count);
       countRounds(turn, leadership, count);
@@ -38,7 +49,8 @@ export function countRaftWork(control: Control): void {
   });
 }
 
-function countAppends({ input, sent, after }: RaftTurnRecord, { sentUpTo }: Leadership, count: Count): void {
+function countAppends({ input, sent, after }: RaftTurnRecord, leadership: Leadership, count: Count): void {
+  const { sentUpTo, highestSent } = leadership;
   const isAccepted = input.kind === "propose" && input.index !== 0;
   if (isAccepted && sentUpTo.size > 0 && !sent.some(({ kind }) => kind === "append")) count("raft.command-held-back");
   for (const message of sent) {
@@ -47,6 +59,9 @@ function countAppends({ input, sent, after }: RaftTurnRecord, { sentUpTo }: Lead
     // A probe does not continue the append before it, and may well be small.
     if (sentUpTo.get(message.to) === message.prevIndex && lastIndex < after.lastIndex) count("raft.batch-split");
     sentUpTo.set(message.to, lastIndex);
+    const highest = highestSent.get(message.to) ?? 0;
+    if (lastIndex <= highest) count("raft.append-without-news");
+    else highestSent.set(message.to, lastIndex);
   }
 }
 
