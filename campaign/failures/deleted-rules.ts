@@ -3,6 +3,7 @@
  * but not whether a rule or an obligation of such a kind was broken.
  */
 import { isOfDeletedRule, SHARED_KINDS } from "../../checkers/design-rule.ts";
+import type { RunInput } from "../../run/result.ts";
 import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Repro } from "./repro.ts";
 
@@ -18,7 +19,7 @@ export const OR_OBLIGATION: string = ", unless the failure was of an obligation"
 export function deletedRulesOf(repro: Pick<Repro, "kinds" | "input" | "digest">, rerun: Rerun): DeletedRule[] {
   return (repro.kinds ?? []).flatMap((kind) => {
     if (isOfDeletedRule(kind)) return { kind, isCertain: true };
-    if (!isShared(kind) || !couldFailByDesign(repro)) return [];
+    if (!isShared(kind) || !couldFailByDesign(repro.input)) return [];
     const isSameRun = rerun.digest !== null && rerun.digest === repro.digest;
     // Before 0.8.0, a rule ended the run. The longer run of today may break an obligation of the same kind.
     const stoppedAtRule = !isSameRun && !behavioursOf(repro.input.settings).separatesDesignRules;
@@ -38,7 +39,7 @@ function isWithin(kind: string, kindOrProperty: string): boolean {
 }
 
 /** The run had the rules of the shared kinds, and they did more than warn. */
-function couldFailByDesign({ input }: Partial<Repro>): boolean {
+function couldFailByDesign(input: (Repro["input"] & Pick<RunInput, "designRules">) | undefined): boolean {
   if (input === undefined) return false;
   const { boundsProgress, warnsOfDesign } = behavioursOf(input.settings);
   return !boundsProgress && (input.designRules === undefined ? !warnsOfDesign : input.designRules === "current");
