@@ -168,6 +168,7 @@ const CORRECTIONS = {
       endsWithLoss: "Some runs of the core end with each kind of loss, after all other faults have ended.",
       losesLeaders: "In some runs, the leader of a changing Raft group stops for good.",
       // Raft groups.
+      recordsFounders: "A member of `startReplica` stores its list of members, and refuses another.",
       // Membership.
       // CRDT documents.
     },

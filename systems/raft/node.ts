@@ -55,9 +55,7 @@ export async function startRaftNode(host: Host, init: RaftNodeInit): Promise<Raf
     return new RaftNode(host, init, { ...opened, applier, configuration });
   } catch (error) {
     if (error instanceof UntrustedDiskError) {
-      host.mark("raft.refused-to-vote");
-      host.log(`Stays out of the cluster: ${error.message}`, undefined, "error");
-      host.observe("raft.refused", () => ({ host: host.name, reason: error.message }));
+      reportRefusal(host, error.message);
       init.onRefused?.(error.message);
       return null;
     }
@@ -65,6 +63,12 @@ export async function startRaftNode(host: Host, init: RaftNodeInit): Promise<Raf
     host.exit(`The disk failed while booting: ${error.message}`);
     return null;
   }
+}
+
+export function reportRefusal(host: Host, reason: string): void {
+  host.mark("raft.refused-to-vote");
+  host.log(`Stays out of the cluster: ${reason}`, undefined, "error");
+  host.observe("raft.refused", () => ({ host: host.name, reason }));
 }
 
 /** Of the entries since the previous snapshot, the share that a large log keeps for followers that lag. */

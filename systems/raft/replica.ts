@@ -5,11 +5,15 @@
  * sent. It is therefore repeated within that term, and sent anew only after an entry of a later term was applied,
  * which proves that the first attempt is lost.
  */
+import { behavioursOn } from "../../sim/behaviours.ts";
 import type { Host } from "../../sim/host.ts";
 import { concatenate } from "../kit/bytes.ts";
 import { copyOfBytes, demand, demandLike, discardPromise, isPort, withFolders, withOverrides } from "../kit/demands.ts";
+import { orExit } from "../kit/files.ts";
 import type { RaftNodeInit } from "./boot.ts";
-import { type RaftNode, startRaftNode } from "./node.ts";
+import { type RaftNode, reportRefusal, startRaftNode } from "./node.ts";
+import { UntrustedDiskError } from "./recovery.ts";
+import { identify, MismatchError } from "./replica/founders.ts";
 import { commandBytesMax, fittedToTransport, OPTIONAL_NAMES, RAFT_DEFAULTS, type RaftOptions } from "./options.ts";
 import { jsonState, type StateCodec, toJson } from "./replica-json.ts";
 import { UnstorableStateError } from "./state-machine.ts";
@@ -172,7 +176,7 @@ export async function startReplica<State, Command, Result>(
     members: members.map((name, i) => ({ id: i + 1, address: { host: name, port } })),
     options: raft,
     directory: folder,
-    onRefused: (reason) => (refusal = `${reason} If you reordered the members, undo that and keep the disk.`),
+    onRefused: (reason) => (refusal = reason),
     stateMachine: {
       apply: ({ data }) => {
         const { from, number, command } = JSON.parse(decoder.decode(data));
@@ -202,7 +206,18 @@ export async function startReplica<State, Command, Result>(
       },
     },
   };
-  const node = await withFolders(host, [folder], () => startRaftNode(host, init));
+  const node = await withFolders(host, [folder], async () => {
+    try {
+      const start = { name: host.name, folder, members, isFirst: host.boot.isClusterFirst };
+      if (behavioursOn(host).recordsFounders) await orExit(host, () => identify(host, start));
+    } catch (error) {
+      if (!(error instanceof MismatchError || error instanceof UntrustedDiskError)) throw error;
+      refusal = error.message;
+      reportRefusal(host, refusal);
+      return null;
+    }
+    return startRaftNode(host, init);
+  });
 
   const attempt = (member: RaftNode, number: number, call: Call): void => {
     const { data, query } = call;

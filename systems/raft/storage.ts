@@ -120,6 +120,12 @@ export async function openStorage(init: StorageInit): Promise<OpenedStorage> {
   return { nodeId: owner, storage, hardState, snapshot, entries };
 }
 
+/** Whose folder this is; null if it has no identity. Throws as openStorage does. */
+export async function readOwner(host: DiskHost, directory: string): Promise<NodeId | null> {
+  const identity = await readFile(host, `${directory}/${IDENTITY_NAME}`);
+  return identity && ownerOf(identity);
+}
+
 /** Reads what a boot would, and writes nothing. Throws as openStorage does. */
 export async function verifyStorage(
   host: DiskHost,
@@ -127,9 +133,8 @@ export async function verifyStorage(
   nodeId: NodeId,
   stored?: Snapshot | null,
 ): Promise<RecoveredState> {
-  const identity = await readFile(host, `${directory}/${IDENTITY_NAME}`);
-  if (identity === null) throw new UntrustedDiskError("The log or its identity is missing.");
-  const owner = ownerOf(identity);
+  const owner = await readOwner(host, directory);
+  if (owner === null) throw new UntrustedDiskError("The log or its identity is missing.");
   if (owner !== nodeId) throw new UntrustedDiskError(`The disk belongs to node ${owner}, this is node ${nodeId}.`);
   return await recover(host, directory, await host.disk.list(directory), stored);
 }
