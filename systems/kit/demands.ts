@@ -1,6 +1,8 @@
 /** Checks of the arguments of public functions, for callers that have no type checker. */
 import type { Boot } from "../../sim/host.ts";
 
+type FolderHost = { readonly disk: object; readonly boot: Pick<Boot, "incarnation"> };
+
 const CLAIMS = Symbol("claims");
 
 /** A value of any type in a message. */
@@ -64,22 +66,30 @@ export function claimsOn(resource: object): Set<string> {
 
 /** Reserves the folders for this boot, unless `start` rejects. Two users of one would delete each other's files. */
 export async function withFolders<T>(
-  { disk, boot }: { readonly disk: object; readonly boot: Pick<Boot, "incarnation"> },
+  host: FolderHost,
   folders: readonly string[],
   start: () => Promise<T>,
 ): Promise<T> {
-  const inUse = claimsOn(disk);
-  // Some file systems ignore case, and a program's own host may keep its disk from one boot to the next.
-  const claimOf = (folder: string): string => `${boot.incarnation}${folder.toLowerCase()}`;
+  const inUse = claimsOn(host.disk);
   for (const folder of folders) {
     demand(/^(\/(?!\.\.?(\/|$))[^/]+)+$/.test(folder), "folder", 'a path such as "/data"', folder);
-    demand(!inUse.has(claimOf(folder)), "folder", "one that is not yet in use on this host", folder);
+    demand(!inUse.has(claimOf(host, folder)), "folder", "one that is not yet in use on this host", folder);
   }
-  for (const folder of folders) inUse.add(claimOf(folder));
+  for (const folder of folders) inUse.add(claimOf(host, folder));
   try {
     return await start();
   } catch (error) {
-    for (const folder of folders) inUse.delete(claimOf(folder));
+    for (const folder of folders) releaseFolder(host, folder);
     throw error;
   }
+}
+
+/** Ends a reservation of `withFolders`. */
+export function releaseFolder(host: FolderHost, folder: string): void {
+  claimsOn(host.disk).delete(claimOf(host, folder));
+}
+
+/** Some file systems ignore case, and a program's own host may keep its disk from one boot to the next. */
+export function claimOf({ boot }: FolderHost, folder: string): string {
+  return `${boot.incarnation}${folder.toLowerCase()}`;
 }

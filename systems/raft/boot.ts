@@ -1,5 +1,6 @@
 /** What a node is started with, and how it comes by a disk that it can trust: its own, a repaired one, or a new one. */
-import type { Address, Host } from "../../sim/host.ts";
+import { type Address, DiskError, type Host } from "../../sim/host.ts";
+import type { DiskHost } from "../kit/files.ts";
 import { configurationOf } from "./configuration.ts";
 import { connectionTransport } from "./connections.ts";
 import type { DurableMachine } from "./durable-machine.ts";
@@ -37,7 +38,16 @@ export type RaftNodeInit = {
   readonly onOpened?: () => Promise<void>;
   /** Called with the reason if the node stays out of the group because it cannot trust its disk. */
   readonly onRefused?: (reason: string) => void;
+  /** Called after each input, from a synchronous handler. It may use the node's getters, but must give it no input. */
+  readonly onSettled?: () => void;
+  /** How many reads the closed nodes of this boot have begun. A late reply to one must not confirm a new read. */
+  readonly usedReads?: number;
+  /** Replaces the host for the node's files. Its `sleep` can end the wait for a full disk with AbandonedError. */
+  readonly storageHost?: DiskHost;
 };
+
+/** The owner of a node has stopped it while it waited for free space. */
+export class AbandonedError extends DiskError {}
 
 export type Admission = {
   /**
@@ -92,7 +102,8 @@ async function openFiles(host: Host, init: RaftNodeInit, beginnings: Beginnings)
   const { id, directory, options, admission, members } = init;
   const isClusterFirst = init.isNew ?? host.boot.isClusterFirst;
   const onDamage = (reason: string): void => host.observe("raft.distrusted", () => ({ reason }));
-  const common = { host, directory, segmentBytes: options.segmentBytes, onDamage, ...repairOf(host, init) };
+  const { segmentBytes } = options;
+  const common = { host: init.storageHost ?? host, directory, segmentBytes, onDamage, ...repairOf(host, init) };
   const own = { ...common, nodeId: id, ...beginnings.own };
   if (admission === undefined) return openStorage({ ...own, isClusterFirst });
   const { newId } = admission;

@@ -41,7 +41,7 @@ export function connectionTransport(init: TransportInit): Transport {
   return {
     // Somebody who is no member may have asked, and gets an answer: it may know of a change that this node has not
     // heard of.
-    send: (message) => peerOf(message.to)?.send(message),
+    send: (message, via = message.to) => peerOf(via)?.send(message),
     isBlocked: (to) => peers.get(to)?.isBlocked === true,
     setPeers: (ids) => {
       for (const [id, peer] of peers) {

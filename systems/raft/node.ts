@@ -21,7 +21,7 @@ import type {
 import { type Channel, DiskError, type Host, type Timer } from "../../sim/host.ts";
 import { hasRoom, RESERVE_BYTES } from "../kit/files.ts";
 import { Applier } from "./applier.ts";
-import { openDisk, openTransport, type RaftNodeInit } from "./boot.ts";
+import { AbandonedError, openDisk, openTransport, type RaftNodeInit } from "./boot.ts";
 import type { ChangeRefusal, MembershipChange } from "./changes.ts";
 import { type Configuration, configurationOf, membersOf, NO_CONFIGURATION } from "./configuration.ts";
 import { RaftCore, RaftInvariantError, type Role, type UnsavedState } from "./core.ts";
@@ -59,7 +59,7 @@ export async function startRaftNode(host: Host, init: RaftNodeInit): Promise<Raf
       init.onRefused?.(error.message);
       return null;
     }
-    if (!(error instanceof DiskError)) throw error;
+    if (!(error instanceof DiskError) || error instanceof AbandonedError) throw error;
     host.exit(`The disk failed while booting: ${error.message}`);
     return null;
   }
@@ -94,6 +94,7 @@ export class RaftNode {
   readonly #isPaused: (() => boolean) | undefined;
   readonly #options: RaftOptions;
   readonly #reads: Reads;
+  readonly #onSettled: (() => void) | undefined;
   readonly #states: Channel<RaftStateRecord>;
   readonly #acks: Channel<RaftAckRecord>;
   readonly #steps: Channel<RaftStep>;
@@ -121,6 +122,9 @@ export class RaftNode {
   #group: Configuration | null = null;
   #isFlushing = false;
   #isStopped = false;
+  #isClosed = false;
+  /** The latest run of the loop that writes. */
+  #flushed: Promise<void> | null = null;
   #timer: Timer | null = null;
   #timerDueUs = 0;
   /** What the last observation said, so that only changes are told. */
@@ -153,7 +157,8 @@ export class RaftNode {
     this.#applier = opened.applier;
     this.#snapshotIndex = opened.applier.index;
     this.#takenIndex = opened.applier.index;
-    this.#reads = new Reads(options, host.boot.incarnation, this.#step);
+    this.#onSettled = init.onSettled;
+    this.#reads = new Reads(options, host.boot.incarnation, this.#step, init.usedReads);
     const founders = members.map((member) => member.id);
     const configuration =
       opened.configuration ?? (founders.includes(id) ? configurationOf(founders) : NO_CONFIGURATION);
@@ -240,6 +245,10 @@ export class RaftNode {
   get isInstalling(): boolean {
     return this.#install !== null;
   }
+  /** See RaftCore.matches. */
+  get matches(): RaftCore["matches"] {
+    return this.#core.matches;
+  }
   /** Of the latest durable snapshot. */
   get snapshotIndex(): number {
     return this.#snapshotIndex;
@@ -280,6 +289,19 @@ export class RaftNode {
   stop(): void {
     this.#isStopped = true;
     this.#durable?.sender.endAll();
+  }
+
+  /**
+   * Stops, frees the port, and closes the files after the write that is under way. To the next start, that is a crash.
+   * Only for a state machine in memory.
+   */
+  async close(): Promise<void> {
+    this.stop();
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    this.#transport.close();
+    await this.#flushed;
+    await this.#storage.close();
   }
 
   /**
@@ -371,7 +393,8 @@ export class RaftNode {
     if (!this.#reads.isEmpty) this.#reads.serve(this.#applier.index, this.#host.clock.monotonicUs());
     this.#arm();
     // The loop begins with a call of the disk that is still pending when it returns: the handler stays synchronous.
-    if (!this.#isFlushing && this.#hasWork()) this.#flush().then(undefined, this.#onFlushFailed);
+    if (!this.#isFlushing && this.#hasWork()) this.#flushed = this.#flush().then(undefined, this.#onFlushFailed);
+    this.#onSettled?.();
   }
 
   #followConfiguration(): void {
@@ -499,6 +522,7 @@ export class RaftNode {
   readonly #onFlushFailed = (error: unknown): void => {
     this.#isStopped = true;
     if (!(error instanceof DiskError)) throw error;
+    if (this.#isClosed) return;
     this.#host.mark("raft.disk-failed");
     this.#host.exit(`The disk failed: ${error.message}`);
   };
@@ -507,7 +531,7 @@ export class RaftNode {
     this.#isFlushing = true;
     /** Synced, but not yet recorded to be: nothing of it may be acknowledged. */
     let unconfirmed: UnsavedState | null = null;
-    for (;;) {
+    while (!this.#isClosed) {
       if (this.#isSnapshotDue()) await this.#takeSnapshot();
       const unsaved = this.#core.takeUnsaved();
       if (unsaved !== null) {

@@ -25,11 +25,11 @@ export class Reads {
   // In the order of their deadlines, since all have the same timeout.
   readonly #waiting: Map<number, WaitingRead> = new Map();
 
-  /** `incarnation` numbers the boots of this node. */
-  constructor(options: RaftOptions, incarnation: number, step: StepListener) {
+  /** `incarnation` numbers the boots of this node. Earlier nodes of the same boot have taken `used` contexts. */
+  constructor(options: RaftOptions, incarnation: number, step: StepListener, used: number = 0) {
     this.#timeoutUs = 2 * options.electionTimeoutUsMax;
     this.#readsMax = options.readsMax;
-    this.#nextContext = incarnation * CONTEXTS_MAX;
+    this.#nextContext = incarnation * CONTEXTS_MAX + used;
     this.#step = step;
   }
 

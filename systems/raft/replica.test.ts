@@ -7,7 +7,7 @@ import { withNodeEngine } from "../../runtime/engine.ts";
 import { Control } from "../../sim/control.ts";
 import { inProgram } from "../kit/program.fixture.ts";
 import { commandBytesMax, RAFT_DEFAULTS } from "./options.ts";
-import { type Replica, type ReplicaOptions, startReplica } from "./replica.ts";
+import { type Replica, type ReplicaOptions, startReplica } from "./index.ts";
 import { toJson } from "./replica-json.ts";
 
 type Log = Replica<string[], string, number>;

@@ -10,8 +10,8 @@ import type { Envelope, Message, NodeId } from "./message.ts";
 export type Member = { readonly id: NodeId; readonly address: Address };
 
 export type Transport = {
-  /** Sends to message.to; an unknown or unreachable member is not an error. */
-  send(message: Message): void;
+  /** Sends to the address of `via`, by default message.to. An unknown or unreachable member is not an error. */
+  send(message: Message, via?: NodeId): void;
   /** A message for this member would be dropped now, because its connection is down or full. */
   isBlocked?(to: NodeId): boolean;
   /** Whom this node will talk to from now on, itself not among them. */
@@ -46,8 +46,8 @@ export function datagramTransport(init: TransportInit): Transport {
     sync: true,
   });
   return {
-    send: (message) => {
-      const address = addressOf(message.to);
+    send: (message, via = message.to) => {
+      const address = addressOf(via);
       if (address !== undefined) socket.send(address, { cluster, message });
     },
     setPeers: () => undefined,

@@ -20,6 +20,8 @@ export type Identity = {
   readonly founders: readonly string[];
   /** False for a folder of 0.9.0. Its list is recorded once it has worked, so that a mistake can be undone. */
   readonly isRecorded: boolean;
+  /** Raft has yet to format the folder. */
+  readonly isNew?: boolean;
 };
 
 export type Start = {
@@ -45,7 +47,7 @@ export async function identify(host: DiskHost, start: Start): Promise<Identity> 
   if (id === null) {
     if (members === null || !start.isFirst) throw new UntrustedDiskError("Its disk holds no member of the group.");
     await recordFounders(host, folder, members);
-    return { id: members.indexOf(name) + 1, founders: members, isRecorded: true };
+    return { id: members.indexOf(name) + 1, founders: members, isRecorded: true, isNew: true };
   }
   const founders = await readFounders(host, folder);
   if (founders !== null && (members === null || founders.length === 0)) return { id, founders, isRecorded: true };

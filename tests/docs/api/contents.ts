@@ -54,7 +54,7 @@ export const PAGES: { readonly [name: string]: Page } = {
   raft: {
     title: "Raft",
     intro: "Import these from `seedbed/raft`. docs/simulation/replication.md has a whole example.",
-    exports: { "systems/raft/index.ts": "startReplica ReplicaOptions Replica *" },
+    exports: { "systems/raft/index.ts": "startReplica ReplicaOptions JoinOptions Replica *" },
   },
   kv: {
     title: "The KV store",

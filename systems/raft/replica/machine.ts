@@ -1,0 +1,114 @@
+/**
+ * What a replica's group replicates: the user's state, and the roster.
+ *
+ * A command is JSON. An entry with a roster begins with the version of its format instead, on which a member of 0.9.0
+ * stops before it calls `apply`. From the first change on, a snapshot has MAGIC and the roster before the user's bytes.
+ */
+import { ByteReader, concatenate } from "../../kit/bytes.ts";
+import { copyOfBytes, demand } from "../../kit/demands.ts";
+import { U16, U48 } from "../../kit/fixed-shapes.ts";
+import { withVersion } from "../../kit/sealed.ts";
+import { decode, encode, struct } from "../../kit/shape.ts";
+import type { Entry, NodeId } from "../message.ts";
+import { jsonState, type StateCodec, toJson } from "../replica-json.ts";
+import { type StateMachine, UnstorableStateError } from "../state-machine.ts";
+import type { Calls } from "./calls.ts";
+import type { ReplicaOptions } from "./options.ts";
+import { firstRoster, ROSTER, type Roster } from "./roster.ts";
+
+type Definition<State, Command> = Pick<ReplicaOptions<State, Command, unknown>, "initial" | "apply" | "stateCodec">;
+type RosterEntry = { readonly from: NodeId; readonly number: number; readonly roster: Roster };
+
+const OPENING_BRACE = 0x7b;
+const ROSTER_ENTRY = withVersion(1, struct<RosterEntry>({ from: U16, number: U48, roster: ROSTER }));
+const STORED_ROSTER = withVersion(1, ROSTER);
+const MAGIC = Uint8Array.from("\0seedbed/raft roster\0", (character) => character.charCodeAt(0));
+
+export class Machine<State, Command> implements StateMachine {
+  state: State;
+  roster: Roster = firstRoster([]);
+  /** The id of this member's disk; 0 while it has none. */
+  id: NodeId = 0;
+  readonly #definition: Definition<State, Command>;
+  readonly #codec: StateCodec<State>;
+  readonly #calls: Calls;
+  readonly #encoder = new TextEncoder();
+  readonly #decoder = new TextDecoder();
+
+  /** Throws if the first state cannot be stored. */
+  constructor(definition: Definition<State, Command>, calls: Calls) {
+    this.#definition = definition;
+    this.#codec = definition.stateCodec ?? jsonState();
+    this.#calls = calls;
+    const first = definition.initial();
+    demand(typeof first === "object", "the result of options.initial", "an object that apply can change", first);
+    // Through the codec, so that a state that cannot be stored fails at the first boot and not at the first snapshot.
+    // As plain JSON by default, in which an object that `initial` uses twice becomes two.
+    this.state =
+      definition.stateCodec === undefined ? JSON.parse(toJson(first)) : this.#codec.decode(this.#encode(first));
+  }
+
+  submit<Result>(command: Command): Promise<Result> {
+    return this.#calls.submit((number) => this.#encoder.encode(toJson({ from: this.id, number, command })));
+  }
+
+  /** Resolves with false if another change came first. */
+  submitRoster(roster: Roster, timeoutUs: number): Promise<boolean> {
+    return this.#calls.submit((number) => encode(ROSTER_ENTRY, { from: this.id, number, roster }), timeoutUs);
+  }
+
+  apply({ data }: Entry): number {
+    if (data[0] !== OPENING_BRACE) return this.#applyRoster(decode(ROSTER_ENTRY, data));
+    const { from, number, command } = JSON.parse(this.#decoder.decode(data));
+    try {
+      const result = this.#definition.apply(this.state, command);
+      if (from === this.id) this.#calls.finish(number, () => result);
+    } catch (error) {
+      // Every member throws alike. A crash would repeat at each boot, because the command stays in the log.
+      if (from === this.id)
+        this.#calls.finish(number, () => {
+          throw error;
+        });
+    }
+    return 0;
+  }
+
+  #applyRoster({ from, number, roster }: RosterEntry): number {
+    const isNext = roster.version === this.roster.version + 1;
+    if (isNext) this.roster = roster;
+    if (from === this.id) this.#calls.finish(number, () => isNext);
+    return this.roster.version;
+  }
+
+  snapshot(): readonly Uint8Array[] {
+    try {
+      const bytes = this.#encode(this.state);
+      // A snapshot replaces the log, so one that the codec cannot read would stop every later boot.
+      this.#definition.stateCodec?.decode(bytes.slice());
+      const isPlain = this.roster.version === 0 && !hasMagic(bytes);
+      return isPlain ? [bytes] : [MAGIC, encode(STORED_ROSTER, this.roster), bytes];
+    } catch (error) {
+      throw new UnstorableStateError(String(error));
+    }
+  }
+
+  restore(chunks: readonly Uint8Array[]): void {
+    let bytes = concatenate(chunks);
+    if (hasMagic(bytes)) {
+      const reader = new ByteReader(bytes.subarray(MAGIC.length));
+      const roster = STORED_ROSTER.read(reader);
+      if (roster.version > 0) this.roster = roster;
+      bytes = bytes.slice(bytes.length - reader.remaining);
+    }
+    this.state = this.#codec.decode(bytes);
+    this.#calls.abandonSent();
+  }
+
+  #encode(state: State): Uint8Array {
+    return copyOfBytes("the result of stateCodec.encode", this.#codec.encode(state));
+  }
+}
+
+function hasMagic(bytes: Uint8Array): boolean {
+  return MAGIC.every((byte, i) => bytes[i] === byte);
+}

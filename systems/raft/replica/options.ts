@@ -1,0 +1,138 @@
+/** The options of `startReplica`, and their validation. */
+import type { Host } from "../../../sim/host.ts";
+import { demand, demandLike, isPort, withOverrides } from "../../kit/demands.ts";
+import { warnOfUnknown } from "../../kit/unknown-options.ts";
+import { checkRaftOptions, fittedToTransport, OPTIONAL_NAMES, RAFT_DEFAULTS, type RaftOptions } from "../options.ts";
+import { jsonState, type StateCodec } from "../replica-json.ts";
+
+/** The options of `startReplica`. */
+export type ReplicaOptions<State, Command, Result> = {
+  /**
+   * The host names of the members that found the group, in the same order on each and at every boot, also after the
+   * group has changed. A member stays out if the list contradicts its disk.
+   */
+  readonly members: readonly string[];
+  /**
+   * Allows `addMember`, `removeMember` and `replaceMember`. A member whose disk is lost or damaged then waits to be
+   * replaced. It needs `hasPreVote` and `hasCheckQuorum`, and excludes `hasRepair`. Default: false.
+   */
+  readonly canChange?: boolean;
+  /** The port on which the members talk to each other. */
+  readonly port: number;
+  /** Returns the first state: an object or array of JSON data, unless `stateCodec` is given. */
+  readonly initial: () => State;
+  /**
+   * Changes the state in place, and returns a result. It must be synchronous and depend on nothing but its arguments:
+   * put times and random values in the command. Changes that it made before a throw stay, so validate first.
+   */
+  readonly apply: (state: State, command: Command) => Result;
+  /**
+   * For a state that is not JSON data. A decoded state must behave like its original. The default codec also keeps
+   * objects that `apply` has put in several places, objects without a prototype, `undefined` and -0.
+   */
+  readonly stateCodec?: StateCodec<State>;
+  /** How long `submit`, `read` and a change of the group keep trying. Default: 5 s. */
+  readonly timeoutUs?: number;
+  /**
+   * A folder right below the root of the host's disk. Default: "/raft". Two groups on one host need different folders
+   * and ports.
+   */
+  readonly folder?: string;
+  /** Overrides REPLICA_DEFAULTS. */
+  readonly raft?: Partial<RaftOptions>;
+};
+
+/** The options of `startReplica` for a member that is added to a running group. They imply `canChange`. */
+export type JoinOptions<State, Command, Result> = Omit<ReplicaOptions<State, Command, Result>, "members"> & {
+  /**
+   * The host names of some members. An empty disk waits until a group that has one of them adds it. Later boots may
+   * keep this option.
+   */
+  readonly join: readonly string[];
+};
+
+/** The protocol options of `startReplica`. The transport "connections" is TCP. */
+export const REPLICA_DEFAULTS: RaftOptions = {
+  ...RAFT_DEFAULTS,
+  transport: "connections",
+  electionTimeoutUsMin: 400_000,
+  electionTimeoutUsMax: 800_000,
+  snapshotThresholdEntries: 10_000,
+  snapshotKeepEntries: 1_000,
+  snapshotThresholdBytes: 16_777_216,
+  hasGrowingSnapshotThreshold: true,
+  hasCommitNotices: true,
+  segmentBytes: 4_194_304,
+};
+
+/** The validated options, apart from those of the state machine. */
+export type Settings = {
+  /** Null with the option `join`. */
+  readonly members: readonly string[] | null;
+  /** The names in `members` or `join`. */
+  readonly contacts: readonly string[];
+  readonly canChange: boolean;
+  readonly port: number;
+  readonly folder: string;
+  readonly timeoutUs: number;
+  readonly raft: RaftOptions;
+};
+
+/** With these limits, a list of all members fits in a datagram. */
+export const MEMBERS_MAX = 64;
+const NAME_LENGTH_MAX = 255;
+
+/** Throws RangeError for invalid options. */
+export function settingsOf<State, Command, Result>(
+  host: Host,
+  given: ReplicaOptions<State, Command, Result> | JoinOptions<State, Command, Result>,
+): Settings {
+  demand(Object(given) === given, "options", "an object", given);
+  const options: typeof given & { readonly members?: readonly string[]; readonly join?: readonly string[] } = given;
+  const isJoining = options.join !== undefined;
+  demandLike("options", options, { [isJoining ? "join" : "members"]: [""], initial: Function, apply: Function });
+  const { port, apply, stateCodec = jsonState<State>(), timeoutUs = 5_000_000, folder = "/raft" } = options;
+  const overridden = withOverrides(REPLICA_DEFAULTS, options.raft);
+  demandLike("options", { stateCodec, raft: overridden }, { stateCodec: jsonState(), raft: REPLICA_DEFAULTS });
+  const names = "members join canChange port initial apply stateCodec timeoutUs folder raft";
+  warnOfUnknown(host, "Raft", options, { names });
+  warnOfUnknown(host, "options.raft", overridden, { defaults: RAFT_DEFAULTS, names: OPTIONAL_NAMES });
+  const raft = fittedToTransport(overridden);
+  const { cluster, transport } = raft;
+  demand(cluster <= 0xffff_ffff, "raft.cluster", "an integer below 2^32", cluster);
+  demand(/^(datagrams|connections)$/.test(transport), "raft.transport", '"datagrams" or "connections"', transport);
+  demand(isPort(port), "options.port", "an integer from 1 to 65535", port);
+  demand(apply.constructor.name === "Function", "options.apply", "a synchronous function", apply);
+  const contacts = [...(options.join ?? options.members!)];
+  if (!isJoining && (!contacts.includes(host.name) || new Set(contacts).size < contacts.length)) {
+    const rule = `The members must be distinct and include this host, ${host.name}: ${contacts.join(", ")}.`;
+    throw new RangeError(`${rule} A host that is added later has the option join instead.`);
+  }
+  if (!Number.isSafeInteger(timeoutUs) || timeoutUs < 1)
+    throw new RangeError(`timeoutUs is ${timeoutUs}: it has to be an integer from 1.`);
+  checkRaftOptions(raft);
+  const { canChange = isJoining } = options;
+  demand(typeof canChange === "boolean", "options.canChange", "a boolean", canChange);
+  if (isJoining) {
+    demand(options.members === undefined, "options.members", "none together with join", options.members);
+    demand(canChange, "options.canChange", "true together with join", canChange);
+  }
+  if (canChange) checkChangeable(isJoining ? "options.join" : "options.members", contacts, raft);
+  return { members: isJoining ? null : contacts, contacts, canChange, port, folder, timeoutUs, raft };
+}
+
+function checkChangeable(what: string, names: readonly string[], raft: RaftOptions): void {
+  const count = names.length;
+  demand(count >= 1 && count <= MEMBERS_MAX, what, `from 1 to ${MEMBERS_MAX} names`, count);
+  for (const [i, name] of names.entries()) demandName(`${what}[${i}]`, name);
+  // Without these two, a removed member would depose each leader.
+  demand(raft.hasPreVote, "raft.hasPreVote", "true in a group that can change", false);
+  demand(raft.hasCheckQuorum, "raft.hasCheckQuorum", "true in a group that can change", false);
+  demand(!raft.hasRepair, "raft.hasRepair", "false in a group that can change, which has replaceMember", true);
+}
+
+/** Throws RangeError unless the value can be the name of a member. */
+export function demandName(what: string, name: string): void {
+  const isName = typeof name === "string" && name.length <= NAME_LENGTH_MAX && /^[^\s\p{C}]+$/u.test(name);
+  demand(isName, what, `a host name of at most ${NAME_LENGTH_MAX} characters`, name);
+}

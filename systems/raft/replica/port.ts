@@ -1,0 +1,198 @@
+/**
+ * A replica's port. It has one route to each host name, for Raft's messages and for notes between hosts.
+ *
+ * Members of 0.9.0 drop a connection at a message of an unknown kind. So a note travels as a forwarded command for
+ * node 0, which they ignore. They do reply to a read with the context 0, which no real read has, and later versions
+ * do not: that distinguishes an old member from one that is down.
+ */
+import { behavioursOn } from "../../../sim/behaviours.ts";
+import type { Address, Host, Timer } from "../../../sim/host.ts";
+import { DecodeError } from "../../kit/decode-error.ts";
+import { U16, U32, U48 } from "../../kit/fixed-shapes.ts";
+import { withVersion } from "../../kit/sealed.ts";
+import { decode, encode, FLAG, listOf, TEXT, union } from "../../kit/shape.ts";
+import { connectionTransport } from "../connections.ts";
+import type { Message, NodeId } from "../message.ts";
+import { datagramTransport, type Transport } from "../transport.ts";
+import type { Settings } from "./options.ts";
+
+/** The id is 0 while the sender waits to be added. */
+type Sender = { readonly name: string; readonly id: NodeId };
+
+/** Lets a member reply to one that it has not read of yet, and gives the holder of `ticket` the id `to`. */
+export type Greeting = Sender & { readonly kind: "greeting"; readonly to: NodeId; readonly ticket: number };
+
+/** The response to a question with the same `survey`. */
+export type Report = Sender & {
+  readonly kind: "report";
+  readonly survey: number;
+  readonly canChange: boolean;
+  /** Both are only meaningful while the sender waits to be added. */
+  readonly ticket: number;
+  readonly contacts: readonly string[];
+  /** The id in the question if that member has left the group, and otherwise 0. */
+  readonly removed: NodeId;
+  /** Whether the sender is sure that some disk has already taken part under the id in the question. */
+  readonly isIdUsed: boolean;
+};
+
+export type Note = Greeting | Report | (Sender & { readonly kind: "question"; readonly survey: number });
+
+export type PortOwner = {
+  nameOf(id: NodeId): string | undefined;
+  /** Null in a group in which all names are known. */
+  greetingFor(id: NodeId): Greeting | null;
+  /** These two are called from synchronous handlers. */
+  onNote(note: Note): void;
+  onOldMember(id: NodeId): void;
+};
+
+const SENDER = { name: TEXT, id: U16 };
+const NOTE = withVersion(
+  1,
+  union<Note>({
+    greeting: { ...SENDER, to: U16, ticket: U48 },
+    question: { ...SENDER, survey: U32 },
+    report: {
+      ...SENDER,
+      survey: U32,
+      canChange: FLAG,
+      ticket: U48,
+      contacts: listOf(TEXT),
+      removed: U16,
+      isIdUsed: FLAG,
+    },
+  }),
+);
+/** After this long, the connections to hosts outside of the group are closed. */
+const STRANGER_US = 5_000_000;
+
+export class Port {
+  /** While this is true, only notes pass. */
+  isMuted = false;
+  readonly #host: Host;
+  readonly #settings: Settings;
+  readonly #owner: PortOwner;
+  /** The transport knows each host by its index in this list. */
+  readonly #routes: string[] = [];
+  readonly #heardUs: Map<NodeId, number> = new Map();
+  readonly #greetedUs: Map<NodeId, number> = new Map();
+  #transport: Transport | null = null;
+  #peers: readonly NodeId[] | null = null;
+  #pruning: Timer | null = null;
+
+  constructor(host: Host, settings: Settings, owner: PortOwner) {
+    this.#host = host;
+    this.#settings = settings;
+    this.#owner = owner;
+  }
+
+  /** Throws NetError if the port is taken. It may be opened again after `close`. */
+  open(onMessage: (message: Message) => void): Transport {
+    const { port, raft } = this.#settings;
+    const connect = raft.transport === "datagrams" ? datagramTransport : connectionTransport;
+    const transport = connect({
+      host: this.#host,
+      cluster: raft.cluster,
+      port,
+      addressOf: (route): Address => ({ host: this.#routes[route]!, port }),
+      onMessage: (message) => this.#receive(message, onMessage),
+    });
+    this.#transport = transport;
+    return {
+      send: (message) => this.#send(message),
+      isBlocked: (id) => transport.isBlocked?.(this.#routes.indexOf(this.#owner.nameOf(id) ?? "")) === true,
+      setPeers: (ids) => {
+        this.#peers = ids;
+        this.#prune();
+      },
+      close: () => this.close(),
+    };
+  }
+
+  close(): void {
+    this.#pruning?.cancel();
+    this.#transport?.close();
+    this.#pruning = null;
+    this.#transport = null;
+  }
+
+  /** Whether this member has sent a message within the last two heartbeat intervals. */
+  isHeard(id: NodeId): boolean {
+    return this.#isRecent(this.#heardUs.get(id));
+  }
+
+  hasEverHeard(id: NodeId): boolean {
+    return this.#heardUs.has(id);
+  }
+
+  sendNote(name: string, note: Note): void {
+    this.#sendTo(name, { kind: "forward", from: 0, to: 0, term: 0, context: 0, data: encode(NOTE, note) });
+  }
+
+  /** A member of 0.9.0 replies, which leads to `onOldMember`. */
+  probeVersion(from: NodeId, { id: to, name }: Sender): void {
+    this.#sendTo(name, { kind: "read-index", from, to, term: 0, context: 0 });
+  }
+
+  #receive(message: Message, onMessage: (message: Message) => void): void {
+    if (message.kind === "forward" && message.to === 0) this.#receiveNote(message.data);
+    else if (message.kind === "read-index-reply" && message.context === 0) this.#owner.onOldMember(message.from);
+    else if (message.kind === "read-index" && message.context === 0) this.#host.mark("raft.version-probed");
+    else if (this.#isFromStranger(message)) this.#host.mark("raft.foreign-message");
+    else if (!this.isMuted) {
+      this.#heardUs.set(message.from, this.#host.clock.monotonicUs());
+      onMessage(message);
+    }
+  }
+
+  /** A member that joined greets first. Any other unknown id is of a group that was founded with a longer list. */
+  #isFromStranger({ from }: Message): boolean {
+    return this.#owner.nameOf(from) === undefined && behavioursOn(this.#host).recordsFounders;
+  }
+
+  #receiveNote(bytes: Uint8Array): void {
+    try {
+      this.#owner.onNote(decode(NOTE, bytes));
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      this.#host.mark("raft.foreign-message");
+    }
+  }
+
+  #send(message: Message): void {
+    const { to } = message;
+    const name = this.#owner.nameOf(to);
+    if (name === undefined || this.isMuted) return;
+    // A member that is silent may lack this one's name, or its own id.
+    const greeting = this.isHeard(to) || this.#isRecent(this.#greetedUs.get(to)) ? null : this.#owner.greetingFor(to);
+    if (greeting !== null) {
+      this.#greetedUs.set(to, this.#host.clock.monotonicUs());
+      this.sendNote(name, greeting);
+    }
+    this.#sendTo(name, message);
+  }
+
+  #sendTo(name: string, message: Message): void {
+    if (this.#transport === null || name === this.#host.name) return;
+    this.#transport.send(message, this.#routeTo(name));
+    if (this.#peers?.includes(message.to) === false)
+      this.#pruning ??= this.#host.timers.after(STRANGER_US, this.#prune);
+  }
+
+  readonly #prune = (): void => {
+    this.#pruning?.cancel();
+    this.#pruning = null;
+    const names = this.#peers!.flatMap((id) => this.#owner.nameOf(id) ?? []);
+    this.#transport?.setPeers(names.filter((name) => name !== this.#host.name).map((name) => this.#routeTo(name)));
+  };
+
+  #routeTo(name: string): number {
+    const route = this.#routes.indexOf(name);
+    return route >= 0 ? route : this.#routes.push(name) - 1;
+  }
+
+  #isRecent(timeUs: number | undefined): boolean {
+    return timeUs !== undefined && this.#host.clock.monotonicUs() - timeUs < 2 * this.#settings.raft.heartbeatUs;
+  }
+}
