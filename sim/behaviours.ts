@@ -169,6 +169,7 @@ const CORRECTIONS = {
       losesLeaders: "In some runs, the leader of a changing Raft group stops for good.",
       // Raft groups.
       recordsFounders: "A member of `startReplica` stores its list of members, and refuses another.",
+      operatesReplicas: "The store on `startReplica` is observed and stopped, and in some runs its group changes.",
       // Membership.
       // CRDT documents.
     },

@@ -178,7 +178,8 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     const mirror = known ?? { record, baseIndex: 0, baseTerm: 0, entries: [], configurations: [this.#settled[0]!] };
     const previous = known === undefined ? null : mirror.record;
     if (known === undefined) this.#mirrors.set(record.node, mirror);
-    const isSameBoot = previous !== null && previous.incarnation === record.incarnation;
+    // A replica can be stopped and started again within one boot of its host.
+    const isSameBoot = previous?.incarnation === record.incarnation && record.change?.kind !== "boot";
     const oldDurable = previous === null || isSameBoot ? null : this.#durableOf(mirror);
     const counted = lastOf(mirror.configurations);
     if (record.change !== null) this.#changeLog(mirror, record, record.change, isSameBoot ? previous : null);

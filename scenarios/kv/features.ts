@@ -3,6 +3,7 @@ import { RaftPromisesMonitor } from "../../checkers/raft/promises-monitor.ts";
 import type { RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
 import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, ScenarioContext, Specification, Watch, WatchOptions } from "../../run/scenario.ts";
+import { requiring } from "../../sim/behaviours.ts";
 import type { Control } from "../../sim/control.ts";
 import { type Feature, feature } from "../features.ts";
 import { membershipSpecification } from "../raft/membership-specification.ts";
@@ -42,15 +43,25 @@ export const KV_FEATURES: { readonly [name in keyof KvFeatures]-?: Feature } = {
 
 const FIXED_GROUP = { hasMembershipChanges: [false], hasRepair: [false] };
 
+const REPLICA = {
+  ...FIXED_GROUP,
+  hasUntidyData: [true],
+  ...{ hasLeaseReads: [false], hasStorageDrills: [false], hasStrays: [false], transferEveryUs: [0] },
+  ...{ sessions: [], sessionTtlUs: [], hasFollowerReads: [], hasLoyalClients: [], readsMax: [], batchBytesMax: [] },
+};
+
+type DataFeature = "hasUntidyData" | "changesReplicas" | "isReplica" | "hasOldLog";
+
 /** Those of `kv` alone. */
-export const DATA_FEATURES: { readonly [name in "hasUntidyData" | "isReplica" | "hasOldLog"]: Feature } = {
+export const DATA_FEATURES: { readonly [name in DataFeature]: Feature } = {
   hasUntidyData: feature(100_000, "keys and values are any text, also empty or large"),
-  isReplica: feature(200_000, "the nodes are a store on startReplica, without sessions", {
-    ...FIXED_GROUP,
-    hasUntidyData: [true],
-    ...{ hasLeaseReads: [false], hasStorageDrills: [false], hasStrays: [false], transferEveryUs: [0] },
-    ...{ sessions: [], sessionTtlUs: [], hasFollowerReads: [], hasLoyalClients: [], readsMax: [], batchBytesMax: [] },
+  changesReplicas: feature(250_000, "isReplica with hasMembershipChanges: every member is asked to change the group", {
+    ...REPLICA,
+    ...requiring("operatesReplicas"),
+    ...{ isReplica: [true], hasMembershipChanges: [true] },
+    ...{ nodes: [5, 4, 6, 7], hasPreVote: [true], hasCheckQuorum: [true] },
   }),
+  isReplica: feature(200_000, "the nodes are a store on startReplica, without sessions", REPLICA),
   hasOldLog: feature(350_000, "terms and indexes start near 2^31 or 2^32", { ...FIXED_GROUP, isReplica: [false] }),
 };
 
@@ -75,10 +86,13 @@ export function watchFeatures(
   context: KvContext,
   options: WatchOptions,
   features: KvFeatures,
+  isSpare?: (host: string) => boolean,
 ): Watch {
   const founders = foundersOf(features, context.nodes.length);
   const watch =
-    founders === null ? watchRaft(control, context, options) : watchGroup(control, context, options, founders);
+    founders === null
+      ? watchRaft(control, context, options)
+      : watchGroup(control, context, options, { founders, isSpare });
   // A single node has no followers that could promise anything.
   if (features.hasLeaseReads !== true || !options.hasMonitors || context.nodes.length === 1) return watch;
   const { electionTimeoutUsMin, clockDriftPpmMax } = raftOptions(context.settings);
@@ -88,9 +102,11 @@ export function watchFeatures(
   return { ...watch, monitors: [...(watch.monitors ?? []), ...monitors] };
 }
 
+type Group = { readonly founders: number; readonly isSpare: ((host: string) => boolean) | undefined };
+
 /** Counts what the operator has achieved, too. */
-function watchGroup(control: Control, context: KvContext, options: WatchOptions, founders: number): Watch {
-  const watch = withLostLeader(watchRaft(control, context, options, founders), control, context);
+function watchGroup(control: Control, context: KvContext, options: WatchOptions, { founders, isSpare }: Group): Watch {
+  const watch = withLostLeader(watchRaft(control, context, options, founders, isSpare), control, context);
   const { marks } = control.world.properties;
   const counts = (): { readonly [name: string]: number } => ({
     ...watch.counts?.(),

@@ -9,6 +9,10 @@ import { refuseOperation } from "../../systems/kv/operation.ts";
 import { type Replica, ReplicaError, startReplica } from "../../systems/raft/index.ts";
 import { raftOptions } from "../raft/options.ts";
 import { watchRaft } from "../raft/watch.ts";
+import { type KvFeatures, watchFeatures } from "./features.ts";
+import { openLedger } from "./replica-ledger.ts";
+import { withObligations } from "./replica-obligations.ts";
+import { operateReplica } from "./replica-operator.ts";
 import type { KvContext } from "./settings.ts";
 import { asKv } from "./workload.ts";
 
@@ -50,13 +54,17 @@ function write(state: State, operation: PlannedOperation): Outcome {
   return f === "cas" ? { type: "ok", result: true } : { type: "ok" };
 }
 
-export function replicaNode({ nodes, settings }: KvContext, port: number): Program {
+export function replicaNode(context: KvContext, port: number): Program {
+  const { nodes, settings } = context;
   // This outlives boots: a request that the network doubles is submitted once, so a second effect is Raft's fault.
   const seen = new Set<string>();
   return async (host) => {
-    const options = { members: nodes, port, raft: raftOptions(settings), timeoutUs: 2 * settings.attemptTimeoutUs };
-    const replica = await startReplica(host, { ...options, initial: (): State => ({}), apply });
-    const { hasAwkwardCallbacks, keepsChoices } = behavioursOf(settings);
+    const timeoutUs = 2 * settings.attemptTimeoutUs;
+    const options = { port, raft: raftOptions(settings), timeoutUs, initial: (): State => ({}), apply };
+    const { hasAwkwardCallbacks, keepsChoices, operatesReplicas } = behavioursOf(settings);
+    const node = operatesReplicas
+      ? await operateReplica(host, context, options)
+      : { replica: await startReplica(host, { ...options, members: nodes }), track: <T>(call: Promise<T>) => call };
     const onMessage = async ({ id, body }: Message, from: { host: string; port: number }): Promise<void> => {
       if (seen.has(id)) return;
       seen.add(id);
@@ -77,7 +85,12 @@ export function replicaNode({ nodes, settings }: KvContext, port: number): Progr
           },
         );
       const query = ({ values }: State): Outcome => deliver({ type: "ok", value: values?.[op.key!] ?? null }, op);
-      const call = (): Promise<Outcome> => (op.f === "get" ? replica.read(query) : replica.submit(op));
+      const { replica } = node;
+      // After a linearizable read, the local state is as recent as that read.
+      const isLocal = operatesReplicas && isAwkward();
+      const read = (): Promise<Outcome> =>
+        isLocal ? replica.read(() => null).then(() => replica.readLocal(query)) : replica.read(query);
+      const call = (): Promise<Outcome> => node.track(op.f === "get" ? read() : replica.submit(op));
       const outcome = await settled(isAwkward() ? insideQuery(replica, call) : call());
       socket.send(from, { type: "reply", id, body: outcome });
     };
@@ -117,5 +130,9 @@ export function replicaClient(host: Host, { nodes, settings }: KvContext): Clien
 /** The last write can leave a state that cannot be stored, so no snapshot is due after healing. */
 export function watchReplicas(control: Control, context: KvContext, options: WatchOptions): Watch {
   const settings = { ...context.settings, snapshotThresholdEntries: Infinity };
-  return watchRaft(control, { ...context, settings }, options);
+  if (!behavioursOf(settings).operatesReplicas) return watchRaft(control, { ...context, settings }, options);
+  const ledger = openLedger(control, context);
+  const isSpare = (host: string): boolean => ledger.isSpare(host);
+  const watch = watchFeatures(control, { ...context, settings }, options, settings as KvFeatures, isSpare);
+  return withObligations(watch, control, ledger, options);
 }

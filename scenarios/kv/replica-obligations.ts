@@ -1,0 +1,131 @@
+/** What a group on `startReplica` promises beyond Raft. The operator checks the results of its own calls. */
+import type { Listeners, Monitor, Violation } from "../../checkers/monitor.ts";
+import type { RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
+import { watchMonitors } from "../../run/monitors.ts";
+import type { Eventually, Watch, WatchOptions } from "../../run/scenario.ts";
+import type { Control } from "../../sim/control.ts";
+import { membersOf } from "../../systems/raft/configuration.ts";
+import type { Ledger, RosterRecords, Running } from "./replica-ledger.ts";
+
+/** Several elections, and snapshots in small pieces. */
+const WITHIN_US = 20_000_000;
+
+export function withObligations(watch: Watch, control: Control, ledger: Ledger, options: WatchOptions): Watch {
+  const monitor = new GroupMonitor(ledger);
+  const { monitors } = watchMonitors(control, ledger.nodes, options, [monitor]);
+  const silently: Eventually[] = [
+    { name: "replica-notified", withinUs: WITHIN_US, pending: () => monitor.missingNotice() },
+    {
+      name: "replica-completes",
+      withinUs: WITHIN_US,
+      applies: () => ledger.canChange,
+      pending: () => unfinished(ledger),
+    },
+  ];
+  const repair = (): string | null => {
+    // This is first asked after the silence, in which the operators must not help.
+    if (ledger.phase === "faults") ledger.phase = "repair";
+    if (ledger.phase === "done") return null;
+    const request = ledger.repair();
+    return request === null ? "the leader has not stopped" : `the call to ${request.kind} ${request.name} fails`;
+  };
+  return {
+    ...watch,
+    monitors: [...(watch.monitors ?? []), ...monitors],
+    silently: [...(watch.silently ?? []), ...silently],
+    eventually: [...(watch.eventually ?? []), { name: "replica-operable", withinUs: 2 * WITHIN_US, pending: repair }],
+  };
+}
+
+/** The leaders complete each change that was decided, and all hosts learn the result. */
+function unfinished(ledger: Ledger): string | null {
+  const { roster, configuration } = ledger.newest;
+  const members = membersOf(configuration);
+  const staying = ledger.staying;
+  const isSucceeded = (id: number): boolean =>
+    roster.seats.some((seat) => seat.id === id && staying.some(({ name }) => name === seat.name));
+  const stale = members.find((id) => !staying.some((seat) => seat.id === id) && !isSucceeded(id));
+  if (stale !== undefined) return `node ${stale} has been removed, but Raft still counts it`;
+  const expected = staying.map(({ id, name }) => `${name}${configuration.voters.includes(id) ? "" : "?"}`).sort();
+  // A founder that has missed every change knows only the other founders.
+  const canAsk = ledger.founders.some((name) => ledger.voters.includes(name) && ledger.isServing(name));
+  for (const host of ledger.nodes.filter((name) => ledger.isSound(name) && !ledger.isSpare(name))) {
+    const role = ledger.statusOf(host)?.role;
+    const id = ledger.ids.get(host)!;
+    if (role === undefined) continue;
+    if (staying.some((seat) => seat.id === id)) {
+      if (role !== "leader" && role !== "follower")
+        return `${host} is node ${id} of the group, but its role is ${role}`;
+      const listed = ledger.running.get(host)!.replica.members();
+      const actual = listed.map(({ name, isVoter }) => `${name}${isVoter ? "" : "?"}`).sort();
+      if (actual.join() !== expected.join()) return `${host} lists ${actual.join(" ")}, not ${expected.join(" ")}`;
+    } else if (!members.includes(id) && role !== "removed" && canAsk)
+      return `${host} has been removed, but its role is ${role}`;
+  }
+  return null;
+}
+
+class GroupMonitor implements Monitor<RaftRecords & RosterRecords> {
+  readonly name = "replica";
+  readonly violations: Violation[] = [];
+  readonly listens: Listeners<RaftRecords & RosterRecords> = {
+    "raft.state": (record, { isQuarantined }) => void (isQuarantined || this.#observeState(record)),
+    "raft.roster": (_, { host }) => this.#observeRoster(host),
+  };
+  readonly #ledger: Ledger;
+  /** The host of each id that has run, and the highest term that it has stored. */
+  readonly #disks: Map<number, { readonly host: string; readonly term: number }> = new Map();
+  /** The terms in which each replica has led since its listeners subscribed. */
+  readonly #ledTerms: Map<Running, Set<number>> = new Map();
+  #checkedVersion = 0;
+
+  constructor(ledger: Ledger) {
+    this.#ledger = ledger;
+  }
+
+  #observeState({ host, node, incarnation, role, term, durableTerm }: RaftStateRecord): void {
+    const running = this.#ledger.running.get(host);
+    if (role === "leader" && running?.incarnation === incarnation)
+      this.#ledTerms.set(running, (this.#ledTerms.get(running) ?? new Set<number>()).add(term));
+    const disk = this.#disks.get(node);
+    const isErased = this.#ledger.erasedIds.has(node) || (term === 0 && disk?.term !== 0);
+    if (disk !== undefined && (disk.host !== host || isErased)) {
+      const message = `${host} runs a new disk as node ${node}, which an earlier disk of ${disk.host} has been.`;
+      this.violations.push({ property: "replica.one-disk-per-id", host, message });
+    }
+    if (disk?.term !== durableTerm) this.#disks.set(node, { host, term: durableTerm });
+  }
+
+  /** A change needs a call that is open, or that has ended without saying that it had no effect. */
+  #observeRoster(host: string): void {
+    const { previous, newest, attempts, version } = this.#ledger;
+    if (version === this.#checkedVersion) return;
+    this.#checkedVersion = version;
+    for (const { id, name, isLeaving } of newest.roster.seats) {
+      const before = previous.seats.find((seat) => seat.id === id && seat.name === name);
+      if (before?.isLeaving === isLeaving) continue;
+      const isRemoval = !this.#ledger.staying.some((seat) => seat.name === name);
+      const isCause = (it: (typeof attempts)[number]): boolean =>
+        it.name === name && (it.kind === "remove") === isRemoval && it.versionMax >= previous.version;
+      if (attempts.some(isCause)) continue;
+      const message = `Version ${version} of the roster changes ${name}, but no call that may take effect asks for that.`;
+      this.violations.push({ property: "replica.requested-changes", host, message });
+    }
+  }
+
+  /** Each listener has had a notice of each leadership of its member, and its last notice is the present status. */
+  missingNotice(): string | null {
+    for (const [host, running] of this.#ledger.running) {
+      const status = this.#ledger.statusOf(host);
+      for (const notices of status === undefined ? [] : running.notices) {
+        const [last, present] = [JSON.stringify(notices.at(-1)), JSON.stringify(status)];
+        if (last !== present)
+          return `the last notice of a listener on ${host} is ${last}, but the status is ${present}`;
+        const isNoticed = (led: number): boolean => notices.some(({ role, term }) => role === "leader" && term === led);
+        const missed = [...(this.#ledTerms.get(running) ?? [])].find((term) => !isNoticed(term));
+        if (missed !== undefined) return `${host} led in term ${missed}, but a listener had no notice of that`;
+      }
+    }
+    return null;
+  }
+}

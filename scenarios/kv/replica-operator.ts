@@ -1,0 +1,220 @@
+/**
+ * The operator on each host of the store on `startReplica`. It listens to its replica, stops and starts it, sometimes
+ * with an empty disk, and asks it for changes of the group, also impossible ones. The other operators do the same.
+ */
+import type { Host } from "../../sim/host.ts";
+import { Random } from "../../sim/random.ts";
+import {
+  type RaftOptions,
+  type Replica,
+  ReplicaError,
+  type ReplicaOptions,
+  type ReplicaStatus,
+  startReplica,
+} from "../../systems/raft/index.ts";
+import type { Request } from "../../systems/raft/replica/decision.ts";
+import { discardStorage } from "../../systems/raft/storage.ts";
+import { orExit } from "../../systems/kit/files.ts";
+import { type Attempt, type Ledger, ledgerOf } from "./replica-ledger.ts";
+import type { KvContext } from "./settings.ts";
+
+type Options<State, Command, Result> = Omit<ReplicaOptions<State, Command, Result>, "members"> & {
+  readonly raft: RaftOptions;
+  readonly timeoutUs: number;
+};
+
+const PAUSE_US_MAX = 500_000;
+const SHORT_PAUSE_US_MAX = 50_000;
+const STOP_PER_MILLION = 40_000;
+const EARLY_STOP_PER_MILLION = 200_000;
+const DISCARD_PER_MILLION = 150_000;
+const MISTAKE_PER_MILLION = 150_000;
+/** A change takes several heartbeats, which the shortest timeouts of clients would not allow. */
+const CHANGE_US = 400_000;
+/** Validation follows 16 members, and the repair adds some. */
+const IDS_MAX = 10;
+/** A call may be this many election timeouts late, which `stop` needs. */
+const LATE_TIMEOUTS = 4;
+const WATCH_STEPS = 20;
+const METHODS = { add: "addMember", remove: "removeMember", replace: "replaceMember" } as const;
+
+export async function operateReplica<State, Command, Result>(
+  host: Host,
+  context: KvContext,
+  options: Options<State, Command, Result>,
+): Promise<Operator<State, Command, Result>> {
+  const operator = new Operator(host, context, options);
+  await operator.start();
+  host.spawn("operator", () => operator.work());
+  return operator;
+}
+
+class Operator<State, Command, Result> {
+  /** Each start replaces it. */
+  replica!: Replica<State, Command, Result>;
+  readonly #host: Host;
+  readonly #options: Options<State, Command, Result>;
+  readonly #ledger: Ledger;
+  readonly #random: Random;
+  /** The calls of the present replica that have not settled. */
+  #open: Set<unknown> = new Set();
+  #isInCall = false;
+  #hasList = false;
+
+  constructor(host: Host, context: KvContext, options: Options<State, Command, Result>) {
+    this.#host = host;
+    this.#ledger = ledgerOf(context);
+    this.#options = { ...options, timeoutUs: options.timeoutUs + (this.#ledger.canChange ? CHANGE_US : 0) };
+    this.#random = new Random(String(context.settings.transferDraw), `${host.name}/${host.boot.incarnation}`);
+  }
+
+  track<T>(call: Promise<T>): Promise<T> {
+    const open = this.#open;
+    open.add(call);
+    return call.finally(() => open.delete(call));
+  }
+
+  async start(): Promise<void> {
+    const host = this.#host;
+    const { founders, nodes, canChange } = this.#ledger;
+    const isFounding = host.boot.isClusterFirst && !this.#ledger.running.has(host.name);
+    // The founders may all leave, so the repair needs `join` with all names.
+    const mayKeepList = this.#ledger.isUnderFaults() && this.#random.chance(500_000);
+    this.#hasList = founders.includes(host.name) && (!canChange || isFounding || mayKeepList);
+    const group = this.#hasList ? { members: founders, canChange } : { join: nodes };
+    const replica = await startReplica(host, { ...this.#options, ...group });
+    this.replica = replica;
+    this.#open = new Set();
+    const notices: ReplicaStatus[][] = [[], []];
+    this.#ledger.running.set(host.name, { incarnation: host.boot.incarnation, replica, notices });
+    replica.subscribe((status) => notices[0]!.push(status));
+    replica.subscribe((status) => this.#misbehave(replica, status));
+    replica.subscribe((status) => notices[1]!.push(status));
+  }
+
+  #misbehave(replica: Replica<State, Command, Result>, { role, term }: ReplicaStatus): void {
+    this.#host.always(!this.#isInCall, "replica-notifies", () => "a listener ran inside a call of the replica");
+    if (!this.#ledger.isUnderFaults()) return;
+    if (role === "learner" && term === 0 && this.#random.chance(EARLY_STOP_PER_MILLION)) void replica.stop();
+    if (!this.#random.chance(30_000)) return;
+    const cancel = replica.subscribe(() => cancel());
+    replica.transferLeadership(this.#random.chance(100_000) ? this.#random.pick(this.#ledger.nodes) : this.#host.name);
+    throw new Error("This listener throws on purpose.");
+  }
+
+  async work(): Promise<void> {
+    const ledger = this.#ledger;
+    while (ledger.phase !== "done") {
+      // A member that joins is a learner only briefly, and the operator must not miss that.
+      const isAlert = ledger.isUnderFaults() ? this.replica.status().role === "waiting" : ledger.phase !== "faults";
+      await this.#host.timers.sleep(this.#random.between(1, isAlert ? SHORT_PAUSE_US_MAX : PAUSE_US_MAX));
+      const { role, term } = this.replica.status();
+      // A listener has stopped it. A learner without a term has acknowledged nothing, so it cannot become a voter.
+      if (role === "stopped") await this.#restart(term === 0);
+      else if (ledger.isUnderFaults()) await this.#takeTurn(role);
+      else if (ledger.phase !== "faults") await this.#finish(role);
+    }
+  }
+
+  async #takeTurn(role: ReplicaStatus["role"]): Promise<void> {
+    const ledger = this.#ledger;
+    const random = this.#random;
+    if (role === "removed" && random.chance(500_000)) return this.#restart(random.chance(800_000));
+    if (role === "waiting") return random.chance(STOP_PER_MILLION / 4) ? this.#restart(false) : undefined;
+    const discards = ledger.canChange && random.chance(role === "learner" ? 700_000 : DISCARD_PER_MILLION);
+    if (discards && ledger.tryToDiscard(this.#host.name)) return this.#restart(true);
+    if (random.chance(STOP_PER_MILLION)) return this.#restart(false);
+    const request = ledger.canChange ? this.#choose() : null;
+    if (request !== null) await this.#change(request);
+  }
+
+  async #finish(role: ReplicaStatus["role"]): Promise<void> {
+    const ledger = this.#ledger;
+    if (role === "removed") return this.#restart(true);
+    if (role === "waiting" && this.#hasList) return this.#restart(false);
+    if (role !== "leader" || ledger.phase !== "repair") return;
+    const request = ledger.repair();
+    if (request !== null) return this.#change(request);
+    ledger.phase = "handover";
+    const { replica } = this;
+    const { term } = replica.status();
+    const hasHeir = ledger.voters.some((name) => ledger.statusOf(name)?.role === "follower" && ledger.isSound(name));
+    await this.#restart(false);
+    const details = (): string =>
+      `${this.#host.name} stopped in calm as the leader of term ${term}, without an election`;
+    this.#host.always(!hasHeir || replica.status().term > term, "replica-hands-over", details);
+    ledger.phase = "done";
+  }
+
+  #choose(): Request | null {
+    const ledger = this.#ledger;
+    const random = this.#random;
+    const waiting = ledger.nodes.filter((host) => ledger.statusOf(host)?.role === "waiting");
+    const name = random.pick(waiting.length > 0 && random.chance(500_000) ? waiting : ledger.nodes);
+    const isMember = ledger.staying.some((seat) => seat.name === name);
+    const sensible = isMember ? (waiting.includes(name) ? "replace" : "remove") : "add";
+    const kind = random.chance(MISTAKE_PER_MILLION) ? random.pick(["add", "remove", "replace"] as const) : sensible;
+    const isAllowed = kind === "remove" ? ledger.canSpare(name) : ledger.newest.roster.nextId <= IDS_MAX;
+    return isAllowed ? { kind, name } : null;
+  }
+
+  async #change(request: Request): Promise<void> {
+    const { kind, name } = request;
+    const { replica } = this;
+    const ledger = this.#ledger;
+    const attempt: Attempt = { ...request, host: this.#host.name, versionMax: Infinity };
+    const before = ledger.staying.find((seat) => seat.name === name && ledger.voters.includes(name));
+    ledger.attempts.push(attempt);
+    const code = await this.#settled(METHODS[kind], () => replica[METHODS[kind]](name)).catch((error: unknown) => {
+      if (error instanceof ReplicaError) return error.code;
+      throw error;
+    });
+    attempt.versionMax = code === "indeterminate" ? ledger.version : -1;
+    this.#host.mark(`kv.${kind}-${code ?? "done"}`);
+    if (code !== undefined) return;
+    this.#host.mark("kv.group-changed");
+    const { voters, outgoing } = ledger.newest.configuration;
+    const isOver = kind === "add" || before === undefined || ![...voters, ...outgoing].includes(before.id);
+    const hasVote = kind === "remove" || ledger.hasVoted(name, kind === "replace" && before ? before.id + 1 : 0);
+    const details = (): string => `${METHODS[kind]}("${name}") resolved, but the voters are ${voters.join(" ")}`;
+    this.#host.always(isOver && hasVote, "replica-changes", details);
+  }
+
+  async #restart(erases: boolean): Promise<void> {
+    const host = this.#host;
+    const { replica } = this;
+    const open = [...this.#open];
+    await this.#settled("stop", () => Promise.all([replica.stop(), replica.stop()]).then(() => undefined));
+    host.mark("kv.replica-stopped");
+    const isSettled = !open.some((call) => this.#open.has(call));
+    host.always(isSettled, "replica-settles", () => "stop resolved before a call that was made earlier");
+    const lasts = this.#ledger.running.get(host.name)!.notices.map((notices) => notices.at(-1)?.role);
+    const details = (): string => `stop resolved, but the last notices have the roles ${lasts.join(" and ")}`;
+    host.always(lasts.join() === "stopped,stopped", "replica-notifies", details);
+    if (erases) {
+      const id = this.#ledger.ids.get(host.name)!;
+      this.#ledger.ids.delete(host.name);
+      await orExit(host, () => discardStorage(host, "/raft"));
+      this.#ledger.erasedIds.add(id);
+    }
+    await this.start();
+  }
+
+  /** The watch counts its own steps, so a pause of the host does not use up the call's time. */
+  #settled<T>(what: string, call: () => Promise<T>): Promise<T> {
+    const { timers } = this.#host;
+    const limitUs = this.#options.timeoutUs + LATE_TIMEOUTS * this.#options.raft.electionTimeoutUsMax;
+    let step = 0;
+    const watch = (): void => {
+      // The disk may be slow, and `stop` has to wait for it.
+      if (what !== "stop" || !this.#ledger.isUnderFaults()) step += 1;
+      this.#host.always(step <= WATCH_STEPS, "replica-settles", () => `${what} is still open after ${limitUs} µs`);
+      timer = timers.after(Math.ceil(limitUs / WATCH_STEPS), watch);
+    };
+    let timer = timers.after(0, watch);
+    this.#isInCall = true;
+    const result = call();
+    this.#isInCall = false;
+    return result.finally(() => timer.cancel());
+  }
+}
