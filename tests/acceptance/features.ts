@@ -15,6 +15,7 @@ import { canIsolate } from "../live/live.fixture.ts";
 import { gatewayExample } from "./gateway.ts";
 import { mysqlExample } from "./mysql.ts";
 import type { Project } from "./project.ts";
+import { raftGroupExample } from "./raft-group.ts";
 import { recordExample } from "./record.ts";
 import { libraryExamples, serveExample, serveRangesExample, serveSqlExample, supervisorExample } from "./servers.ts";
 import { stablePort } from "../ports.ts";
@@ -75,6 +76,7 @@ main();
 export type FeatureName =
   | "campaign"
   | "start"
+  | "raftGroup"
   | "busiest"
   | "coverage"
   | "entries"
@@ -125,6 +127,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     expect(output).toMatch(/^stack +1 .* linearizable, crdt-converged$/m);
     expect(output).toContain("npx seedbed replay stack --seed 1");
   },
+  raftGroup: raftGroupExample,
   busiest: async (project) => {
     const faults = [{ kind: "kill", hosts: ["busiest"], atUs: 1_000_000, forUs: 300_000 }];
     project.write({ "busiest.json": JSON.stringify({ format: 1, faults }) });

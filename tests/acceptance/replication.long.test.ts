@@ -1,9 +1,10 @@
-/** The examples of replication.md and production.md, from the installed package. */
+/** The examples of replication.md, changing-a-group.md and production.md, from the installed package. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { blocksOf, readPage } from "../docs/pages.ts";
+import { FEATURES } from "./features.ts";
 import { Project } from "./project.ts";
 import { stablePort } from "../ports.ts";
 
@@ -84,6 +85,12 @@ test("the counter runs as three processes, and survives kills", async () => {
   expect(await Promise.all(members.map(({ exit }) => exit))).toEqual([0, 0, 0]);
   expect(recordsOf(members[0]!).slice(-2)).toMatchObject([{ message: "stopping" }, { message: "stopped" }]);
 }, 600_000);
+
+test(
+  "a group grows, replaces a wiped member and shrinks, under writes and kills",
+  () => FEATURES.raftGroup(project),
+  600_000,
+);
 
 test("a running program locks its directory, and a killed one does not", async () => {
   const folder = filesOf("docs/systems/production.md", "boots");
