@@ -31,6 +31,14 @@ import {
   witnessRaft13,
   witnessRaft14,
 } from "./raft-groups.fixture.ts";
+import {
+  witnessRaft19,
+  witnessRaft20,
+  witnessRaft21,
+  witnessRaft22,
+  witnessRaft23,
+  witnessRaft24,
+} from "./replica-groups.fixture.ts";
 import type { Case } from "../../witness.fixture.ts";
 
 export const CASES: { readonly [id: string]: Case } = {
@@ -67,4 +75,10 @@ export const CASES: { readonly [id: string]: Case } = {
   "RAFT-16": { witness: witnessRaft16, breaks: ["raft-applied"] },
   "RAFT-17": { witness: witnessRaft17, breaks: ["raft-applied"] },
   "RAFT-18": { witness: witnessRaft18, breaks: ["uncaught"] },
+  "RAFT-19": { witness: witnessRaft19, breaks: ["lacks-roster"] },
+  "RAFT-20": { witness: witnessRaft20, breaks: ["reused-id"] },
+  "RAFT-21": { witness: witnessRaft21, breaks: ["reused-id"] },
+  "RAFT-22": { witness: witnessRaft22, breaks: ["dropped-notice"] },
+  "RAFT-23": { witness: witnessRaft23, breaks: ["stolen-notice"] },
+  "RAFT-24": { witness: witnessRaft24, breaks: ["listener-in-call"] },
 };
