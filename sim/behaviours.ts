@@ -169,6 +169,7 @@ const CORRECTIONS = {
       losesLeaders: "In some runs, the leader of a changing Raft group stops for good.",
       // Raft groups.
       // Membership.
+      expiresDeadNames: "Nodes tell each other the ages of dead records, and tell a node of its trimmed record.",
       // CRDT documents.
     },
   },

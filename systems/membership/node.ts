@@ -31,6 +31,7 @@ async function startLayers(host: Host, options: MembershipOptions): Promise<Memb
   const overlay = await startOverlay(host, options);
   const gm = await startGm(host, overlay, options.gm);
   const routes = startRoutes(host, gm, options.routes);
+  gm.setReachSource((node) => routes.reachable(node));
   startProbe({ host, overlay, gm, routes }, options.probe);
   const multicast = startMulticast({ host, overlay, routes }, options.multicast);
   const kv = await startKv({ host, overlay, routes, multicast }, options.kv);

@@ -109,6 +109,7 @@ const gm = [
   { type: "summary", summary: { count: 2, high: 0xfedcba98, low: 3 }, isAnswer: true },
   { type: "digest", after: "a", through: "z", versions: [version] },
   { type: "want", nodes: ["n"] },
+  { type: "ages", ages: [{ ...version, ageUs: 4 }] },
 ];
 const name = { origin: "o", boot: 1, number: 2 };
 const children = [makeBranch("a", [makeBranch("b", [])])];

@@ -10,12 +10,14 @@
  * own or newer, and which it has not made. Then its epoch was lost with its disk, and it goes above that one, or nobody
  * would ever listen to it again.
  */
+import { behavioursOn } from "../../../sim/behaviours.ts";
 import type { DatagramSocket, Host } from "../../../sim/host.ts";
 import { orExit } from "../../kit/files.ts";
-import type { GlobalMembership, MemberRecord, RecordChange } from "../membership.ts";
+import type { GlobalMembership, MemberRecord, RecordChange, RecordVersion } from "../membership.ts";
 import type { MembershipRecord } from "../../../checkers/membership/record.ts";
 import type { Overlay } from "../overlay/overlay.ts";
 import { Throttle } from "../throttle.ts";
+import { Ages } from "./ages.ts";
 import { loadEpoch, raiseEpoch } from "./epoch.ts";
 import { Flood } from "./flood.ts";
 import { type GmMessage, gmCodec } from "./message.ts";
@@ -24,8 +26,11 @@ import { compareVersions, equalViews, makeRecord } from "./record.ts";
 import { Sync } from "./sync.ts";
 import { RecordTable } from "./table.ts";
 
+/** Global membership with the methods that only the other layers use. */
+export type Gm = Members;
+
 /** Raises the epoch on the disk, then joins the flooding. A disk that fails ends the process. */
-export async function startGm(host: Host, overlay: Overlay, options: GmOptions): Promise<GlobalMembership> {
+export async function startGm(host: Host, overlay: Overlay, options: GmOptions): Promise<Gm> {
   const used = await loadEpoch(host, options.folder);
   const epoch = await raiseEpoch(host, options.folder, used);
   return new Members(host, overlay, options, epoch);
@@ -38,6 +43,8 @@ class Members implements GlobalMembership {
   readonly #table: RecordTable;
   readonly #flood: Flood;
   readonly #sync: Sync;
+  /** Null in a repro of 0.9.0 or earlier. */
+  readonly #ages: Ages | null;
   readonly #socket: DatagramSocket<GmMessage>;
   readonly #listeners: ((change: RecordChange) => void)[] = [];
   #epoch: number;
@@ -65,14 +72,16 @@ class Members implements GlobalMembership {
       onMessage: (message, from) => this.#receive(message, from.host),
       sync: true,
     });
-    this.#sync = new Sync({ host, options, table: this.#table, neighbours, send });
+    const parts = { host, options, table: this.#table, neighbours, send };
+    this.#sync = new Sync(parts);
+    this.#ages = behavioursOn(host).expiresDeadNames ? new Ages(parts) : null;
     this.#own = this.#tell();
     overlay.onChange(({ kind, peer }) => {
-      if (kind === "up") this.#sync.linkUp(peer);
+      if (kind === "up") this.#linkUp(peer);
       this.#tellSoon();
     });
     overlay.setSizeSource(() => this.#table.size);
-    for (const peer of neighbours()) this.#sync.linkUp(peer);
+    for (const peer of neighbours()) this.#linkUp(peer);
     this.#scheduleRefresh();
     this.#scheduleTrim();
   }
@@ -95,6 +104,15 @@ class Members implements GlobalMembership {
 
   onChange(listener: (change: RecordChange) => void): void {
     this.#listeners.push(listener);
+  }
+
+  setReachSource(isReachable: (node: string) => boolean): void {
+    if (this.#ages !== null) this.#ages.isReachable = isReachable;
+  }
+
+  #linkUp(peer: string): void {
+    this.#sync.linkUp(peer);
+    this.#ages?.linkUp(peer);
   }
 
   // The own record
@@ -167,7 +185,8 @@ class Members implements GlobalMembership {
       this.#flood.flush();
     } else if (message.type === "summary") this.#sync.receiveSummary(message, from);
     else if (message.type === "digest") this.#sync.receiveDigest(message, from);
-    else this.#sync.receiveWant(message, from);
+    else if (message.type === "want") this.#sync.receiveWant(message, from);
+    else this.#ages?.receive(message);
   }
 
   #hear(record: MemberRecord, ttl: number, from: string): void {
@@ -182,12 +201,14 @@ class Members implements GlobalMembership {
       this.#announce({ before: accepted.before, after: record });
     } else if (accepted.kind === "full") this.#host.mark("gm.table-full");
     else if (from !== null && accepted.kind === "same") this.#flood.heardAgain(record, ttl, from);
-    else if (from === record.node) this.#sendKnown(record.node);
+    else if (from === record.node) this.#sendKnown(accepted.known);
   }
 
   /** A node told of itself what is older than what is known of it: it should know. */
-  #sendKnown(node: string): void {
-    const known = this.#table.get(node);
+  #sendKnown(version: RecordVersion): void {
+    const { node } = version;
+    // A trimmed version also makes this node refuse older records, and no sync would show it to the sender.
+    const known = this.#table.get(node) ?? (this.#ages === null ? undefined : makeRecord(version, []));
     if (known !== undefined) this.#send(node, { type: "records", records: [known], ttls: [1] });
   }
 
@@ -227,6 +248,7 @@ class Members implements GlobalMembership {
         for (const record of this.#table.trim(this.self, { beforeUs: nowUs - trimAfterUs, nowUs })) {
           this.#announce({ before: record, after: null });
         }
+        this.#ages?.send(this.#overlay.activeView());
         this.#scheduleTrim();
       },
       { sync: true },

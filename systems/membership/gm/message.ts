@@ -1,13 +1,16 @@
 /** The messages of the global membership, and their encoding. */
 import type { Codec } from "../../../sim/host.ts";
 import { U32 } from "../../kit/fixed-shapes.ts";
-import { sealedCodec } from "../../kit/sealed.ts";
+import { sealedCodec, withVersion } from "../../kit/sealed.ts";
 import { choice, constant, FLAG, listOf, nullable, type Shape, struct, TEXT, UINT } from "../../kit/shape.ts";
 import type { MemberRecord, RecordVersion } from "../membership.ts";
 import { NODES, RECORD, VERSION } from "./record.ts";
 
 /** A hash of all records that a node holds. Equal summaries mean equal versions of all records. */
 export type Summary = { readonly count: number; readonly high: number; readonly low: number };
+
+/** How long ago a version was first received, as far as the sender knows. */
+export type RecordAge = RecordVersion & { readonly ageUs: number };
 
 export type GmMessage =
   /** News: record i may be passed on ttls[i] more times. */
@@ -23,7 +26,8 @@ export type GmMessage =
       readonly through: string | null;
       readonly versions: readonly RecordVersion[];
     }
-  | { readonly type: "want"; readonly nodes: readonly string[] };
+  | { readonly type: "want"; readonly nodes: readonly string[] }
+  | { readonly type: "ages"; readonly ages: readonly RecordAge[] };
 
 const RECORD_LIST = listOf(RECORD);
 
@@ -49,12 +53,14 @@ const RECORDS: Shape<Extract<GmMessage, { type: "records" }>> = {
 };
 
 const SUMMARY = struct<Summary>({ count: UINT, high: U32, low: U32 });
+const AGE = struct<RecordAge>({ node: TEXT, epoch: UINT, clock: UINT, ageUs: UINT });
 
 const MESSAGE = choice<GmMessage>((message) => message.type, {
   records: RECORDS,
   summary: struct({ type: constant("summary"), isAnswer: FLAG, summary: SUMMARY }),
   digest: struct({ type: constant("digest"), after: TEXT, through: nullable(TEXT), versions: listOf(VERSION) }),
   want: struct({ type: constant("want"), nodes: NODES }),
+  ages: withVersion(1, struct({ type: constant("ages"), ages: listOf(AGE) })),
 });
 
 export const gmCodec: Codec<GmMessage> = sealedCodec(MESSAGE, (message) => `gm-${message.type}`);

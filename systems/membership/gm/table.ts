@@ -6,11 +6,11 @@
  * by a sync.
  */
 import type { MemberRecord, RecordVersion } from "../membership.ts";
-import type { Summary } from "./message.ts";
+import type { RecordAge, Summary } from "./message.ts";
 import { compareVersions } from "./record.ts";
 
 type Entry = { record: MemberRecord; heardUs: number };
-type TrimmedVersion = { readonly version: RecordVersion; readonly atUs: number };
+type TrimmedVersion = { readonly version: RecordVersion; readonly heardUs: number; readonly atUs: number };
 
 export type AcceptResult =
   | { readonly kind: "new"; readonly before: MemberRecord | null }
@@ -88,6 +88,21 @@ export class RecordTable {
     return { kind: "new", before: null };
   }
 
+  /** The ages of all records, and of the versions that were trimmed. */
+  ages(nowUs: number): RecordAge[] {
+    const held = [...this.#entries.values()].map(({ record, heardUs }) => ({ version: record, heardUs }));
+    return [...held, ...this.#trimmed.values()].map(({ version: { node, epoch, clock }, heardUs }) => {
+      return { node, epoch, clock, ageUs: Math.floor(nowUs - heardUs) };
+    });
+  }
+
+  /** Another node had this version at that time. */
+  backdate(version: RecordVersion, heardUs: number): void {
+    const entry = this.#entries.get(version.node);
+    if (entry === undefined || compareVersions(entry.record, version) !== 0) return;
+    entry.heardUs = Math.min(entry.heardUs, heardUs);
+  }
+
   /** Takes out, and returns, the records of nodes unheard since `beforeUs`, except that of `self`. */
   trim(self: string, { beforeUs, nowUs }: { readonly beforeUs: number; readonly nowUs: number }): MemberRecord[] {
     for (const [node, { atUs }] of this.#trimmed) if (atUs < beforeUs) this.#trimmed.delete(node);
@@ -97,7 +112,7 @@ export class RecordTable {
       this.#entries.delete(node);
       this.#names.splice(this.#positionAfter(node) - 1, 1);
       this.#toggle(record);
-      this.#trimmed.set(node, { version: record, atUs: nowUs });
+      this.#trimmed.set(node, { version: record, heardUs, atUs: nowUs });
       gone.push(record);
     }
     return gone;
