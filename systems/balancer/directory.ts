@@ -5,10 +5,15 @@
 import type { Address, Host } from "../../sim/host.ts";
 import { claimsOn, demand, demandLike, mismatch } from "../kit/demands.ts";
 import { addressText } from "../kit/single-port.ts";
+import { hasLeft } from "../membership/gm/record.ts";
+import { checkLimit, CONFIRM_US, insist } from "../membership/insist.ts";
+import type { Receipts } from "../membership/kv/kv.ts";
 import type { Membership } from "../membership/membership.ts";
+import type { Forgetting } from "../membership/roster.ts";
 import { backendsIn, keyOfVip, VIP_PREFIX } from "./entries.ts";
 import { BALANCER_DEFAULTS } from "./options.ts";
 import { Publisher } from "./publisher.ts";
+import { Sweeper } from "./sweeper.ts";
 import type { Task } from "./tasks.ts";
 import { usableOnly } from "./usable.ts";
 import { backendText, parseBackend, readBackend, readVipLabel } from "./vip.ts";
@@ -43,7 +48,16 @@ export type Directory = {
   services(): readonly string[];
   /** An address that several nodes publish appears once: with the smallest weight of those that are reachable. */
   backendsOf(service: string): readonly PublishedBackend[];
+  /**
+   * Removes this node's backends until its next boot; `own` is no longer called. Resolves to true once a neighbour has
+   * the removal. False means that none confirmed it within `withinUs` (default: 5 s), or that there is no other member,
+   * or that this node has left. The removal may still spread, and a further call waits again.
+   */
+  withdraw(withinUs?: number): Promise<boolean>;
 };
+
+/** What `startMembership` returns. A program may pass only the map and the routes, or its own implementation of them. */
+type Layers = DirectoryParts["membership"] & Partial<Membership & Forgetting> & { readonly kv: Partial<Receipts> };
 
 /** A service is stored as the named VIP `tcp/<service>.proxy:1`. */
 const FRAMEWORK = "proxy";
@@ -59,7 +73,7 @@ export function startDirectory(host: Host, { membership, own, pollUs = 200_000, 
   demandLike("directory", { membership, own }, { membership: { kv: {}, routes: {} }, own: Function });
   demand(Number.isSafeInteger(pollUs) && pollUs >= 1, "directory.pollUs", "an integer from 1", pollUs);
   warnOfUnknown(host, "startDirectory", rest, {});
-  const { kv, routes } = membership;
+  const { kv, routes, gm, onForget }: Layers = membership;
   // A second directory would keep removing the backends of the first.
   if (claimsOn(kv).has(VIP_PREFIX))
     throw new RangeError("This node already has a directory. List all services in its `own`.");
@@ -68,15 +82,26 @@ export function startDirectory(host: Host, { membership, own, pollUs = 200_000, 
   // The text of a backend reserves characters that a node's name may contain.
   const agent = { ...host, name: encodeURIComponent(host.name) };
   const valid = (all: Registration[]): Registration[] => usable(() => all);
-  // A port is published as text, so it may be given as text.
-  const tasks = { poll: async () => valid(own().map((it) => ({ ...it, port: Number(it?.port) }))).map(taskOf) };
-  const publisher = new Publisher(agent, kv, tasks, { ...BALANCER_DEFAULTS, pollUs, pollBackoffUsMax: 10 * pollUs });
+  const isLeft = (node: string): boolean => hasLeft(gm?.record(node));
+  const publisherOf = (entry: string): string => nodeOf(entry.slice(0, entry.indexOf("/")));
+  const sweeper = new Sweeper({ host, kv, routes, nodeOf: publisherOf, hasLeft: isLeft });
+  onForget?.((node) => sweeper.forget(node));
+  let isWithdrawn = false;
+  const poll = async (): Promise<Task[]> => {
+    sweeper.poll();
+    if (isWithdrawn || isLeft(host.name)) return [];
+    // A port is published as text, so it may be given as text.
+    return valid(own().map((it) => ({ ...it, port: Number(it?.port) }))).map(taskOf);
+  };
+  const options = { ...BALANCER_DEFAULTS, pollUs, pollBackoffUsMax: 10 * pollUs };
+  const publisher = new Publisher(agent, kv, { poll }, options);
   host.spawn("balancer.publisher", () => publisher.run());
   const backendsOf = (service: string): PublishedBackend[] => {
     const found = new Map<string, PublishedBackend>();
     for (const text of backendsIn(kv.read(KEY_START + service + KEY_END).value)) {
       const { agent, address, port, weight } = parseBackend(text);
       const node = nodeOf(agent);
+      if (sweeper.isGone(node)) continue;
       const backend = { host: address, port, weight, node, isReachable: routes.reachable(node) };
       const known = found.get(addressText(backend));
       if (known === undefined || supersedes(backend, known)) found.set(addressText(backend), backend);
@@ -89,7 +114,28 @@ export function startDirectory(host: Host, { membership, own, pollUs = 200_000, 
       .filter((key) => key.startsWith(KEY_START) && key.endsWith(KEY_END))
       .map((key) => key.slice(KEY_START.length, -KEY_END.length))
       .filter((service) => backendsOf(service).length > 0);
-  return { services, backendsOf };
+  const attempt = withdrawal(membership, publisher);
+  const withdraw = async (withinUs = CONFIRM_US): Promise<boolean> => {
+    checkLimit(withinUs);
+    isWithdrawn = true;
+    return await insist(host, withinUs, attempt);
+  };
+  return { services, backendsOf, withdraw };
+}
+
+/** Returns one attempt to remove this node's entries and to have that confirmed. Its result is null while undecided. */
+function withdrawal({ kv, routes, gm }: Layers, publisher: Publisher): () => boolean | null {
+  let isConfirmed: (() => boolean) | undefined;
+  return () => {
+    if (!publisher.clear()) {
+      isConfirmed = undefined;
+      return null;
+    }
+    isConfirmed ??= kv.receiptOf?.([...publisher.writtenKeys]);
+    if (isConfirmed?.()) return true;
+    const staying = [...routes.reachableNodes(), ...routes.unreachableNodes()].filter((it) => !hasLeft(gm?.record(it)));
+    return staying.includes(routes.self) && staying.length > 1 ? null : false;
+  };
 }
 
 /** An entry that cannot be read back would be written again at every poll. */

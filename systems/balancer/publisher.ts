@@ -21,6 +21,10 @@ export class Publisher {
   readonly #tasks: TaskSource;
   readonly #options: BalancerOptions;
   #failures = 0;
+  /** The rounds that are in progress. */
+  #rounds = 0;
+  /** The keys that this boot has written. */
+  readonly writtenKeys: Set<string> = new Set();
 
   constructor(host: Host, kv: MembershipKv, tasks: TaskSource, options: BalancerOptions) {
     this.#host = host;
@@ -32,9 +36,26 @@ export class Publisher {
   /** Polls forever. */
   async run(): Promise<void> {
     for (;;) {
+      this.#rounds += 1;
       this.#failures = (await this.#publish()) ? 0 : this.#failures + 1;
+      this.#rounds -= 1;
       await this.#host.timers.sleep(this.#pauseUs());
     }
+  }
+
+  /**
+   * For a node whose tasks have all ended: whether its entries are gone. If not, it starts a round without waiting for
+   * the next poll. A round that began earlier may still add an entry.
+   */
+  clear(): boolean {
+    if (this.#rounds > 0) return false;
+    if (this.#ownEntries().length === 0) return true;
+    this.#rounds += 1;
+    this.#host.spawn("balancer.clear", async () => {
+      await this.#publish();
+      this.#rounds -= 1;
+    });
+    return false;
   }
 
   /** False when the agent did not answer or a write was refused. */
@@ -56,6 +77,7 @@ export class Publisher {
     );
     let isWritten = true;
     for (const [vip, updates] of updatesByVip(added, removed)) {
+      this.writtenKeys.add(keyOfVip(vip));
       const result = await this.#kv.requestOp(keyOfVip(vip), null, updates);
       if (result.kind === "error") isWritten = false;
     }

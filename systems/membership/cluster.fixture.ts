@@ -15,6 +15,8 @@ export type ClusterOptions = {
   /** Shortens the day after which names expire to `DAY_US`. */
   readonly hasShortDay?: boolean;
   readonly optionsOf?: (name: string, usual: MembershipOptions) => MembershipOptions;
+  /** Runs in place of a node, if it returns true. */
+  readonly instead?: (host: Host) => boolean;
   readonly onStart?: (host: Host, node: Membership) => void;
 };
 
@@ -78,7 +80,8 @@ export class Cluster {
   }
 
   async #start(host: Host): Promise<void> {
-    const { hasShortDay, optionsOf, onStart } = this.#options;
+    const { hasShortDay, optionsOf, instead, onStart } = this.#options;
+    if (instead?.(host)) return;
     const usual = productionOptions(["n1"]);
     const day = hasShortDay && { trimAfterUs: DAY_US, trimEveryUs: DAY_US / 20, refreshUs: DAY_US / 8 };
     const options = { ...usual, gm: { ...usual.gm, ...day } };

@@ -8,6 +8,7 @@ export type {
   KvResult,
   KvUpdate,
   KvValue,
+  Member,
   MemberRecord,
   Membership,
   MembershipKv,
@@ -15,6 +16,7 @@ export type {
   MulticastMessage,
   ReachChange,
   Routes,
+  Tags,
 } from "./membership.ts";
 export { startMembership } from "./node.ts";
 export { type MembershipOptions, type MembershipOverrides, membershipOptions } from "./options.ts";

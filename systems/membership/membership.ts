@@ -18,6 +18,40 @@ export type Membership = {
   readonly routes: Routes;
   readonly multicast: Multicast;
   readonly kv: MembershipKv;
+  /** All members that this node knows, itself included, sorted by name. After `leave`, the list no longer changes. */
+  members(): readonly Member[];
+  /**
+   * Calls back with the list soon, and again whenever it has changed, each time in an event of its own. Several changes
+   * may come as one. An error of the listener is logged. Returns a function that ends the subscription.
+   */
+  onMembers(listener: (members: readonly Member[]) => unknown): () => void;
+  /** Replaces all tags of this node. Throws, and changes nothing, for invalid tags (RangeError) and after `leave`. */
+  setTags(tags: Tags): void;
+  /**
+   * Leaves the cluster until the next boot. Resolves to true once a node that stays has confirmed it. False means that
+   * none did within `withinUs` (default: 5 s), or that there is none: this node has left all the same, and the others
+   * may list it as left or as failed. A further call tries again.
+   */
+  leave(withinUs?: number): Promise<boolean>;
+  /**
+   * Marks a failed member as left on all nodes, and returns true. If it still runs or restarts, it rejoins. Returns false
+   * for a member that is alive, and for a name that is not listed. A directory on this node removes the backends of any
+   * name that is not alive. Throws, and changes nothing, for this node's own name (RangeError) and after `leave`.
+   */
+  forget(name: string): boolean;
+};
+
+/** Strings by name, of at most 1,024 bytes as JSON. They last until the node restarts. */
+export type Tags = { readonly [name: string]: string };
+
+/** An entry of the member list. */
+export type Member = {
+  /** The name of the node. */
+  readonly name: string;
+  /** A member has failed if this node does not reach it, and it has neither left nor been forgotten. */
+  readonly status: "alive" | "failed" | "left";
+  /** Empty until they have arrived, which can be shortly after the member itself. */
+  readonly tags: Tags;
 };
 
 /** How new a record of a node is: by epoch, then by clock. */
@@ -26,7 +60,7 @@ export type RecordVersion = {
   readonly node: string;
   /** Grows at every boot of the node, by its disk; see gm/epoch.ts. */
   readonly epoch: number;
-  /** Counts the changes and refreshes within one epoch, from 1. */
+  /** Counts the changes and refreshes within one epoch, from 1. It is 2^53 - 1 once the node has left. */
   readonly clock: number;
 };
 

@@ -4,11 +4,13 @@ import { withFolders } from "../kit/demands.ts";
 import { orExit } from "../kit/files.ts";
 import { startGm } from "./gm/gm.ts";
 import { startProbe } from "./gm/probe.ts";
+import { TagTable } from "./gm/tags.ts";
 import { startKv } from "./kv/kv.ts";
 import type { Membership } from "./membership.ts";
 import { startMulticast } from "./multicast/multicast.ts";
 import { checkedOptions, type MembershipOptions, membershipOptions } from "./options.ts";
 import { startOverlay } from "./overlay/start.ts";
+import { startRoster } from "./roster.ts";
 import { startRoutes } from "./route/routes.ts";
 import { warnOfUnknown } from "../kit/unknown-options.ts";
 
@@ -20,7 +22,7 @@ import { warnOfUnknown } from "../kit/unknown-options.ts";
 export async function startMembership(host: Host, options: MembershipOptions): Promise<Membership> {
   const checked = checkedOptions(options);
   const sample = membershipOptions({ contacts: [] });
-  warnOfUnknown(host, "startMembership", options, { defaults: sample });
+  warnOfUnknown(host, "startMembership", options, { defaults: sample, names: "tags" });
   warnOfUnknown(host, "kv", options.kv, { defaults: sample.kv, names: "pageConfirmUs" });
   for (const layer of ["overlay", "gm", "probe", "routes", "multicast"] as const)
     warnOfUnknown(host, layer, options[layer], { defaults: sample[layer] });
@@ -32,8 +34,12 @@ async function startLayers(host: Host, options: MembershipOptions): Promise<Memb
   const gm = await startGm(host, overlay, options.gm);
   const routes = startRoutes(host, gm, options.routes);
   gm.setReachSource((node) => routes.reachable(node));
+  const tags = new TagTable({ host, overlay, gm, routes }, options.gm);
+  tags.set(options.tags ?? {});
+  const contacts = [...options.overlay.contacts, ...options.probe.contacts];
+  const roster = startRoster({ host, overlay, gm, routes, tags, contacts });
   startProbe({ host, overlay, gm, routes }, options.probe);
   const multicast = startMulticast({ host, overlay, routes }, options.multicast);
   const kv = await startKv({ host, overlay, routes, multicast }, options.kv);
-  return { self: host.name, overlay, gm, routes, multicast, kv };
+  return { self: host.name, overlay, gm, routes, multicast, kv, ...roster };
 }

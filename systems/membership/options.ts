@@ -3,7 +3,9 @@ import { demand, demandLike, withOverrides } from "../kit/demands.ts";
 import { DETECTOR_DEFAULTS, type DetectorOptions, SWIM_DEFAULTS } from "./detector/options.ts";
 import { GM_DEFAULTS, type GmOptions } from "./gm/options.ts";
 import { PROBE_DEFAULTS, type ProbeOptions } from "./gm/probe.ts";
+import { checkedTags } from "./gm/tags.ts";
 import { KV_DEFAULTS, type KvOptions } from "./kv/options.ts";
+import type { Tags } from "./membership.ts";
 import { MULTICAST_DEFAULTS, type MulticastOptions } from "./multicast/options.ts";
 import { OVERLAY_DEFAULTS, type OverlayOptions } from "./overlay/options.ts";
 import { ROUTE_DEFAULTS, type RouteOptions } from "./route/options.ts";
@@ -17,20 +19,25 @@ export type MembershipOptions = {
   readonly routes: RouteOptions;
   readonly multicast: MulticastOptions;
   readonly kv: KvOptions;
+  /** The tags with which this node starts. Default: none. */
+  readonly tags?: Tags;
 };
+
+type Layer = Exclude<keyof MembershipOptions, "tags">;
 
 /** What differs from the defaults, layer by layer; `contacts` goes to all layers that have any. */
 export type MembershipOverrides = {
   readonly contacts: readonly string[];
   readonly detector?: DetectorOptions;
-} & { readonly [layer in Exclude<keyof MembershipOptions, "detector">]?: Partial<MembershipOptions[layer]> };
+  readonly tags?: Tags;
+} & { readonly [layer in Exclude<Layer, "detector">]?: Partial<MembershipOptions[layer]> };
 
 /**
  * Returns lashup's defaults, with overrides by layer. Detection starts after 60 or 120 s, and one lost ping causes a
  * false suspicion.
  */
 export function membershipOptions(overrides: MembershipOverrides): MembershipOptions {
-  const { contacts } = overrides;
+  const { contacts, tags } = overrides;
   return {
     overlay: withOverrides({ ...OVERLAY_DEFAULTS, contacts }, overrides.overlay),
     detector: overrides.detector ?? DETECTOR_DEFAULTS,
@@ -39,6 +46,7 @@ export function membershipOptions(overrides: MembershipOverrides): MembershipOpt
     routes: withOverrides(ROUTE_DEFAULTS, overrides.routes),
     multicast: withOverrides(MULTICAST_DEFAULTS, overrides.multicast),
     kv: withOverrides(KV_DEFAULTS, overrides.kv),
+    ...(tags !== undefined && { tags }),
   };
 }
 
@@ -50,11 +58,12 @@ export function checkedOptions(given: MembershipOptions): { options: MembershipO
   const swim = { kind: "swim", swim: SWIM_DEFAULTS } as const;
   const sample = membershipOptions({ contacts: [""], ...(given?.detector?.kind !== "ping" && { detector: swim }) });
   demandLike("options", given, sample);
-  const options = structuredClone(given);
+  const tags = given.tags === undefined ? {} : checkedTags("options.tags", given.tags);
+  const options = { ...structuredClone({ ...given, tags: {} }), tags };
   const { detector } = options;
   const layers = { ...options, detector: detector.kind === "ping" ? detector.ping : detector.swim };
   const folders: string[] = [];
-  for (const layer of Object.keys(sample) as (keyof MembershipOptions)[])
+  for (const layer of Object.keys(sample) as Layer[])
     for (const [name, value] of Object.entries(layers[layer])) {
       const what = `options.${layer}.${name}`;
       if (name === "folder") folders.push(value as string);

@@ -110,6 +110,7 @@ const gm = [
   { type: "digest", after: "a", through: "z", versions: [version] },
   { type: "want", nodes: ["n"] },
   { type: "ages", ages: [{ ...version, ageUs: 4 }] },
+  { type: "tags", message: { type: "records", records: [makeRecord(version, ['{"a":"b"}'])], ttls: [3] } },
 ];
 const name = { origin: "o", boot: 1, number: 2 };
 const children = [makeBranch("a", [makeBranch("b", [])])];

@@ -8,14 +8,16 @@
 import type { GmMessage } from "./message.ts";
 import type { SyncParts } from "./sync.ts";
 
+type AgesParts = Omit<SyncParts, "send"> & { readonly send: (peer: string, message: GmMessage) => void };
+
 export class Ages {
-  readonly #parts: SyncParts;
+  readonly #parts: AgesParts;
   /** The new neighbours that wait for the timer. */
   readonly #newPeers: Set<string> = new Set();
   /** A reachable node will replace its record, so that record's age does not matter. */
   isReachable: (node: string) => boolean = () => false;
 
-  constructor(parts: SyncParts) {
+  constructor(parts: AgesParts) {
     this.#parts = parts;
   }
 

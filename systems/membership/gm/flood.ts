@@ -7,7 +7,7 @@
  */
 import type { Host } from "../../../sim/host.ts";
 import type { MemberRecord } from "../membership.ts";
-import type { GmMessage } from "./message.ts";
+import type { TableMessage } from "./message.ts";
 import { compareVersions } from "./record.ts";
 
 type Waiting = { readonly record: MemberRecord; ttl: number; readonly heardFrom: string[] };
@@ -18,7 +18,7 @@ export class Flood {
   readonly #host: Host;
   readonly #options: FloodOptions;
   readonly #neighbours: () => readonly string[];
-  readonly #send: (peer: string, message: GmMessage) => void;
+  readonly #send: (peer: string, message: TableMessage) => void;
   // Bounded by the nodes that the table may hold: one entry for each.
   readonly #waiting: Map<string, Waiting> = new Map();
   #isTimed = false;
@@ -28,7 +28,7 @@ export class Flood {
     host: Host,
     options: FloodOptions,
     neighbours: () => readonly string[],
-    send: (peer: string, message: GmMessage) => void,
+    send: (peer: string, message: TableMessage) => void,
   ) {
     this.#host = host;
     this.#options = options;
@@ -90,8 +90,8 @@ export class Flood {
   }
 }
 
-function pagesOf(waiting: readonly Waiting[], countMax: number): GmMessage[] {
-  const pages: GmMessage[] = [];
+function pagesOf(waiting: readonly Waiting[], countMax: number): TableMessage[] {
+  const pages: TableMessage[] = [];
   for (let start = 0; start < waiting.length; start += countMax) {
     const part = waiting.slice(start, start + countMax);
     pages.push({ type: "records", records: part.map(({ record }) => record), ttls: part.map(({ ttl }) => ttl) });

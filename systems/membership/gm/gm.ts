@@ -1,14 +1,14 @@
 /**
  * Global membership: every node knows the newest record of every node, and through it who is whose neighbour.
  *
- * A record says, under (epoch, clock), which neighbours its node has. Only its own node makes one, when its active view
+ * A record says, under (epoch, clock), which neighbours its node has. Its own node makes one when its active view
  * changes (a burst at once, then at a bounded rate) and at every refresh. News is flooded over the overlay with a time
  * to live; links that come up are synced. Records live in memory: a node that boots hears them from its first
  * neighbour. Only the epoch is on the disk.
  *
  * A node does not believe others about itself, with one exception: somebody holds a record of it that is as new as its
  * own or newer, and which it has not made. Then its epoch was lost with its disk, and it goes above that one, or nobody
- * would ever listen to it again.
+ * would ever listen to it again. It does the same if it was forgotten while it ran.
  */
 import { behavioursOn } from "../../../sim/behaviours.ts";
 import type { DatagramSocket, Host } from "../../../sim/host.ts";
@@ -19,11 +19,12 @@ import type { Overlay } from "../overlay/overlay.ts";
 import { Throttle } from "../throttle.ts";
 import { Ages } from "./ages.ts";
 import { loadEpoch, raiseEpoch } from "./epoch.ts";
+import { Farewell } from "./farewell.ts";
 import { Flood } from "./flood.ts";
-import { type GmMessage, gmCodec } from "./message.ts";
+import { type GmMessage, gmCodec, type TableMessage } from "./message.ts";
 import type { GmOptions } from "./options.ts";
-import { compareVersions, equalViews, makeRecord } from "./record.ts";
-import { Sync } from "./sync.ts";
+import { compareVersions, equalViews, leftRecord, makeRecord } from "./record.ts";
+import { Sync, type SyncParts } from "./sync.ts";
 import { RecordTable } from "./table.ts";
 
 /** Global membership with the methods that only the other layers use. */
@@ -42,6 +43,7 @@ class Members implements GlobalMembership {
   readonly #options: GmOptions;
   readonly #table: RecordTable;
   readonly #flood: Flood;
+  readonly #parts: SyncParts;
   readonly #sync: Sync;
   /** Null in a repro of 0.9.0 or earlier. */
   readonly #ages: Ages | null;
@@ -54,6 +56,9 @@ class Members implements GlobalMembership {
   #lostTo: number | null = null;
   readonly #throttle: Throttle;
   #isTellTimed = false;
+  /** Null unless this node has left. */
+  #farewell: Farewell | null = null;
+  onTags: (message: TableMessage, from: string) => void = () => {};
 
   constructor(host: Host, overlay: Overlay, options: GmOptions, epoch: number) {
     this.#host = host;
@@ -64,7 +69,7 @@ class Members implements GlobalMembership {
     this.#throttle = new Throttle({ burst, everyUs }, host.clock.monotonicUs());
     this.#table = new RecordTable({ sizeMax: options.nodesMax });
     const neighbours = (): readonly string[] => overlay.activeView();
-    const send = (peer: string, message: GmMessage): void => this.#send(peer, message);
+    const send = (peer: string, message: GmMessage): void => this.send(peer, message);
     this.#flood = new Flood(host, options, neighbours, send);
     this.#socket = host.net.open({
       port: options.port,
@@ -73,6 +78,7 @@ class Members implements GlobalMembership {
       sync: true,
     });
     const parts = { host, options, table: this.#table, neighbours, send };
+    this.#parts = parts;
     this.#sync = new Sync(parts);
     this.#ages = behavioursOn(host).expiresDeadNames ? new Ages(parts) : null;
     this.#own = this.#tell();
@@ -110,6 +116,19 @@ class Members implements GlobalMembership {
     if (this.#ages !== null) this.#ages.isReachable = isReachable;
   }
 
+  /** From now on, each record of this node says that it has left. */
+  leave(): Farewell {
+    this.#farewell ??= new Farewell(this.#parts);
+    if (this.#lostTo === null) this.#tell();
+    return this.#farewell;
+  }
+
+  /** Ends this epoch of another node. */
+  forget(version: RecordVersion): void {
+    this.#accept(leftRecord(version), this.#options.ttl, null);
+    this.#flood.flush();
+  }
+
   #linkUp(peer: string): void {
     this.#sync.linkUp(peer);
     this.#ages?.linkUp(peer);
@@ -121,7 +140,7 @@ class Members implements GlobalMembership {
   #tell(): MemberRecord {
     this.#clock += 1;
     const version = { node: this.self, epoch: this.#epoch, clock: this.#clock };
-    const record = makeRecord(version, this.#overlay.activeView());
+    const record = this.#farewell === null ? makeRecord(version, this.#overlay.activeView()) : leftRecord(version);
     this.#own = record;
     this.#accept(record, this.#options.ttl, null);
     this.#flood.flush();
@@ -182,11 +201,11 @@ class Members implements GlobalMembership {
     if (message.type === "records") {
       const { records, ttls } = message;
       for (let i = 0; i < records.length; i++) this.#hear(records[i]!, ttls[i]!, from);
+      this.#farewell?.receive(records, from);
       this.#flood.flush();
-    } else if (message.type === "summary") this.#sync.receiveSummary(message, from);
-    else if (message.type === "digest") this.#sync.receiveDigest(message, from);
-    else if (message.type === "want") this.#sync.receiveWant(message, from);
-    else this.#ages?.receive(message);
+    } else if (message.type === "ages") this.#ages?.receive(message);
+    else if (message.type === "tags") this.onTags(message.message, from);
+    else this.#sync.receive(message, from);
   }
 
   #hear(record: MemberRecord, ttl: number, from: string): void {
@@ -209,7 +228,7 @@ class Members implements GlobalMembership {
     const { node } = version;
     // A trimmed version also makes this node refuse older records, and no sync would show it to the sender.
     const known = this.#table.get(node) ?? (this.#ages === null ? undefined : makeRecord(version, []));
-    if (known !== undefined) this.#send(node, { type: "records", records: [known], ttls: [1] });
+    if (known !== undefined) this.send(node, { type: "records", records: [known], ttls: [1] });
   }
 
   #announce(change: RecordChange): void {
@@ -255,7 +274,7 @@ class Members implements GlobalMembership {
     );
   }
 
-  #send(peer: string, message: GmMessage): void {
+  send(peer: string, message: GmMessage): void {
     this.#socket.send({ host: peer, port: this.#options.port }, message);
   }
 }

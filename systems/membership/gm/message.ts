@@ -12,7 +12,14 @@ export type Summary = { readonly count: number; readonly high: number; readonly 
 /** How long ago a version was first received, as far as the sender knows. */
 export type RecordAge = RecordVersion & { readonly ageUs: number };
 
+/** Nodes of 0.9.0 know only the messages of the table of members, and drop the others. */
 export type GmMessage =
+  | TableMessage
+  | { readonly type: "ages"; readonly ages: readonly RecordAge[] }
+  | { readonly type: "tags"; readonly message: TableMessage };
+
+/** The messages that flood and sync one table of records. */
+export type TableMessage =
   /** News: record i may be passed on ttls[i] more times. */
   | { readonly type: "records"; readonly records: readonly MemberRecord[]; readonly ttls: readonly number[] }
   | { readonly type: "summary"; readonly summary: Summary; readonly isAnswer: boolean }
@@ -26,8 +33,7 @@ export type GmMessage =
       readonly through: string | null;
       readonly versions: readonly RecordVersion[];
     }
-  | { readonly type: "want"; readonly nodes: readonly string[] }
-  | { readonly type: "ages"; readonly ages: readonly RecordAge[] };
+  | { readonly type: "want"; readonly nodes: readonly string[] };
 
 const RECORD_LIST = listOf(RECORD);
 
@@ -55,12 +61,18 @@ const RECORDS: Shape<Extract<GmMessage, { type: "records" }>> = {
 const SUMMARY = struct<Summary>({ count: UINT, high: U32, low: U32 });
 const AGE = struct<RecordAge>({ node: TEXT, epoch: UINT, clock: UINT, ageUs: UINT });
 
-const MESSAGE = choice<GmMessage>((message) => message.type, {
+const TABLE_SHAPES: { readonly [type: string]: Shape<TableMessage> } = {
   records: RECORDS,
   summary: struct({ type: constant("summary"), isAnswer: FLAG, summary: SUMMARY }),
   digest: struct({ type: constant("digest"), after: TEXT, through: nullable(TEXT), versions: listOf(VERSION) }),
   want: struct({ type: constant("want"), nodes: NODES }),
+};
+const TABLE_MESSAGE = choice<TableMessage>((message) => message.type, TABLE_SHAPES);
+
+const MESSAGE = choice<GmMessage>((message) => message.type, {
+  ...TABLE_SHAPES,
   ages: withVersion(1, struct({ type: constant("ages"), ages: listOf(AGE) })),
+  tags: withVersion(1, struct({ type: constant("tags"), message: TABLE_MESSAGE })),
 });
 
 export const gmCodec: Codec<GmMessage> = sealedCodec(MESSAGE, (message) => `gm-${message.type}`);

@@ -10,6 +10,7 @@
 import type { Host } from "../../../sim/host.ts";
 import type { GlobalMembership, Routes } from "../membership.ts";
 import type { Overlay } from "../overlay/overlay.ts";
+import { hasLeft } from "./record.ts";
 
 export type ProbeOptions = {
   /** The shortest time between two probes of unreachable nodes. */
@@ -30,12 +31,14 @@ export type ProbeParts = {
 };
 
 export function startProbe(parts: ProbeParts, options: ProbeOptions): void {
-  const { host, overlay } = parts;
+  const { host, overlay, gm } = parts;
+  // A node that has left rejoins by itself, but a contact may know no other node.
+  const isWanted = (node: string): boolean => !hasLeft(gm.record(node)) || options.contacts.includes(node);
   /** When each node was asked last. */
   const askedUs = new Map<string, number>();
   let lastUs = Number.NEGATIVE_INFINITY;
   const probe = (): void => {
-    const lost = lostNodes(parts, options.contacts);
+    const lost = lostNodes(parts, options.contacts).filter(isWanted);
     const nowUs = host.clock.monotonicUs();
     // Half of the sweep: the timer below may be late by two of its times for each node.
     if (lost.length === 0 || nowUs - lastUs < options.sweepUs / 2 / lost.length) return;

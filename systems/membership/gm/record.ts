@@ -25,6 +25,18 @@ export function makeRecord(version: RecordVersion, activeView: readonly string[]
   return { node, epoch, clock, activeView, sizeBytes: VERSION.size(version) + NODES.size(activeView) };
 }
 
+/** No record of the same epoch is newer than one with this clock. */
+const LEFT_CLOCK = Number.MAX_SAFE_INTEGER;
+
+/** The record that ends an epoch of a node, because the node has left or was forgotten. */
+export function leftRecord({ node, epoch }: RecordVersion): MemberRecord {
+  return makeRecord({ node, epoch, clock: LEFT_CLOCK }, []);
+}
+
+export function hasLeft(version: RecordVersion | undefined): boolean {
+  return version?.clock === LEFT_CLOCK;
+}
+
 /** Above zero when `a` is newer: by epoch, then by clock. */
 export function compareVersions(a: RecordVersion, b: RecordVersion): number {
   return a.epoch - b.epoch || a.clock - b.clock;

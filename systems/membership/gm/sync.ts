@@ -7,7 +7,7 @@
  */
 import type { Host } from "../../../sim/host.ts";
 import type { MemberRecord, RecordVersion } from "../membership.ts";
-import type { GmMessage } from "./message.ts";
+import type { TableMessage } from "./message.ts";
 import type { GmOptions } from "./options.ts";
 import { compareVersions } from "./record.ts";
 import type { RecordTable } from "./table.ts";
@@ -17,7 +17,7 @@ export type SyncParts = {
   readonly options: GmOptions;
   readonly table: RecordTable;
   readonly neighbours: () => readonly string[];
-  readonly send: (peer: string, message: GmMessage) => void;
+  readonly send: (peer: string, message: TableMessage) => void;
 };
 
 export class Sync {
@@ -35,7 +35,13 @@ export class Sync {
     this.#sendSummary(peer, false);
   }
 
-  receiveSummary(message: GmMessage & { readonly type: "summary" }, from: string): void {
+  receive(message: Exclude<TableMessage, { readonly type: "records" }>, from: string): void {
+    if (message.type === "summary") this.#receiveSummary(message, from);
+    else if (message.type === "digest") this.#receiveDigest(message, from);
+    else this.#receiveWant(message, from);
+  }
+
+  #receiveSummary(message: TableMessage & { readonly type: "summary" }, from: string): void {
     const { count, high, low } = this.#parts.table.summary;
     const { summary } = message;
     if (summary.count === count && summary.high === high && summary.low === low) return;
@@ -43,7 +49,7 @@ export class Sync {
     else if (!message.isAnswer) this.#sendSummary(from, true);
   }
 
-  receiveDigest(message: GmMessage & { readonly type: "digest" }, from: string): void {
+  #receiveDigest(message: TableMessage & { readonly type: "digest" }, from: string): void {
     const { table } = this.#parts;
     const theirs = new Map<string, RecordVersion>();
     for (const version of message.versions) theirs.set(version.node, version);
@@ -63,7 +69,7 @@ export class Sync {
     if (wanted.length > 0) this.#parts.send(from, { type: "want", nodes: wanted });
   }
 
-  receiveWant(message: GmMessage & { readonly type: "want" }, from: string): void {
+  #receiveWant(message: TableMessage & { readonly type: "want" }, from: string): void {
     const { table } = this.#parts;
     const found = message.nodes.flatMap((node) => table.get(node) ?? []);
     this.#sendRecords(from, found);
@@ -96,10 +102,11 @@ export class Sync {
     this.#digestUs.set(peer, nowUs);
     const versions = table.records().map(({ node, epoch, clock }) => ({ node, epoch, clock }));
     let after = "";
-    for (let start = 0; start < versions.length; start += options.versionsPerMessageMax) {
+    // An empty table needs one page too, or the peer would never send its records.
+    for (let start = 0; start < Math.max(1, versions.length); start += options.versionsPerMessageMax) {
       const part = versions.slice(start, start + options.versionsPerMessageMax);
       const isLast = start + part.length >= versions.length;
-      const through = isLast ? null : part.at(-1)!.node; // the part is not empty
+      const through = isLast ? null : part.at(-1)!.node; // only the last part can be empty
       this.#parts.send(peer, { type: "digest", after, through, versions: part });
       after = through ?? "";
     }

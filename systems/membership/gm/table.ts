@@ -109,13 +109,20 @@ export class RecordTable {
     const gone: MemberRecord[] = [];
     for (const [node, { record, heardUs }] of this.#entries) {
       if (heardUs >= beforeUs || node === self) continue;
-      this.#entries.delete(node);
-      this.#names.splice(this.#positionAfter(node) - 1, 1);
-      this.#toggle(record);
+      this.remove(node);
       this.#trimmed.set(node, { version: record, heardUs, atUs: nowUs });
       gone.push(record);
     }
     return gone;
+  }
+
+  /** Takes out the node's record, if there is one, and leaves no version behind. */
+  remove(node: string): void {
+    const record = this.get(node);
+    if (record === undefined) return;
+    this.#entries.delete(node);
+    this.#names.splice(this.#positionAfter(node) - 1, 1);
+    this.#toggle(record);
   }
 
   /** How many names are not above this one. */

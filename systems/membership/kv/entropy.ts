@@ -17,7 +17,7 @@ import { openLarge } from "../../kit/large-datagrams.ts";
 import type { Routes } from "../membership.ts";
 import type { Overlay } from "../overlay/overlay.ts";
 import { plainClock } from "./entry.ts";
-import { type EntropyMessage, entropyCodec } from "./message.ts";
+import { type EntropyMessage, entropyCodec, type KeyClock } from "./message.ts";
 import type { KvOptions } from "./options.ts";
 import type { EntryTable } from "./table.ts";
 
@@ -37,6 +37,9 @@ type Neighbour = { timer: Timer; dueUs: number; walk: Walk | null; hasNews: bool
 /** Up to which change a peer has everything, in one boot of it. */
 type Watermark = { readonly boot: number; readonly through: number };
 
+/** A page outside of any walk, whose number it takes. A response that asks for nothing confirms it. */
+type Receipt = { readonly walk: number; readonly keys: readonly KeyClock[]; isConfirmed: boolean };
+
 export type EntropyParts = {
   readonly host: Host;
   readonly options: KvOptions;
@@ -55,6 +58,7 @@ export class Entropy {
   /** Of the peers that were last advertised as unreachable. */
   readonly #purges: Map<string, Timer> = new Map();
   #walks: number;
+  #receipt: Receipt | null = null;
 
   constructor(parts: EntropyParts) {
     this.#parts = parts;
@@ -85,6 +89,20 @@ export class Entropy {
     for (const [peer, neighbour] of this.#neighbours) {
       if (peer !== from) this.#hurry(peer, neighbour);
     }
+  }
+
+  /** See `Receipts` in kv.ts. */
+  receiptOf(names: readonly string[]): () => boolean {
+    const { table } = this.#parts;
+    const keys = names.flatMap((key) => table.get(key) ?? []).map(({ key, clock }) => ({ key, clock }));
+    const receipt: Receipt = { walk: ++this.#walks, keys, isConfirmed: keys.length === 0 };
+    this.#receipt = receipt;
+    return () => {
+      if (receipt.isConfirmed) return true;
+      const page = { type: "page", boot: this.#boot, walk: receipt.walk, page: 0, keys } as const;
+      for (const peer of this.#neighbours.keys()) this.#send(peer, page);
+      return false;
+    };
   }
 
   #linkUp(peer: string): void {
@@ -177,7 +195,9 @@ export class Entropy {
   #receive(message: EntropyMessage, from: string): void {
     if (message.type === "entry") this.#parts.take(message.bytes, from);
     else if (message.type === "page") this.#receivePage(message, from);
-    else this.#receiveAnswer(message, from);
+    else if (message.walk !== this.#receipt?.walk) this.#receiveAnswer(message, from);
+    else if (message.wanted.length > 0) this.#sendEntries(from, message.wanted);
+    else this.#receipt.isConfirmed = true;
   }
 
   #receivePage(message: EntropyMessage & { readonly type: "page" }, from: string): void {

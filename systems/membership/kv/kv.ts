@@ -43,6 +43,15 @@ export type KvParts = {
   readonly multicast: Multicast;
 };
 
+/** For the balancer's directory. It is no part of the public interface. */
+export type Receipts = {
+  /**
+   * Returns a function that reports whether a neighbour has the present values of these keys, and otherwise asks the
+   * neighbours again. A new receipt ends the one before it.
+   */
+  receiptOf(keys: readonly string[]): () => boolean;
+};
+
 /** Loads the disk, then takes part. A full disk is waited for; one that fails ends the process (kit/journal.ts). */
 export async function startKv(parts: KvParts, options: KvOptions): Promise<MembershipKv> {
   const { host } = parts;
@@ -67,7 +76,7 @@ export async function startKv(parts: KvParts, options: KvOptions): Promise<Membe
   return new KvStore(parts, options, table, journal);
 }
 
-class KvStore implements MembershipKv {
+class KvStore implements MembershipKv, Receipts {
   readonly #host: Host;
   readonly #options: KvOptions;
   readonly #multicast: Multicast;
@@ -121,6 +130,10 @@ class KvStore implements MembershipKv {
   subscribe(prefix: string, listener: (notice: KvNotice) => void): () => void {
     demandLike("subscribe", { prefix, listener }, { prefix: "", listener: Function });
     return this.#subscriptions.add(prefix, listener);
+  }
+
+  receiptOf(keys: readonly string[]): () => boolean {
+    return this.#entropy.receiptOf(keys);
   }
 
   async requestOp(key: string, context: KvContext | null, updates: readonly KvUpdate[]): Promise<KvResult> {

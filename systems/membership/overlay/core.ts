@@ -67,6 +67,7 @@ export class HyParView {
   #lookAtUs: number;
   #shuffleAtUs: number;
   #shortViewSource: () => string | null = () => null;
+  #isClosed = false;
 
   constructor({ self, options, random, stored, nowUs }: HyParViewStart) {
     this.self = self;
@@ -85,6 +86,7 @@ export class HyParView {
 
   /** When `tick` has something to do next, in the time of the caller's clock. */
   get dueUs(): number {
+    if (this.#isClosed) return Number.POSITIVE_INFINITY;
     let dueUs = Math.min(this.#joinAtUs, this.#lookAtUs, this.#shuffleAtUs);
     for (const { giveUpAtUs } of this.#pending.values()) dueUs = Math.min(dueUs, giveUpAtUs);
     return dueUs;
@@ -106,7 +108,19 @@ export class HyParView {
     return drained;
   }
 
+  /** The node is leaving: it keeps its links until they are dropped, but seeks and accepts no others. */
+  close(): void {
+    this.#isClosed = true;
+    this.#pending.clear();
+  }
+
+  drop(peer: string, nowUs: number): void {
+    if (this.views.has(peer)) this.#letGo(peer, nowUs);
+    if (this.views.isGone(peer)) this.views.removePassive(peer);
+  }
+
   tick(nowUs: number): void {
+    if (this.#isClosed) return;
     for (const [peer, { giveUpAtUs }] of this.#pending) {
       if (giveUpAtUs > nowUs) continue;
       this.#pending.delete(peer);
@@ -120,6 +134,10 @@ export class HyParView {
   }
 
   receive(from: string, message: OverlayMessage, nowUs: number): void {
+    if (this.#isClosed && message.kind !== "disconnect") {
+      this.#refuseStranger(from);
+      return;
+    }
     switch (message.kind) {
       case "join":
         this.#onJoin(from, message.ref, nowUs);
@@ -170,7 +188,7 @@ export class HyParView {
 
   /** Asks for a link that is not refused. */
   recommend(peer: string, nowUs: number): void {
-    if (peer === this.self || this.views.has(peer)) return;
+    if (this.#isClosed || peer === this.self || this.views.has(peer)) return;
     this.#ask(peer, { isHigh: true, isEager: true }, nowUs + this.#options.recommendUs * this.#options.silenceFactor);
   }
 

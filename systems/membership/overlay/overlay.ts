@@ -34,3 +34,13 @@ export type Overlay = {
   /** How many nodes there are, for detectors whose patience grows with the cluster; without a source: one. */
   setSizeSource(source: () => number): void;
 };
+
+/** The overlay with the methods that only the member list uses. */
+export type ClosableOverlay = Overlay & {
+  /** The nodes that have left are not taken into the reserve. They can still ask for a link. */
+  setGoneSource(isGone: (peer: string) => boolean): void;
+  /** Ends the link to the peer, if there is one, and takes a peer that has left out of the reserve. */
+  drop(peer: string): void;
+  /** From now on this node seeks no links and refuses new ones. */
+  close(): void;
+};

@@ -13,7 +13,7 @@ import { HyParView, type Send } from "./core.ts";
 import { type OverlayMessage, overlayCodec } from "./message.ts";
 import type { DownRecord, ViewRecord } from "../../../checkers/membership/record.ts";
 import { checkOverlayOptions, type OverlayOptions } from "./options.ts";
-import type { NeighbourChange, Overlay } from "./overlay.ts";
+import type { ClosableOverlay, NeighbourChange } from "./overlay.ts";
 import { loadViews, ViewFile } from "./storage.ts";
 import { compare } from "./views.ts";
 
@@ -22,7 +22,7 @@ export type OverlayStart = { readonly overlay: OverlayOptions; readonly detector
 /**
  * Loads the views of the last boot and starts to join. Throws RangeError for options that no overlay could run with.
  */
-export async function startOverlay(host: Host, options: OverlayStart): Promise<Overlay> {
+export async function startOverlay(host: Host, options: OverlayStart): Promise<ClosableOverlay> {
   checkOverlayOptions(options.overlay);
   const stored = await loadViews(host, options.overlay.folder);
   const node = new OverlayNode(host, options.overlay, stored);
@@ -30,7 +30,7 @@ export async function startOverlay(host: Host, options: OverlayStart): Promise<O
   return node;
 }
 
-class OverlayNode implements Overlay {
+class OverlayNode implements ClosableOverlay {
   readonly self: string;
   readonly #host: Host;
   readonly #options: OverlayOptions;
@@ -100,6 +100,18 @@ class OverlayNode implements Overlay {
 
   setSizeSource(source: () => number): void {
     this.#sizeSource = source;
+  }
+
+  setGoneSource(isGone: (peer: string) => boolean): void {
+    this.#core.views.isGone = isGone;
+  }
+
+  drop(peer: string): void {
+    this.#step((nowUs) => this.#core.drop(peer, nowUs));
+  }
+
+  close(): void {
+    this.#core.close();
   }
 
   #nowUs(): number {

@@ -14,6 +14,8 @@ export class Views {
   #active: readonly string[] = [];
   #passive: readonly string[] = [];
   #version = 0;
+  /** Such a peer is not added to the passive view. */
+  isGone: (peer: string) => boolean = () => false;
 
   constructor(options: ViewsOptions, random: HostRandom) {
     this.#options = options;
@@ -62,7 +64,7 @@ export class Views {
   /** Adds what is in neither view; whoever is too many goes, drawn among all. */
   addPassive(peers: readonly string[]): void {
     const added = peers.filter(
-      (peer) => peer !== this.#options.self && !this.has(peer) && !this.#passive.includes(peer),
+      (peer) => peer !== this.#options.self && !this.has(peer) && !this.#passive.includes(peer) && !this.isGone(peer),
     );
     if (added.length === 0) return;
     const merged = [...new Set([...this.#passive, ...added])];

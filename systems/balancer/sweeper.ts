@@ -1,0 +1,67 @@
+/**
+ * Removes the entries of nodes that have left or were forgotten, which their own publishers can no longer do. A node
+ * that returns finds its entries missing at a poll, and publishes them again.
+ *
+ * Every directory sees such entries, but each writer makes the key larger. So they take turns in the order of their
+ * names, and usually only the first finds anything to do.
+ */
+import type { Host } from "../../sim/host.ts";
+import type { Membership } from "../membership/membership.ts";
+import { BACKENDS_FIELD, backendsIn, VIP_PREFIX } from "./entries.ts";
+
+export type SweeperParts = Pick<Membership, "kv" | "routes"> & {
+  readonly host: Host;
+  /** The node that published an entry. */
+  readonly nodeOf: (entry: string) => string;
+  readonly hasLeft: (node: string) => boolean;
+};
+
+const POLLS_PER_TURN = 2;
+/** Later nodes share the last turn, because the earlier ones may run no directory. */
+const TURNS_MAX = 25;
+
+export class Sweeper {
+  readonly #parts: SweeperParts;
+  /** The names that were forgotten at this node. One that has expired has no record that could mark it as left. */
+  readonly #forgotten: Set<string> = new Set();
+  /** The polls in a row that have found entries to remove. */
+  #polls = 0;
+  #isWriting = false;
+
+  constructor(parts: SweeperParts) {
+    this.#parts = parts;
+  }
+
+  forget(node: string): void {
+    this.#forgotten.add(node);
+  }
+
+  /** Whether the node's entries are waiting to be removed. */
+  isGone(node: string): boolean {
+    const { hasLeft, routes } = this.#parts;
+    return hasLeft(node) || (this.#forgotten.has(node) && !routes.reachable(node));
+  }
+
+  poll(): void {
+    const { host, kv, routes, nodeOf, hasLeft } = this.#parts;
+    if (this.#isWriting || hasLeft(routes.self)) return;
+    const stale = kv.keys(VIP_PREFIX).flatMap((key) => {
+      const members = backendsIn(kv.read(key).value).filter((entry) => this.isGone(nodeOf(entry)));
+      return members.length === 0 ? [] : [{ key, members }];
+    });
+    if (stale.length === 0) {
+      this.#forgotten.clear();
+      this.#polls = 0;
+      return;
+    }
+    const turn = this.#forgotten.size > 0 ? 0 : Math.min(routes.reachableNodes().indexOf(routes.self), TURNS_MAX);
+    if (this.#polls++ < turn * POLLS_PER_TURN) return;
+    this.#isWriting = true;
+    host.spawn("balancer.sweeper", async () => {
+      // The next poll repeats a write that was refused.
+      for (const { key, members } of stale)
+        await kv.requestOp(key, null, [{ kind: "remove", field: BACKENDS_FIELD, members }]);
+      this.#isWriting = false;
+    });
+  }
+}

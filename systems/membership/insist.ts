@@ -1,0 +1,27 @@
+/** Repeats a request over datagrams until it is confirmed, or until a deadline. */
+import type { Host } from "../../sim/host.ts";
+import { demand } from "../kit/demands.ts";
+
+/** The default time limit of `leave` and `withdraw`. */
+export const CONFIRM_US = 5_000_000;
+const PAUSE_US_MIN = 4_000;
+const PAUSE_US_MAX = 200_000;
+
+/** Throws RangeError for a time limit that would not end. */
+export function checkLimit(withinUs: number): void {
+  demand(Number.isSafeInteger(withinUs) && withinUs >= 0, "withinUs", "whole microseconds from 0", withinUs);
+}
+
+/**
+ * Calls `attempt` at once, and then after growing pauses, until it returns a result other than null. Resolves to false
+ * at the deadline. It polls, because responses arrive in synchronous handlers, which must not settle a promise.
+ */
+export async function insist(host: Host, withinUs: number, attempt: () => boolean | null): Promise<boolean> {
+  const startUs = host.clock.monotonicUs();
+  for (let pauseUs = PAUSE_US_MIN; ; pauseUs = Math.min(2 * pauseUs, PAUSE_US_MAX)) {
+    const result = attempt();
+    const remainingUs = withinUs - (host.clock.monotonicUs() - startUs);
+    if (result !== null || remainingUs <= 0) return result ?? false;
+    await host.timers.sleep(Math.min(pauseUs, remainingUs));
+  }
+}
