@@ -4,7 +4,7 @@ import type { Address } from "../../../sim/host.ts";
 import { HttpError, parseBody, type Route } from "../../kit/node/routes.ts";
 import type { System } from "../../kit/node/server.ts";
 import { addressText, readAddress } from "../../kit/single-port.ts";
-import { joinCluster, membersRoute } from "../../membership/node/server.ts";
+import { joinCluster, leaveCluster, membersRoute } from "../../membership/node/server.ts";
 import { type Directory, isServiceName, type Registration, startDirectory } from "../directory.ts";
 import { startProxy, type TcpProxy } from "../proxy.ts";
 import type { ProxyOptions } from "../proxy-options.ts";
@@ -21,6 +21,8 @@ export type BalancerSetup = {
 };
 
 const REGISTRATIONS_MAX = 1_000;
+/** A node that is cut off need not wait longer: the others remove its backends when they learn of its leave. */
+const WITHDRAW_US = 1_000_000;
 const WEIGHT = z.strictObject({ weight: z.int().min(0).max(WEIGHT_MAX).default(1) });
 
 export function balancerSystem({ contacts, listens, backends, options }: BalancerSetup): System {
@@ -42,7 +44,9 @@ export function balancerSystem({ contacts, listens, backends, options }: Balance
           servicesRoute(directory, listens, proxies),
           ...backendRoutes(registry, fixed),
         ],
-        drain: (withinUs) => Promise.all([...proxies.values()].map((proxy) => proxy.drain(withinUs))),
+        drain: (withinUs) =>
+          Promise.all([directory.withdraw(WITHDRAW_US), ...[...proxies.values()].map((it) => it.drain(withinUs))]),
+        leave: (withinUs) => leaveCluster(host, membership, withinUs),
       };
     },
   };

@@ -26,6 +26,8 @@ export type Server = {
   readonly problem?: ProblemOf;
   /** Finishes the system's own work after SIGTERM, within this time. */
   readonly drain?: (withinUs: number) => Promise<unknown>;
+  /** Leaves the cluster, within this time. It follows the drain, so that the last requests still reach the others. */
+  readonly leave?: (withinUs: number) => Promise<unknown>;
 };
 
 export type System = {
@@ -44,8 +46,9 @@ export type System = {
   readonly start: (host: Host) => Promise<Server>;
 };
 
-/** Below the 10 s after which Docker kills a container. */
+/** Together, they are below the 10 s after which Docker kills a container. */
 const DRAIN_MS = 8_000;
+const LEAVE_MS = 1_000;
 
 /** Resolves once the boot has begun; the process exits when it ends. Rejects with StartError. */
 export async function runServer(system: System, options: ServerOptions): Promise<void> {
@@ -59,7 +62,7 @@ export async function runServer(system: System, options: ServerOptions): Promise
   const program = async (real: Host): Promise<void> => {
     const cluster = `${system.name}/${options.cluster}`;
     const host = system.hasOwnPort === true ? real : onSinglePort(real, { port: peer.port, name, cluster });
-    const { routes, drain, problem } = await system.start(host);
+    const { routes, drain, leave, problem } = await system.start(host);
     const problemOf = (): string | null => problem?.() ?? diskProblemOf(real);
     startUpkeep(await running, directory, problemOf);
     const check = (): object => {
@@ -74,6 +77,7 @@ export async function runServer(system: System, options: ServerOptions): Promise
     host.onStop(() => {
       host.spawn("drain", async () => {
         await Promise.all([listener.close(DRAIN_MS), drain?.(1_000 * DRAIN_MS)]);
+        await leave?.(1_000 * LEAVE_MS);
         host.exit("asked to stop");
       });
       return true;

@@ -4,7 +4,7 @@ import type { Host } from "../../../sim/host.ts";
 import { HttpError, parseBody, type Route } from "../../kit/node/routes.ts";
 import type { System } from "../../kit/node/server.ts";
 import { plainClock } from "../kv/entry.ts";
-import type { KvReading, Membership, MembershipKv } from "../membership.ts";
+import type { KvReading, Member, Membership, MembershipKv } from "../membership.ts";
 import { startMembership } from "../node.ts";
 import { productionOptions } from "../production.ts";
 import { contextOf, plainOf } from "../service.ts";
@@ -23,7 +23,10 @@ export function membershipSystem(contacts: readonly string[]): System {
     name: "membership",
     start: async (host) => {
       const membership = await joinCluster(host, contacts);
-      return { routes: [membersRoute(membership), ...keyRoutes(membership.kv)] };
+      return {
+        routes: [membersRoute(membership), ...keyRoutes(membership.kv)],
+        leave: (withinUs) => leaveCluster(host, membership, withinUs),
+      };
     },
   };
 }
@@ -35,10 +38,16 @@ export async function joinCluster(host: Host, contacts: readonly string[]): Prom
   return membership;
 }
 
-export function membersRoute({ self, gm, routes }: Membership): Route {
-  const members = (): unknown =>
-    gm.records().map(({ node, activeView }) => ({ node, isReachable: routes.reachable(node), neighbours: activeView }));
-  return { method: "GET", path: "/members", handle: () => ({ self, members: members() }) };
+export async function leaveCluster(host: Host, membership: Membership, withinUs: number): Promise<void> {
+  const isConfirmed = await membership.leave(withinUs);
+  host.log("left the cluster", () => ({ isConfirmed }));
+}
+
+export function membersRoute({ self, gm, members }: Membership): Route {
+  const shown = ({ name: node, status }: Member): unknown => {
+    return { node, isReachable: status === "alive", status, neighbours: gm.record(node)?.activeView ?? [] };
+  };
+  return { method: "GET", path: "/members", handle: () => ({ self, members: members().map(shown) }) };
 }
 
 function keyRoutes(kv: MembershipKv): Route[] {
