@@ -170,6 +170,7 @@ const CORRECTIONS = {
       // Raft groups.
       // Membership.
       expiresDeadNames: "Nodes tell each other the ages of dead records, and tell a node of its trimmed record.",
+      hasTurnover: "In some runs of membership and the balancer, nodes leave, are forgotten and have tags.",
       // CRDT documents.
     },
   },

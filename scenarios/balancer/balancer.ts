@@ -13,6 +13,7 @@ import { type RunData, type Scenario, scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 import { balancerTcp } from "./tcp.ts";
 import { CORE_DISK_POINTS, feature, lastingChains, withOtherProgram, withStorms } from "../features.ts";
+import { withTurnover } from "../membership/turnover.ts";
 import { withOldClocks } from "../untidy.ts";
 import { floorsOf } from "../floors.ts";
 import { CORE } from "../listed.ts";
@@ -40,7 +41,7 @@ const withAllFeatures = withOtherProgram(
   },
 );
 
-export const balancer: Scenario = withStorms(withOldClocks(withAllFeatures));
+export const balancer: Scenario = withStorms(withOldClocks(withTurnover(withAllFeatures, { hasDirectory: true })));
 
 export const balancerGrey: Scenario = balancerScenario({ ...listed("balancer-grey"), kinds: GREY_KINDS, isGrey: true });
 

@@ -5,6 +5,7 @@ import { feature, withOtherProgram, withOutsiders, withStorms } from "../feature
 import { withOldClocks } from "../untidy.ts";
 import { membershipScenario } from "./base.ts";
 import { servedPart } from "./served.ts";
+import { withTurnover } from "./turnover.ts";
 import type { Scenario, ScenarioContext } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 import { LOSSES } from "../../nemesis/draw/last-loss.ts";
@@ -55,9 +56,9 @@ const withAllFeatures = withOtherProgram(
   },
 );
 
-export const membership: Scenario = withStorms(
-  withOldClocks(withOutsiders(withAllFeatures, { name: "servesWithOutsiders", of: "isServed", perMillion: 30_000 })),
-);
+const withServed = withOutsiders(withAllFeatures, { name: "servesWithOutsiders", of: "isServed", perMillion: 30_000 });
+
+export const membership: Scenario = withStorms(withOldClocks(withTurnover(withServed, { hasDirectory: false })));
 
 /** Halves that are apart for long enough to forget each other as neighbours must find each other again. */
 export const membershipPartitions: Scenario = membershipScenario({

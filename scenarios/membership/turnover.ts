@@ -1,0 +1,120 @@
+/**
+ * A cluster whose nodes leave, are forgotten, change their tags and return under new names. It is a part of the
+ * scenario `membership`, and with a directory on each node a part of `balancer`.
+ */
+import { TurnoverMonitor, type TurnoverRecords } from "../../checkers/membership/turnover.ts";
+import type { Sentences } from "../../run/definition/sentences.ts";
+import { watchMonitors } from "../../run/monitors.ts";
+import { type Client, type Scenario, type ScenarioContext, scenario } from "../../run/scenario.ts";
+import { requiring } from "../../sim/behaviours.ts";
+import type { Host } from "../../sim/host.ts";
+import { jsonCodec } from "../../systems/kit/json-codec.ts";
+import { SWIM_DEFAULTS } from "../../systems/membership/detector/options.ts";
+import type { MembershipOptions } from "../../systems/membership/options.ts";
+import { productionOptions } from "../../systems/membership/production.ts";
+import { CORE_DISK_POINTS, feature, withOtherProgram } from "../features.ts";
+import { CLIENT_PORT, CONTACT, type Request, startNode } from "./turnover-node.ts";
+
+const SETTINGS = {
+  activeViewMax: { kind: "choice", of: [2, 3, 7], about: "maximum neighbours per node" },
+  hasShortDay: { kind: "boolean", about: "names expire after 4 s instead of a day" },
+} as const;
+
+type Context = ScenarioContext<typeof SETTINGS>;
+
+const SHORT_DAY_US = 4_000_000;
+const TRIM_EVERY_US = 250_000;
+/** Several sweeps of the probe over all dead names, and then a short day. */
+const HEAL_US = 40_000_000;
+const MARKS = ["turnover.leaving", "gm.epoch-lost"];
+/** Of twenty operations, one is a leave. A `list` only shows that the node responds. */
+const WEIGHTS = { leave: 1, withdraw: 1, forget: 3, tag: 8, list: 7 };
+
+const SENTENCES: Sentences<TurnoverRecords> = {
+  "turnover.started": ({ name }) => ({ text: `starts as ${name}`, about: [name] }),
+  "turnover.tagged": (tags) => `sets its tags to ${tags}`,
+  "turnover.forgot": (name) => ({ text: `forgets ${name}`, about: [name] }),
+  "turnover.called": (call) => `calls ${call}`,
+  "turnover.returned": ({ call, isConfirmed }) => `returns from ${call}, ${isConfirmed ? "confirmed" : "unconfirmed"}`,
+  "turnover.notified": (list) => `lists ${list.map(({ name, status }) => `${name} as ${status}`).join(", ")}`,
+};
+
+/** `main`, with a share of its runs given to the turnover. */
+export function withTurnover(main: Scenario, { hasDirectory }: { readonly hasDirectory: boolean }): Scenario {
+  const about = "nodes leave, are forgotten, change tags and return under new names, with the settings turnover.*";
+  const sizes = { nodes: [5, 3, 4, 6], clients: [2], chaosUs: [6_000_000], healing: ["all"] };
+  const setting = feature(150_000, about, { ...requiring("hasTurnover"), ...sizes });
+  const sentences = async (): Promise<Sentences> => ({ ...(await main.sentences?.()), ...SENTENCES });
+  const other = turnover(hasDirectory);
+  return withOtherProgram({ ...main, sentences }, { name: "hasTurnover", setting, prefix: "turnover", other });
+}
+
+function turnover(hasDirectory: boolean): Scenario {
+  const functions = Object.entries(WEIGHTS).flatMap(([f, weight]) => Array<string>(weight).fill(f));
+  return scenario({
+    name: "turnover",
+    title: "nodes leave, are forgotten and are replaced",
+    settings: SETTINGS,
+    node: (_name, context) => (host) => startNode(host, optionsOf(context), hasDirectory),
+    client,
+    operations: (random, { nodes, clients }) =>
+      Array.from({ length: 160 }, (_, i) => {
+        const afterUs = random.logarithmic(1_000, 600_000);
+        return { process: i % clients.length, afterUs, f: random.pick(functions), value: random.pick(nodes) };
+      }),
+    faults: {
+      kinds: [
+        ...(["partition", "loss", "delay", "duplicate", "reorder", "hold", "kill", "power-loss", "pause"] as const),
+        ...(["stop", "wipe", "clock-step", "clock-backward", "disk-stall", "disk-full"] as const),
+      ],
+      intensityPerMille: 1_500,
+      points: { disk: CORE_DISK_POINTS, message: ["envelope"], mark: MARKS },
+      // Long enough for SWIM to declare a node dead, so that a live one can be forgotten.
+      timing: () => ({ timeoutsUs: [1_500_000] }),
+      episodes: () => ({ recovery: { mark: MARKS }, damage: ["wipe"], lateCopiesUs: 1_000_000 }),
+    },
+    watch: (control, context, options) => {
+      const dayUs = optionsOf(context).gm.trimAfterUs;
+      const monitor = new TurnoverMonitor({ dayUs, lateUs: 2 * TRIM_EVERY_US, calmUs: 8 * TRIM_EVERY_US });
+      const pending = (): string | null => monitor.fault(context.nodes, control.nowUs);
+      return {
+        monitors: watchMonitors(control, context.nodes, options, [monitor]).monitors,
+        silently: [{ name: "members-converge", withinUs: HEAL_US, pending }],
+      };
+    },
+    checks: [],
+  });
+}
+
+/** The production options, with shorter times. */
+function optionsOf({ settings }: Context): MembershipOptions {
+  const { overlay, gm, probe, kv, ...rest } = productionOptions([CONTACT]);
+  const day = settings.hasShortDay && { trimAfterUs: SHORT_DAY_US, trimEveryUs: TRIM_EVERY_US, refreshUs: 1_000_000 };
+  const swim = { ...SWIM_DEFAULTS, startUs: 200_000, directUs: 220_000, indirectUs: 220_000, suspectUs: 500_000 };
+  return {
+    ...rest,
+    overlay: { ...overlay, activeViewMax: settings.activeViewMax, joinUs: 200_000, saveUs: 300_000 },
+    detector: { kind: "swim", swim },
+    gm: { ...gm, ...day, resyncUs: 500_000, digestUs: 200_000 },
+    probe: { ...probe, probeUsMin: 200_000, sweepUs: 2_000_000 },
+    kv: { ...kv, entropyEveryUs: 1_000_000, purgeUs: 1_000_000 },
+  };
+}
+
+function client(host: Host): Client {
+  let id = 0;
+  let onReply = (_reply: Request): void => {};
+  const socket = host.net.open<Request>({ port: 0, codec: jsonCodec(), onMessage: (reply) => onReply(reply) });
+  return {
+    invoke: ({ f, value }) =>
+      new Promise((resolve) => {
+        const timer = host.timers.after(150_000, () => resolve({ type: "info", error: "timeout" }));
+        onReply = (reply) => {
+          if (reply.id !== id) return;
+          timer.cancel();
+          resolve({ type: "ok" });
+        };
+        socket.send({ host: value as string, port: CLIENT_PORT }, { type: f, id: ++id });
+      }),
+  };
+}
