@@ -10,13 +10,19 @@
 import type { Clock } from "../crdt/causal/clock.ts";
 import type { Overlay } from "./overlay/overlay.ts";
 
-/** The layers of one node, whose name is `self`. */
+/** The layers of one node, and its member list. */
 export type Membership = {
+  /** The name of this node. */
   readonly self: string;
+  /** Its neighbours. */
   readonly overlay: Overlay;
+  /** The neighbours of every node. */
   readonly gm: GlobalMembership;
+  /** Reachability and paths. */
   readonly routes: Routes;
+  /** Messages to all nodes. */
   readonly multicast: Multicast;
+  /** The replicated map. */
   readonly kv: MembershipKv;
   /** All members that this node knows, itself included, sorted by name. After `leave`, the list no longer changes. */
   members(): readonly Member[];

@@ -12,25 +12,30 @@ import { ROUTE_DEFAULTS, type RouteOptions } from "./route/options.ts";
 
 /** The options of all layers. Get them from `productionOptions` or `membershipOptions`. */
 export type MembershipOptions = {
+  /** How neighbours are found. */
   readonly overlay: OverlayOptions;
+  /** How their crashes are detected. */
   readonly detector: DetectorOptions;
+  /** How the records and tags of members spread and expire. */
   readonly gm: GmOptions;
+  /** How unreachable nodes are probed. */
   readonly probe: ProbeOptions;
+  /** How routes are cached and reported. */
   readonly routes: RouteOptions;
+  /** How messages are multicast and repaired. */
   readonly multicast: MulticastOptions;
+  /** How the map is stored and synced. */
   readonly kv: KvOptions;
   /** The tags with which this node starts. Default: none. */
   readonly tags?: Tags;
 };
-
-type Layer = Exclude<keyof MembershipOptions, "tags">;
 
 /** What differs from the defaults, layer by layer; `contacts` goes to all layers that have any. */
 export type MembershipOverrides = {
   readonly contacts: readonly string[];
   readonly detector?: DetectorOptions;
   readonly tags?: Tags;
-} & { readonly [layer in Exclude<Layer, "detector">]?: Partial<MembershipOptions[layer]> };
+} & { readonly [layer in Exclude<keyof MembershipOptions, "detector" | "tags">]?: Partial<MembershipOptions[layer]> };
 
 /**
  * Returns lashup's defaults, with overrides by layer. Detection starts after 60 or 120 s, and one lost ping causes a
@@ -63,7 +68,7 @@ export function checkedOptions(given: MembershipOptions): { options: MembershipO
   const { detector } = options;
   const layers = { ...options, detector: detector.kind === "ping" ? detector.ping : detector.swim };
   const folders: string[] = [];
-  for (const layer of Object.keys(sample) as Layer[])
+  for (const layer of Object.keys(sample) as Exclude<keyof MembershipOptions, "tags">[])
     for (const [name, value] of Object.entries(layers[layer])) {
       const what = `options.${layer}.${name}`;
       if (name === "folder") folders.push(value as string);

@@ -90,6 +90,7 @@ export type FeatureName =
   | "maelstrom"
   | "serve"
   | "membershipAndBalancer"
+  | "replacingNodes"
   | "serveEtcd"
   | "supervisor"
   | "mysql"
@@ -285,6 +286,12 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     expect(await project.expect(`${command} --base acceptance --workers 1`)).toContain("held: 4 runs");
   },
   membershipAndBalancer: libraryExamples,
+  replacingNodes: async (project) => {
+    const blocks = blocksOf(readPage("docs/systems/membership.md"));
+    const textOf = (name: string): string => blocks.find(({ info }) => info.endsWith(name))!.text;
+    project.write({ "discovery.mjs": textOf("discovery.mjs") });
+    expect(await project.expect("node discovery.mjs")).toBe(textOf("discovery.txt"));
+  },
   mysql: async (project) => {
     const { text } = blocksOf(readPage("docs/systems/mysql.md")).find(({ info }) => info === "js mysql.mjs")!;
     project.write({ "mysql.mjs": text });

@@ -210,6 +210,8 @@ test("the example of serve-sql.md runs", () => FEATURES.serveSql(project));
 
 test("the examples of membership.md and balancer.md run in a scenario", () => FEATURES.membershipAndBalancer(project));
 
+test("the example of replacing nodes prints what membership.md shows", () => FEATURES.replacingNodes(project));
+
 test("the pages are in the package, so that links and messages lead somewhere", () => {
   const pages = [...readPage("README.md").matchAll(/\]\((?!https?:)([^)#\s]+\.md)/g)].map(([, page]) => page!);
   expect(pages.length).toBeGreaterThan(10);

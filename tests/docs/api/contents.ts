@@ -88,8 +88,8 @@ export const PAGES: { readonly [name: string]: Page } = {
     title: "Membership",
     intro: "Import these from `seedbed/membership`. docs/systems/membership.md has an example and the limits.",
     exports: {
-      "systems/membership/index.ts":
-        "startMembership productionOptions membershipOptions onSinglePort Routes Multicast MembershipKv MembershipOptions",
+      "systems/membership/index.ts": `startMembership productionOptions membershipOptions onSinglePort Member Routes Multicast MembershipKv
+        MembershipOptions`,
     },
   },
   balancer: {
