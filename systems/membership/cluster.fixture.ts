@@ -1,5 +1,5 @@
 /** A simulated cluster with production options, whose nodes a test starts, calls and stops by name. */
-import { expect } from "vitest";
+import assert from "node:assert/strict";
 import { withNodeEngine } from "../../runtime/engine.ts";
 import { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
@@ -66,7 +66,7 @@ export class Cluster {
     }
     const endUs = this.control.nowUs + 60 * SECOND;
     while (results.size < names.length && this.control.nowUs < endUs) await this.run(5_000);
-    expect(results.size, "calls that have settled").toBe(names.length);
+    assert.equal(results.size, names.length, "A call has not settled.");
     return names.map((name) => results.get(name));
   }
 
@@ -107,6 +107,6 @@ export function withCluster(
     await cluster.run(5 * SECOND);
     await script(cluster);
     const { uncaught, violations } = cluster.control.world.properties;
-    expect([uncaught.map(({ error }) => error), violations]).toEqual([[], []]);
+    assert.deepEqual([...uncaught, ...violations], []);
   });
 }

@@ -15,6 +15,7 @@ import { row, secondsOf, short } from "./measure.ts";
 import { benchDetectors } from "./membership/detectors.ts";
 import { benchFailover } from "./membership/failover.ts";
 import { benchGrowth } from "./membership/growth.ts";
+import { benchLeave } from "./membership/leave.ts";
 
 const SIZES = [100, 300, 1_000];
 const SECOND_US = 1_000_000;
@@ -28,6 +29,7 @@ export async function benchMembership(): Promise<void> {
   const plot = await benchFailover();
   const path = process.env["SEEDBED_PLOT"];
   if (path !== undefined) fs.writeFileSync(path, plot);
+  await benchLeave();
   await benchDetectors();
   await benchGrowth();
 }

@@ -14,6 +14,7 @@ import {
   witnessLashup7,
 } from "./layers.fixture.ts";
 import { witnessPing1, witnessPing2, witnessSwim1 } from "./detectors.fixture.ts";
+import { witnessLeave1, witnessLeave2, witnessLeave3, witnessLeave4, witnessLeave5 } from "./turnover.fixture.ts";
 import type { Case } from "../../witness.fixture.ts";
 
 export const CASES: { readonly [id: string]: Case } = {
@@ -36,4 +37,9 @@ export const CASES: { readonly [id: string]: Case } = {
   "PING-2": { witness: witnessPing2, breaks: ["accuracy"] },
   "SWIM-1": { witness: witnessSwim1, breaks: ["evidence"] },
   "LASHUP-15": { witness: witnessLashup15, breaks: ["refusal"] },
+  "LEAVE-1": { witness: witnessLeave1, breaks: ["leave-confirmed"] },
+  "LEAVE-2": { witness: witnessLeave2, breaks: ["accuracy"] },
+  "LEAVE-3": { witness: witnessLeave3, breaks: ["left-stays"] },
+  "LEAVE-4": { witness: witnessLeave4, breaks: ["tags-advance"] },
+  "LEAVE-5": { witness: witnessLeave5, breaks: ["dead-names-expire"] },
 };
