@@ -169,7 +169,7 @@ const CORRECTIONS = {
       losesLeaders: "In some runs, the leader of a changing Raft group stops for good.",
       // Raft groups.
       // Membership.
-      expiresDeadNames: "Nodes tell each other the ages of dead records, and tell a node of its trimmed record.",
+      expiresDeadNames: "Nodes exchange the ages of dead records, and send a node its own trimmed record.",
       hasTurnover: "In some runs of membership and the balancer, nodes leave, are forgotten and have tags.",
       // CRDT documents.
     },

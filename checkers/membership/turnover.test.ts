@@ -18,13 +18,17 @@ const returns = (call, isConfirmed, isPremature = false) => [
 /** The nodes a and b, which list each other and whose maps have these backends. */
 function watch(steps, { stored = ["a 1", "b 1"], departed = [] } = {}) {
   const monitor = new TurnoverMonitor({ dayUs: DAY_US, lateUs: 10, calmUs: 10 });
-  const tell = (host, kind, data, timeUs = 0) => monitor.listens[kind](data, { host, timeUs });
+  const publish = (host, kind, data, timeUs = 0) => monitor.listens[kind](data, { host, timeUs });
   for (const name of ["a", "b"]) {
     const members = () => [member("a"), member("b"), ...(name === "a" ? departed : [])];
-    tell(name, "turnover.started", { name, members, backends: () => ({ own: `${name} 1`, offered: stored, stored }) });
-    tell(name, "turnover.notified", members());
+    publish(name, "turnover.started", {
+      name,
+      members,
+      backends: () => ({ own: `${name} 1`, offered: stored, stored }),
+    });
+    publish(name, "turnover.notified", members());
   }
-  for (const step of steps) tell(...step);
+  for (const step of steps) publish(...step);
   return monitor;
 }
 

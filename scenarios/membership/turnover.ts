@@ -5,9 +5,16 @@
 import { TurnoverMonitor, type TurnoverRecords } from "../../checkers/membership/turnover.ts";
 import type { Sentences } from "../../run/definition/sentences.ts";
 import { watchMonitors } from "../../run/monitors.ts";
-import { type Client, type Scenario, type ScenarioContext, scenario } from "../../run/scenario.ts";
+import {
+  type Client,
+  type PlannedOperation,
+  type Scenario,
+  type ScenarioContext,
+  scenario,
+} from "../../run/scenario.ts";
 import { requiring } from "../../sim/behaviours.ts";
 import type { Host } from "../../sim/host.ts";
+import type { Random } from "../../sim/random.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { SWIM_DEFAULTS } from "../../systems/membership/detector/options.ts";
 import type { MembershipOptions } from "../../systems/membership/options.ts";
@@ -30,6 +37,9 @@ const MARKS = ["turnover.leaving", "gm.epoch-lost"];
 /** Of twenty operations, one is a leave. A `list` only shows that the node responds. */
 const WEIGHTS = { leave: 1, withdraw: 1, forget: 3, tag: 8, list: 7 };
 
+/** For each node. A campaign would report more exits as a crash loop. The fault `stop` causes further leaves. */
+const LEAVES_MAX = 2;
+
 const SENTENCES: Sentences<TurnoverRecords> = {
   "turnover.started": ({ name }) => ({ text: `starts as ${name}`, about: [name] }),
   "turnover.tagged": (tags) => `sets its tags to ${tags}`,
@@ -50,18 +60,13 @@ export function withTurnover(main: Scenario, { hasDirectory }: { readonly hasDir
 }
 
 function turnover(hasDirectory: boolean): Scenario {
-  const functions = Object.entries(WEIGHTS).flatMap(([f, weight]) => Array<string>(weight).fill(f));
   return scenario({
     name: "turnover",
     title: "nodes leave, are forgotten and are replaced",
     settings: SETTINGS,
     node: (_name, context) => (host) => startNode(host, optionsOf(context), hasDirectory),
     client,
-    operations: (random, { nodes, clients }) =>
-      Array.from({ length: 160 }, (_, i) => {
-        const afterUs = random.logarithmic(1_000, 600_000);
-        return { process: i % clients.length, afterUs, f: random.pick(functions), value: random.pick(nodes) };
-      }),
+    operations,
     faults: {
       kinds: [
         ...(["partition", "loss", "delay", "duplicate", "reorder", "hold", "kill", "power-loss", "pause"] as const),
@@ -99,6 +104,19 @@ function optionsOf({ settings }: Context): MembershipOptions {
     probe: { ...probe, probeUsMin: 200_000, sweepUs: 2_000_000 },
     kv: { ...kv, entropyEveryUs: 1_000_000, purgeUs: 1_000_000 },
   };
+}
+
+function operations(random: Random, { nodes, clients }: Context): PlannedOperation[] {
+  const functions = Object.entries(WEIGHTS).flatMap(([f, weight]) => Array<string>(weight).fill(f));
+  const leaves = new Map<string, number>();
+  return Array.from({ length: 160 }, (_, i) => {
+    const afterUs = random.logarithmic(1_000, 600_000);
+    const drawn = random.pick(functions);
+    const node = random.pick(nodes);
+    if (drawn === "leave") leaves.set(node, (leaves.get(node) ?? 0) + 1);
+    const f = drawn === "leave" && leaves.get(node)! > LEAVES_MAX ? "list" : drawn;
+    return { process: i % clients.length, afterUs, f, value: node };
+  });
 }
 
 function client(host: Host): Client {
