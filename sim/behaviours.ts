@@ -171,6 +171,8 @@ const CORRECTIONS = {
       recordsFounders: "A member of `startReplica` stores its list of members, and refuses another.",
       operatesReplicas: "The store on `startReplica` is observed and stopped, and in some runs its group changes.",
       // Membership.
+      expiresDeadNames: "Nodes exchange the ages of dead records, and send a node its own trimmed record.",
+      hasTurnover: "In some runs of membership and the balancer, nodes leave, are forgotten and have tags.",
       // CRDT documents.
     },
   },

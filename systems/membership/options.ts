@@ -3,34 +3,46 @@ import { demand, demandLike, withOverrides } from "../kit/demands.ts";
 import { DETECTOR_DEFAULTS, type DetectorOptions, SWIM_DEFAULTS } from "./detector/options.ts";
 import { GM_DEFAULTS, type GmOptions } from "./gm/options.ts";
 import { PROBE_DEFAULTS, type ProbeOptions } from "./gm/probe.ts";
+import { checkedTags } from "./gm/tags.ts";
 import { KV_DEFAULTS, type KvOptions } from "./kv/options.ts";
+import type { Tags } from "./membership.ts";
 import { MULTICAST_DEFAULTS, type MulticastOptions } from "./multicast/options.ts";
 import { OVERLAY_DEFAULTS, type OverlayOptions } from "./overlay/options.ts";
 import { ROUTE_DEFAULTS, type RouteOptions } from "./route/options.ts";
 
 /** The options of all layers. Get them from `productionOptions` or `membershipOptions`. */
 export type MembershipOptions = {
+  /** How neighbours are found. */
   readonly overlay: OverlayOptions;
+  /** How their crashes are detected. */
   readonly detector: DetectorOptions;
+  /** How the records and tags of members spread and expire. */
   readonly gm: GmOptions;
+  /** How unreachable nodes are probed. */
   readonly probe: ProbeOptions;
+  /** How routes are cached and reported. */
   readonly routes: RouteOptions;
+  /** How messages are multicast and repaired. */
   readonly multicast: MulticastOptions;
+  /** How the map is stored and synced. */
   readonly kv: KvOptions;
+  /** The tags with which this node starts. Default: none. */
+  readonly tags?: Tags;
 };
 
 /** What differs from the defaults, layer by layer; `contacts` goes to all layers that have any. */
 export type MembershipOverrides = {
   readonly contacts: readonly string[];
   readonly detector?: DetectorOptions;
-} & { readonly [layer in Exclude<keyof MembershipOptions, "detector">]?: Partial<MembershipOptions[layer]> };
+  readonly tags?: Tags;
+} & { readonly [layer in Exclude<keyof MembershipOptions, "detector" | "tags">]?: Partial<MembershipOptions[layer]> };
 
 /**
  * Returns lashup's defaults, with overrides by layer. Detection starts after 60 or 120 s, and one lost ping causes a
  * false suspicion.
  */
 export function membershipOptions(overrides: MembershipOverrides): MembershipOptions {
-  const { contacts } = overrides;
+  const { contacts, tags } = overrides;
   return {
     overlay: withOverrides({ ...OVERLAY_DEFAULTS, contacts }, overrides.overlay),
     detector: overrides.detector ?? DETECTOR_DEFAULTS,
@@ -39,6 +51,7 @@ export function membershipOptions(overrides: MembershipOverrides): MembershipOpt
     routes: withOverrides(ROUTE_DEFAULTS, overrides.routes),
     multicast: withOverrides(MULTICAST_DEFAULTS, overrides.multicast),
     kv: withOverrides(KV_DEFAULTS, overrides.kv),
+    ...(tags !== undefined && { tags }),
   };
 }
 
@@ -50,11 +63,12 @@ export function checkedOptions(given: MembershipOptions): { options: MembershipO
   const swim = { kind: "swim", swim: SWIM_DEFAULTS } as const;
   const sample = membershipOptions({ contacts: [""], ...(given?.detector?.kind !== "ping" && { detector: swim }) });
   demandLike("options", given, sample);
-  const options = structuredClone(given);
+  const tags = given.tags === undefined ? {} : checkedTags("options.tags", given.tags);
+  const options = { ...structuredClone({ ...given, tags: {} }), tags };
   const { detector } = options;
   const layers = { ...options, detector: detector.kind === "ping" ? detector.ping : detector.swim };
   const folders: string[] = [];
-  for (const layer of Object.keys(sample) as (keyof MembershipOptions)[])
+  for (const layer of Object.keys(sample) as Exclude<keyof MembershipOptions, "tags">[])
     for (const [name, value] of Object.entries(layers[layer])) {
       const what = `options.${layer}.${name}`;
       if (name === "folder") folders.push(value as string);

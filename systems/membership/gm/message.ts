@@ -1,7 +1,7 @@
 /** The messages of the global membership, and their encoding. */
 import type { Codec } from "../../../sim/host.ts";
 import { U32 } from "../../kit/fixed-shapes.ts";
-import { sealedCodec } from "../../kit/sealed.ts";
+import { sealedCodec, withVersion } from "../../kit/sealed.ts";
 import { choice, constant, FLAG, listOf, nullable, type Shape, struct, TEXT, UINT } from "../../kit/shape.ts";
 import type { MemberRecord, RecordVersion } from "../membership.ts";
 import { NODES, RECORD, VERSION } from "./record.ts";
@@ -9,7 +9,17 @@ import { NODES, RECORD, VERSION } from "./record.ts";
 /** A hash of all records that a node holds. Equal summaries mean equal versions of all records. */
 export type Summary = { readonly count: number; readonly high: number; readonly low: number };
 
+/** How long ago a version was first received, as far as the sender knows. */
+export type RecordAge = RecordVersion & { readonly ageUs: number };
+
+/** Nodes of 0.9.0 know only the messages of the table of members, and drop the others. */
 export type GmMessage =
+  | TableMessage
+  | { readonly type: "ages"; readonly ages: readonly RecordAge[] }
+  | { readonly type: "tags"; readonly message: TableMessage };
+
+/** The messages that flood and sync one table of records. */
+export type TableMessage =
   /** News: record i may be passed on ttls[i] more times. */
   | { readonly type: "records"; readonly records: readonly MemberRecord[]; readonly ttls: readonly number[] }
   | { readonly type: "summary"; readonly summary: Summary; readonly isAnswer: boolean }
@@ -49,12 +59,20 @@ const RECORDS: Shape<Extract<GmMessage, { type: "records" }>> = {
 };
 
 const SUMMARY = struct<Summary>({ count: UINT, high: U32, low: U32 });
+const AGE = struct<RecordAge>({ node: TEXT, epoch: UINT, clock: UINT, ageUs: UINT });
 
-const MESSAGE = choice<GmMessage>((message) => message.type, {
+const TABLE_SHAPES: { readonly [type: string]: Shape<TableMessage> } = {
   records: RECORDS,
   summary: struct({ type: constant("summary"), isAnswer: FLAG, summary: SUMMARY }),
   digest: struct({ type: constant("digest"), after: TEXT, through: nullable(TEXT), versions: listOf(VERSION) }),
   want: struct({ type: constant("want"), nodes: NODES }),
+};
+const TABLE_MESSAGE = choice<TableMessage>((message) => message.type, TABLE_SHAPES);
+
+const MESSAGE = choice<GmMessage>((message) => message.type, {
+  ...TABLE_SHAPES,
+  ages: withVersion(1, struct({ type: constant("ages"), ages: listOf(AGE) })),
+  tags: withVersion(1, struct({ type: constant("tags"), message: TABLE_MESSAGE })),
 });
 
 export const gmCodec: Codec<GmMessage> = sealedCodec(MESSAGE, (message) => `gm-${message.type}`);
