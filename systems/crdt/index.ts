@@ -5,8 +5,19 @@ export { compareText } from "../kit/text.ts";
 export * from "./causal/clock.ts";
 export * from "./types/counters.ts";
 export * from "./crdt.ts";
-export { CrdtDocument, type DocumentEvent, type DocumentOptions } from "./document/document.ts";
-export type { CounterEditor, Editors, ListEditor, MapEditor, SetEditor, ValueEditor } from "./document/editors.ts";
+export type { CursorSide } from "./document/cursor.ts";
+export { type ChangeOptions, CrdtDocument, type DocumentOptions } from "./document/document.ts";
+export type { DocumentEvent, PatchEvent } from "./document/listeners.ts";
+export type { Patch, SplicePatch, ValuePatch } from "./document/patch-list.ts";
+export type {
+  CounterEditor,
+  CursorListEditor,
+  Editors,
+  ListEditor,
+  MapEditor,
+  SetEditor,
+  ValueEditor,
+} from "./document/editors.ts";
 export * from "./json-value-codec.ts";
 export { crdtRecord, type RecordFields, type RecordOp, type RecordState, type RecordType } from "./types/record.ts";
 export { DotContext } from "./causal/dot-context.ts";

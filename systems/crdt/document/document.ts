@@ -4,17 +4,23 @@
  * Updates travel as operations, and apply in causal order. The types cannot undo an operation, so each goes to a draft
  * of the state first, and reaches the committed state only when its whole update has succeeded.
  */
-import { discardPromise } from "../../kit/demands.ts";
+import { discardPromise, shown } from "../../kit/demands.ts";
 import { type Actor, Clock } from "../causal/clock.ts";
 import { applyValidated, type CrdtType, copyState, decodeOp, demandFit, encodeOp, equalStates } from "../crdt.ts";
 import { HoldBack, isDeliverable } from "../replication/hold-back.ts";
 import type { RecordFields, RecordOp, RecordState, RecordType } from "../types/record.ts";
 import { assertWhole, CrdtError } from "../violation.ts";
 import { withAnyClock } from "./any-clock.ts";
-import { type Editors, editorsOf, lazyEditorsOf, type Place, type ReadOf, readOf } from "./editors.ts";
+import { ChangeLog } from "./change-log.ts";
+import { type Editors, editorOf, lazyEditorsOf, type ReadOf } from "./editors.ts";
 import type { Change, Encoded, Snapshot } from "./format.ts";
 import { changeOf, decodeChanges, decodeVersion, encodeChanges, encodeVersion } from "./format.ts";
+import { type DocumentEvent, Listeners, type PatchEvent } from "./listeners.ts";
+import { type Patch, PatchWriter } from "./patch-list.ts";
+import { diff, watch } from "./patches.ts";
+import { Place } from "./place.ts";
 import { Schema } from "./schema.ts";
+import { plainOf, type Shape, shapeOf } from "./shape.ts";
 
 export type DocumentOptions = {
   /** The size of the recent updates that are kept and saved. A peer further behind gets all data. Default: 65,536. */
@@ -28,8 +34,22 @@ export type DocumentOptions = {
   readonly earlier?: readonly CrdtType<unknown, unknown>[];
 };
 
-/** What a listener gets: the fields that were edited, and bytes for `receive` that it may send or store. */
-export type DocumentEvent<Field = string> = { fields: readonly Field[]; changes: Uint8Array; isLocal: boolean };
+/** The options of `update` and `receive`. */
+export type ChangeOptions = {
+  /** Any value that names the cause of the change for observers. It is not sent. Nested updates share the outer one. */
+  readonly origin?: unknown;
+};
+
+/** What one call of `update` or `receive` has done, for the listeners. */
+type Call = {
+  readonly origin: unknown;
+  readonly isLocal: boolean;
+  readonly applied: Change[];
+  /** The fields that a snapshot has changed, if there are subscribers. Null without a new snapshot. */
+  merged: string[] | null;
+  /** Null without observers. */
+  readonly patches: Patch[] | null;
+};
 
 /** Further early updates are dropped. The version does not count them, so `changesSince` supplies them again. */
 const WAITING_COUNT_MAX = 100_000;
@@ -41,18 +61,15 @@ export class CrdtDocument<F extends RecordFields> {
   readonly fields: Editors<F>;
   readonly #type: RecordType;
   readonly #schema: Schema;
+  readonly #shape: Shape;
   readonly #actor: Actor;
   readonly #committed: Snapshot;
   // Invariant: this is the committed state with #ops applied. #ops is null outside an update.
   readonly #draft: RecordState;
   #ops: RecordOp[] | null = null;
-  // Invariant: distinct committed updates, in causal order. Merged snapshots and large updates leave gaps.
-  readonly #log: Encoded[] = [];
-  readonly #logBytesMax: number;
-  #logBytes = 0;
+  readonly #log: ChangeLog;
   readonly #waiting: HoldBack<Change> = new HoldBack(WAITING_COUNT_MAX);
-  readonly #listeners: Set<(event: DocumentEvent) => void> = new Set();
-  readonly #events: DocumentEvent[] = [];
+  readonly #listeners: Listeners = new Listeners();
 
   /** Creates an empty document. Throws TypeError for a field whose type has no editor. */
   constructor(type: RecordType<F>, { logBytesMax = 65_536, random, earlier = [], ...rest }: DocumentOptions = {}) {
@@ -65,10 +82,11 @@ export class CrdtDocument<F extends RecordFields> {
     this.#actor = btoa(String.fromCharCode(...name));
     this.#type = withAnyClock(type) as RecordType;
     this.#schema = new Schema(this.#type, earlier);
-    this.#logBytesMax = logBytesMax;
+    this.#shape = shapeOf(this.#type);
+    this.#log = new ChangeLog(logBytesMax);
     this.#committed = { version: new Clock(), heads: new Clock(), state: type.create() };
     this.#draft = type.create();
-    this.fields = editorsOf(this.#type.fields, this.#place()) as Editors<F>;
+    this.fields = editorOf(this.#place()) as Editors<F>;
   }
 
   /**
@@ -87,15 +105,17 @@ export class CrdtDocument<F extends RecordFields> {
 
   /** Returns the values of all fields. To read only one, use its editor. */
   read(): ReadOf<Editors<F>> {
-    return readOf(this.fields) as ReadOf<Editors<F>>;
+    return plainOf(this.#shape, this.#draft) as ReadOf<Editors<F>>;
   }
 
   /**
    * Makes one atomic update of all edits in a synchronous function. If that throws, nothing changes. If it returns a
    * promise, `update` throws TypeError, nothing changes, and the editors that it was given refuse all later edits.
    */
-  update<R>(edit: (fields: Editors<F>) => R): R {
+  update<R>(edit: (fields: Editors<F>) => R, options?: ChangeOptions): R {
     if (edit?.constructor.name === "AsyncFunction") throw new TypeError(ASYNC_UPDATE);
+    if (typeof options === "string" || (options && Object.keys(options).some((name) => name !== "origin")))
+      throw new TypeError(`The options of an update are ${shown(options)}, expected { origin }.`);
     let isRefused = false;
     // An update has editors of its own, because an async helper goes on after its update was undone.
     const place = this.#place(() => isRefused);
@@ -104,7 +124,7 @@ export class CrdtDocument<F extends RecordFields> {
       isRefused = discardPromise(result);
       if (isRefused) throw new TypeError(ASYNC_UPDATE);
       return result;
-    });
+    }, options?.origin);
   }
 
   #place(isRefused?: () => boolean): Place {
@@ -112,10 +132,10 @@ export class CrdtDocument<F extends RecordFields> {
       if (isRefused?.()) throw new TypeError(ASYNC_UPDATE);
       this.#atomically(() => this.#edit(op));
     };
-    return { actor: this.#actor, get: <S>() => this.#draft as S, emit };
+    return new Place(this.#shape, { actor: this.#actor, state: this.#draft, emit });
   }
 
-  #atomically<R>(work: () => R): R {
+  #atomically<R>(work: () => R, origin?: unknown): R {
     if (this.#ops !== null) return this.#attempt(this.#ops, work);
     const ops: RecordOp[] = [];
     const result = this.#attempt(ops, work);
@@ -123,8 +143,9 @@ export class CrdtDocument<F extends RecordFields> {
     const needs = this.#committed.heads.copy();
     needs.delete(this.#actor);
     const change = changeOf(this.#type, this.#committed.version.next(this.#actor), needs, ops);
-    this.#commit(change);
-    this.#notify([change], null, true);
+    const call = this.#begin(origin, true);
+    this.#commit(change, call);
+    this.#notify(call);
     return result;
   }
 
@@ -133,9 +154,16 @@ export class CrdtDocument<F extends RecordFields> {
    * other listeners run, and the call that made the change throws an AggregateError.
    */
   subscribe(listener: (event: DocumentEvent<keyof F & string>) => void): () => void {
-    if (typeof listener !== "function") throw new TypeError("A listener must be a function.");
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
+    return this.#listeners.subscribe(listener);
+  }
+
+  /**
+   * Like `subscribe`, but the listener gets patches that continue from what `read` returns now. It is not called if there
+   * are none. If listeners edit, the document can be ahead of the event.
+   */
+  observe(listener: (event: PatchEvent) => void): () => void {
+    if (this.#ops !== null) throw new TypeError("An observer cannot be added inside an update. Add it afterwards.");
+    return this.#listeners.observe(listener);
   }
 
   /** Says which updates this document has, for a peer's `changesSince`. */
@@ -145,21 +173,13 @@ export class CrdtDocument<F extends RecordFields> {
 
   /** Returns what a document of that version lacks, for its `receive`. */
   changesSince(version: Uint8Array | ArrayBuffer): Uint8Array {
-    const theirs = decodeVersion(this.#schema, version);
-    let count = 0;
-    for (const { actor, counter } of this.#committed.version.entries) count += Math.max(0, counter - theirs.get(actor));
-    const missing: Encoded[] = [];
-    for (let i = this.#log.length - 1; missing.length < count; i--) {
-      const change = this.#log[i];
-      if (change === undefined) return this.save();
-      if (!theirs.has(change.actor, change.sequence)) missing.push(change);
-    }
-    return encodeChanges(this.#type, missing.reverse());
+    const missing = this.#log.between(decodeVersion(this.#schema, version), this.#committed.version);
+    return missing === null ? this.save() : encodeChanges(this.#type, missing);
   }
 
   /** Returns the whole document with its recent updates, for `load` or `receive`. */
   save(): Uint8Array {
-    return encodeChanges(this.#type, this.#log, this.#committed);
+    return encodeChanges(this.#type, this.#log.changes, this.#committed);
   }
 
   /**
@@ -167,21 +187,21 @@ export class CrdtDocument<F extends RecordFields> {
    * earlier ones. They may come from a record with fewer fields. Damaged bytes and any other record throw DecodeError,
    * and change nothing. An update that a field's type refuses throws CrdtError, and only the updates before it stay.
    */
-  receive(bytes: Uint8Array | ArrayBuffer): boolean {
+  receive(bytes: Uint8Array | ArrayBuffer, options?: ChangeOptions): boolean {
     if (this.#ops !== null) throw new TypeError("A document cannot receive changes inside an update.");
     const [changes, snapshot] = decodeChanges(this.#schema, bytes);
     const { version } = this.#committed;
-    const merged = snapshot === undefined ? null : this.#merge(snapshot, changes);
-    const applied: Change[] = [];
+    const call = this.#begin(options?.origin, false);
+    if (snapshot !== undefined && !version.covers(snapshot.version)) this.#merge(snapshot, changes, call);
     try {
       for (const change of changes) {
-        if (isDeliverable(change, version)) applied.push(this.#apply(change));
+        if (isDeliverable(change, version)) this.#apply(change, call);
         else if (!version.has(change.actor, change.sequence)) this.#waiting.add(change);
       }
       for (let next = this.#waiting.takeReady(version); next !== null; next = this.#waiting.takeReady(version))
-        applied.push(this.#apply(next));
+        this.#apply(next, call);
     } finally {
-      if (merged !== null || applied.length > 0) this.#notify(applied, merged, false);
+      if (call.merged !== null || call.applied.length > 0) this.#notify(call);
     }
     return changes.every(({ actor, sequence }) => version.has(actor, sequence));
   }
@@ -214,66 +234,53 @@ export class CrdtDocument<F extends RecordFields> {
     }
   }
 
-  #apply(change: Change): Change {
-    this.#attempt([], () => change.ops.forEach(this.#stage, this));
-    this.#commit(change);
-    return change;
+  #begin(origin: unknown, isLocal: boolean): Call {
+    return { origin, isLocal, applied: [], merged: null, patches: this.#listeners.hasObservers ? [] : null };
   }
 
-  #commit(change: Change): void {
+  #apply(change: Change, call: Call): void {
+    this.#attempt([], () => change.ops.forEach(this.#stage, this));
+    this.#commit(change, call);
+  }
+
+  #commit(change: Change, { applied, patches }: Call): void {
     const { state, version, heads } = this.#committed;
-    for (const op of change.ops) this.#type.apply(state, op);
+    for (const op of change.ops) {
+      const report = patches === null ? null : watch(this.#shape, state, op, new PatchWriter(patches));
+      this.#type.apply(state, op);
+      report?.();
+    }
     version.raise(change.actor, change.sequence);
     heads.resetRemove(change.needs);
     heads.raise(change.actor, change.sequence);
-    this.#remember(change);
+    this.#log.add(change);
+    applied.push(change);
   }
 
-  #remember({ actor, sequence, bytes }: Encoded): void {
-    if (bytes.length > this.#logBytesMax) return;
-    this.#log.push({ actor, sequence, bytes });
-    this.#logBytes += bytes.length;
-    while (this.#logBytes > this.#logBytesMax) this.#logBytes -= this.#log.shift()!.bytes.length;
-  }
-
-  /** Returns the fields that changed, if anyone listens, or null if the snapshot has no new update. */
-  #merge(theirs: Snapshot, log: readonly Encoded[]): string[] | null {
+  #merge(theirs: Snapshot, log: readonly Encoded[], call: Call): void {
     const { state, version, heads } = this.#committed;
-    if (version.covers(theirs.version)) return null;
     const found = this.#type.validateMerge(this.#draft, theirs.state);
     if (found !== null) throw new CrdtError(found);
     this.#type.merge(this.#draft, theirs.state);
-    const fields = this.#listeners.size === 0 ? [] : Object.keys(state);
-    const changed = fields.filter((at) => !equalStates(this.#type.fields[at]!, state[at], this.#draft[at]));
+    const fields = this.#listeners.hasSubscribers ? Object.keys(state) : [];
+    call.merged = fields.filter((at) => !equalStates(this.#type.fields[at]!, state[at], this.#draft[at]));
+    if (call.patches !== null) diff(this.#shape, state, this.#draft, new PatchWriter(call.patches));
     this.#type.merge(state, theirs.state);
-    // The updates that the sender lacks go last, or its log could push them out just before it asks for them.
-    const all = [...this.#log.splice(0), ...log.filter(({ actor, sequence }) => !version.has(actor, sequence))];
-    const rank = ({ actor, sequence }: Encoded): number => (theirs.version.has(actor, sequence) ? 0 : 1);
-    this.#logBytes = 0;
-    for (const change of all.sort((a, b) => rank(a) - rank(b))) this.#remember(change);
+    const news = log.filter(({ actor, sequence }) => !version.has(actor, sequence));
+    this.#log.merge(news, theirs.version);
     heads.retain((actor, counter) => !theirs.version.has(actor, counter) || theirs.heads.get(actor) === counter);
     for (const dot of theirs.heads.entries) if (!version.has(dot.actor, dot.counter)) heads.raiseTo(dot);
     version.merge(theirs.version);
-    return changed;
   }
 
-  /** A change that a listener makes is queued, so that all listeners get the events in order. */
-  #notify(applied: readonly Change[], merged: readonly string[] | null, isLocal: boolean): void {
-    if (this.#listeners.size === 0) return;
-    const fields = [...new Set([...(merged ?? []), ...applied.flatMap(({ ops }) => ops.map((op) => op.field))])];
-    const changes = merged === null ? encodeChanges(this.#type, applied) : this.save();
-    if (this.#events.push({ fields, changes, isLocal }) > 1) return;
-    const errors: unknown[] = [];
-    for (const event of this.#events) {
-      for (const listener of [...this.#listeners]) {
-        try {
-          if (this.#listeners.has(listener)) listener(event);
-        } catch (error) {
-          errors.push(error);
-        }
-      }
+  #notify({ origin, isLocal, applied, merged, patches }: Call): void {
+    let event: DocumentEvent | null = null;
+    if (this.#listeners.hasSubscribers) {
+      const fields = new Set(merged);
+      for (const { ops } of applied) for (const { field } of ops) fields.add(field);
+      const changes = merged === null ? encodeChanges(this.#type, applied) : this.save();
+      event = { fields: [...fields], changes, isLocal };
     }
-    this.#events.length = 0;
-    if (errors.length > 0) throw new AggregateError(errors, "The document has changed, but a listener threw.");
+    this.#listeners.notify(event, patches === null || patches.length === 0 ? null : { patches, origin, isLocal });
   }
 }

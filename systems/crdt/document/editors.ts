@@ -1,18 +1,19 @@
 /** Editors read and change the fields of a document, and hide states, actors and operations. They hold no data. */
-import type { Actor, Clock } from "../causal/clock.ts";
-import type { DotContext } from "../causal/dot-context.ts";
-import type { Causal, DotStore } from "../causal/dot-store.ts";
-import { type CrdtType, TYPE_TAG } from "../crdt.ts";
-import { checkRange, type ListType } from "../lists/lists.ts";
-import { gCounterIncrement, gCounterValue, type PnCounter, pnCounterAdd, pnCounterValue } from "../types/counters.ts";
-import type { LwwRegister, LwwRegisterType } from "../types/lww-register.ts";
+import type { Clock } from "../causal/clock.ts";
+import { checkRange } from "../lists/lists.ts";
+import type { OriginList } from "../lists/origin-list.ts";
+import type { PnCounter } from "../types/counters.ts";
+import type { LwwRegister } from "../types/lww-register.ts";
 import type { MvStore } from "../types/mv-store.ts";
-import { crdtMap, type MapStore } from "../types/or-map.ts";
-import { type OrSetStore, orSet } from "../types/or-set.ts";
-import { isRecord, type RecordFields } from "../types/record.ts";
-import { counter, disableWinsFlag, enableWinsFlag, type FlagType, mvRegister, putOver } from "../types/registers.ts";
+import type { MapStore } from "../types/or-map.ts";
+import type { OrSetStore } from "../types/or-set.ts";
+import type { FlagType } from "../types/registers.ts";
 import { integerCodec } from "../value-codec.ts";
 import { CrdtError, violation } from "../violation.ts";
+import { type CursorSide, cursorAt, positionOf } from "./cursor.ts";
+import type { Place } from "./place.ts";
+import type { Content, ListShape, MapShape, RecordShape, RegisterShape, SetShape } from "./shape.ts";
+import { plainOf } from "./shape.ts";
 
 /** Edits a text, where `C` is a string, or a list, where it is an array. */
 export type ListEditor<C> = {
@@ -26,6 +27,19 @@ export type ListEditor<C> = {
   delete(position: number, count?: number): void;
   /** Returns the whole text or list. */
   read(): C;
+};
+/** Edits a Fugue or RGA text or list, which also has cursors. */
+export type CursorListEditor<C> = ListEditor<C> & {
+  /**
+   * Returns bytes that follow a position through later edits, in every copy of the document. The cursor stays
+   * `"before"` the next element, which is the default, or `"after"` the previous one. Without one, it stays at that end.
+   */
+  cursorAt(position: number, side?: CursorSide): Uint8Array;
+  /**
+   * Returns the position of a cursor, or null if its element has not arrived. If that was deleted, it is where the
+   * element was. Throws DecodeError for damaged bytes, and CrdtError "foreign-context" for a cursor of another field.
+   */
+  positionOf(cursor: Uint8Array | ArrayBuffer): number | null;
 };
 /** Edits a counter by whole amounts. */
 export type CounterEditor = { add(amount: number): void; read(): number };
@@ -46,6 +60,7 @@ type EditorOf<T> =
   T extends { fields: infer F } ? Editors<F> :
   T extends FlagType ? ValueEditor<boolean, never> :
   T extends { store: { create(): infer S } } ? StoreEditor<S> :
+  T extends { delete: unknown; create(): OriginList<infer C> } ? CursorListEditor<C> :
   T extends { delete: unknown; read(state: never): infer C } ? ListEditor<C> :
   T extends { create(): LwwRegister<infer V> } ? ValueEditor<V> :
   T extends { create(): PnCounter | Clock } ? CounterEditor : never;
@@ -56,112 +71,83 @@ type StoreEditor<S> =
   S extends MapStore<infer K, infer V> ? MapEditor<K, StoreEditor<V>> :
   S extends OrSetStore<infer V> ? SetEditor<V> : never;
 
-/** Where a value lives. The tag of its type tells what `get` returns, and which operations `emit` takes. */
-export type Place = { readonly actor: Actor; get<S>(): S; emit(op: unknown): void };
-
-export function editorsOf(fields: RecordFields, { actor, get, emit }: Place): object {
-  const editors = Object.entries(fields).map(([field, type]) => [
-    field,
-    editorOf(type, { actor, get: <S>() => get<Record<string, S>>()[field]!, emit: (op) => emit({ field, op }) }),
-  ]);
-  return Object.freeze(Object.fromEntries(editors));
+export function editorOf(place: Place): object {
+  const { shape } = place;
+  switch (shape.kind) {
+    case "list":
+      return listEditor(shape, place);
+    case "map":
+      return mapEditor(shape, place);
+    case "set":
+      return setEditor(shape, place);
+    case "register":
+      return registerEditor(shape, place);
+    case "counter":
+      return {
+        add: (amount: number) => (integerCodec.keyOf(amount) === 0 ? undefined : place.emit(shape.add(place, amount))),
+        read: () => shape.read(place.get()),
+      };
+    default: {
+      const fields = [...(shape as RecordShape).fields.keys()];
+      return Object.freeze(Object.fromEntries(fields.map((field) => [field, editorOf(place.at(field))])));
+    }
+  }
 }
 
-/** Like `editorsOf`, but it makes only the editors that are used, which keeps the updates of a large record fast. */
-export function lazyEditorsOf(fields: RecordFields, place: Place): object {
+/** Like `editorOf` for a record, but it makes only the editors that are used, which keeps a large record fast. */
+export function lazyEditorsOf(fields: { readonly [field: string]: unknown }, place: Place): object {
   const get = (made: Record<string, unknown>, field: string): unknown => {
-    if (Object.hasOwn(fields, field) && made[field] === fields[field])
-      Object.assign(made, editorsOf({ [field]: fields[field]! }, place));
+    if (Object.hasOwn(fields, field) && made[field] === fields[field]) made[field] = editorOf(place.at(field));
     return made[field];
   };
   return new Proxy({ ...fields }, { get, set: () => false });
 }
 
-export function readOf(editor: object): unknown {
-  if ("read" in editor && typeof editor.read === "function") return editor.read();
-  return Object.fromEntries(Object.entries(editor).map(([field, inner]) => [field, readOf(inner)]));
-}
-
-function editorOf(type: CrdtType<unknown, unknown>, place: Place): object {
-  const { actor, get, emit } = place;
-  const [tag] = type.signature;
-  if (isRecord(type)) return editorsOf(type.fields, place);
-  if ("lengthOf" in type && "delete" in type) return listEditor(type as AnyList, place);
-  if (tag === TYPE_TAG.pnCounter) return counterEditor(place, (n) => pnCounterAdd(get(), actor, n), pnCounterValue);
-  if (tag === TYPE_TAG.gCounter) return counterEditor(place, (n) => gCounterIncrement(get(), actor, n), gCounterValue);
-  if (tag === TYPE_TAG.lwwRegister) {
-    const { write, read } = type as LwwRegisterType<unknown>;
-    return { set: (value: unknown) => emit(write(get(), actor, value)), read: () => read(get()) };
-  }
-  if (!("store" in type)) throw new TypeError(`A document cannot hold the type ${type.name}. Use a replica for it.`);
-  const editorAt = storeEditor(type.store as DotStore<unknown, unknown>, () => get<Causal<unknown>>().seen);
-  return editorAt({ actor, emit, get: <S>() => get<Causal<S>>().store });
-}
-
-type AnyList = ListType<unknown, unknown, string | readonly unknown[]>;
-
-function listEditor(type: AnyList, { actor, get, emit }: Place): ListEditor<string | readonly unknown[]> {
-  const isText = type.read(type.create()) === "";
-  const insert = (position: number, content: string | readonly unknown[]): void => {
+function listEditor({ type, isText }: ListShape, place: Place): CursorListEditor<Content> {
+  const insert = (position: number, content: Content): void => {
     if (isText ? typeof content !== "string" : !Array.isArray(content)) {
       const message = `the content is of type ${typeof content}, expected ${isText ? "a string" : "an array"}.`;
       throw new CrdtError(violation("out-of-range", message));
     }
-    if (content.length > 0) emit(type.insert(get(), actor, position, content));
-    else checkRange(position, 0, type.lengthOf(get()));
+    if (content.length > 0) place.emit(type.insert(place.get(), place.actor, position, content));
+    else checkRange(position, 0, type.lengthOf(place.get()));
   };
   return {
     get length(): number {
-      return type.lengthOf(get());
+      return type.lengthOf(place.get());
     },
     insert,
-    push: (content) => insert(type.lengthOf(get()), content),
+    push: (content) => insert(type.lengthOf(place.get()), content),
     delete: (position, count = 1) => {
-      const op = type.delete(get(), { position, count });
-      if (count > 0) emit(op);
+      const op = type.delete(place.get(), { position, count });
+      if (count > 0) place.emit(op);
     },
-    read: () => type.read(get()),
+    read: () => type.read(place.get()),
+    cursorAt: (position, side = "before") => cursorAt(place, position, side),
+    positionOf: (cursor) => positionOf(place, cursor),
   };
 }
 
-function counterEditor<S>({ get, emit }: Place, add: (n: number) => unknown, sum: (state: S) => number): CounterEditor {
-  return { add: (n) => (integerCodec.keyOf(n) === 0 ? undefined : emit(add(n))), read: () => sum(get()) };
+function mapEditor(shape: MapShape, place: Place): MapEditor<unknown, object> {
+  const has = (key: unknown): boolean => shape.type.get(place.get(), key) !== undefined;
+  return {
+    at: (key) => editorOf(place.at(key)),
+    has,
+    delete: (key) => (has(key) ? place.emit(shape.type.remove(place.get(), key)) : undefined),
+    read: () => plainOf(shape, place.get()) as Entries<object>,
+  };
 }
 
-/** The place comes in a second step, because all keys of a map share the first. */
-function storeEditor(store: DotStore<unknown, unknown>, seen: () => DotContext): (place: Place) => object {
-  const { codec, nested } = store;
-  const [tag] = store.signature;
-  if (codec === undefined) throw new TypeError(`A map needs the .store of a built-in type, but got ${store.name}.`);
-  if (tag === TYPE_TAG.counter)
-    return (at) => counterEditor(at, (n) => counter.add(seen(), at.actor, n), counter.valueOf);
-  if (nested !== undefined) {
-    const [map, editorAt] = [crdtMap(codec, nested), storeEditor(nested, seen)];
-    return ({ actor, get, emit }): MapEditor<unknown, object> => {
-      const has = (key: unknown): boolean => map.get(get(), key) !== undefined;
-      const at = (key: unknown): object => {
-        const value = <S>(): S => (map.get(get(), key) ?? nested.create()) as S;
-        return editorAt({ actor, get: value, emit: (op) => emit(map.update(get(), key, () => op)) });
-      };
-      const entry = (key: unknown): unknown[] => [codec.keyOf(key), readOf(at(key))];
-      const remove = (key: unknown): void => (has(key) ? emit(map.remove(get(), key)) : undefined);
-      return { at, has, delete: remove, read: () => Object.fromEntries(map.keys(get()).map(entry)) };
-    };
-  }
-  if (tag === TYPE_TAG.orSet) {
-    const set = orSet(codec);
-    return ({ actor, get, emit }): SetEditor<unknown> => ({
-      add: (value) => emit(set.add(seen(), actor, value)),
-      delete: (value) => (set.has(get(), value) ? emit(set.remove(get(), value)) : undefined),
-      has: (value) => set.has(get(), value),
-      read: () => set.values(get()),
-    });
-  }
-  const flag = [enableWinsFlag, disableWinsFlag].find(({ signature }) => signature[0] === tag);
-  const { valuesOf } = mvRegister(codec);
-  return ({ actor, get, emit }: Place) => ({
-    set: (value: unknown) => emit(putOver(get<MvStore<unknown>>(), seen(), actor, value)),
-    read: () => flag?.isEnabled(get()) ?? valuesOf(get()).at(-1),
-    readAll: () => valuesOf(get()),
-  });
+function setEditor({ type }: SetShape, place: Place): SetEditor<unknown> {
+  return {
+    add: (value) => place.emit(type.add(place.seen(), place.actor, value)),
+    delete: (value) => (type.has(place.get(), value) ? place.emit(type.remove(place.get(), value)) : undefined),
+    has: (value) => type.has(place.get(), value),
+    read: () => type.values(place.get()),
+  };
+}
+
+function registerEditor({ read, readAll, write }: RegisterShape, place: Place): ValueEditor<unknown> {
+  const editor = { set: (value: unknown) => place.emit(write(place, value)), read: () => read(place.get()) };
+  return readAll === null ? editor : Object.assign(editor, { readAll: () => readAll(place.get()) });
 }

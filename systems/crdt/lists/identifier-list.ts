@@ -21,6 +21,7 @@ import {
 import type { DotRange } from "./origin-run.ts";
 import { RunIndex } from "./run-index.ts";
 import { RunTree } from "./run-tree.ts";
+import { type Span, spansIn } from "./span.ts";
 import { type Violation, violation } from "../violation.ts";
 import { validateCount } from "../arguments.ts";
 
@@ -124,6 +125,12 @@ export class IdentifierList<C> {
       run = this.#tree.next(run);
     }
     return ranges;
+  }
+
+  /** Returns where the elements of a range are, in the order of their dots. It omits those that are not live. */
+  spansOf(range: DotRange): Span<C>[] {
+    const actor = this.#numbers.get(range.actor);
+    return spansIn({ kind: this.kind, tree: this.#tree, index: this.#index, actor }, range);
   }
 
   /** Whether elements were deleted in front of this position, other than typing errors of their own writer. */

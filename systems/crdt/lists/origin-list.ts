@@ -24,6 +24,7 @@ import {
 } from "./origin-run.ts";
 import { RunIndex } from "./run-index.ts";
 import { RunTree } from "./run-tree.ts";
+import { type Span, spansIn } from "./span.ts";
 import { type Violation, violation } from "../violation.ts";
 import { validateCount } from "../arguments.ts";
 
@@ -127,6 +128,12 @@ export class OriginList<C> {
     const run = actor === undefined ? undefined : this.#index.find(actor, dot.counter);
     if (run === undefined) return null;
     return this.#tree.positionOf(run) + (run.isLive ? dot.counter - run.counter : 0);
+  }
+
+  /** Returns where the elements of a range are, in the order of their dots. It omits those that have not arrived. */
+  spansOf(range: DotRange): Span<C>[] {
+    const actor = this.#numbers.get(range.actor);
+    return spansIn({ kind: this.kind, tree: this.#tree, index: this.#index, actor }, range);
   }
 
   // ------------------------------------------------------------------ operations

@@ -81,7 +81,8 @@ export const PAGES: { readonly [name: string]: Page } = {
         enableWinsFlag disableWinsFlag crdtMap counter fugueList fugueText rgaList rgaText identifierList identifierText
         growList moveTree TREE_ROOT TREE_TRASH versionVector causalContext Replica OpReplica KeyedReplica ValueCodec
         textCodec integerCodec numberCodec booleanCodec bytesCodec Clock DotContext ReadContext CrdtError DecodeError
-        checkLaws CrdtDocument crdtRecord jsonValueCodec ListEditor CounterEditor ValueEditor SetEditor MapEditor`,
+        checkLaws CrdtDocument crdtRecord jsonValueCodec ListEditor CounterEditor ValueEditor SetEditor MapEditor
+        CursorListEditor Patch SplicePatch ValuePatch`,
     },
   },
   membership: {

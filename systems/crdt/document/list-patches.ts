@@ -1,0 +1,80 @@
+/** The patches of texts and lists. They follow dots, so a repeated line or a surrogate pair cannot mislead them. */
+import { equalStates } from "../crdt.ts";
+import type { DotRange } from "../lists/origin-run.ts";
+import type { Span } from "../lists/span.ts";
+import { copyOut } from "../value-codec.ts";
+import type { PatchWriter } from "./patch-list.ts";
+import type { Content, ListOp, ListShape, ListState } from "./shape.ts";
+
+type Piece = { readonly position: number; readonly content: Content | null };
+
+/** Like `watch`. */
+export function watchList(shape: ListShape, list: ListState, op: ListOp, out: PatchWriter): () => void {
+  const length = shape.type.lengthOf(list);
+  const replaceAll = (): void => out.splice(0, length, shape.type.read(list));
+  if (shape.family === "opaque") return replaceAll;
+  const deleted = op.kind === "delete" ? visibleSpans(list, op.ranges) : [];
+  return () => {
+    const inserted = op.kind === "insert" ? visibleSpans(list, [{ ...op.dot, length: op.content.length }]) : [];
+    // No editor repeats a dot, but such an operation is valid, and its spans then say more than has happened.
+    if (list.length !== length + countOf(inserted) - countOf(deleted)) replaceAll();
+    else write(shape, list, { deleted, inserted }, out);
+  };
+}
+
+/** Like `diff`. */
+export function diffLists(shape: ListShape, before: ListState, after: ListState, out: PatchWriter): void {
+  const { type } = shape;
+  if (shape.family !== "opaque")
+    write(shape, after, { deleted: onlyIn(before, after), inserted: onlyIn(after, before) }, out);
+  else if (!equalStates(type, before, after)) out.splice(0, type.lengthOf(before), type.read(after));
+}
+
+/** The parts of the ranges that are visible, by ascending position. */
+export function visibleSpans(list: ListState, ranges: readonly DotRange[]): Span<Content>[] {
+  const spans: Span<Content>[] = [];
+  for (const range of ranges) for (const span of list.spansOf(range)) if (span.content !== null) spans.push(span);
+  return spans.length > 1 ? spans.sort((a, b) => a.position - b.position) : spans;
+}
+
+/** Both kinds of pieces ascend. Deleted ones have their old positions, and inserted ones their new positions. */
+function write(
+  { isText }: ListShape,
+  { kind: { codec } }: ListState,
+  { deleted, inserted }: { readonly deleted: readonly Piece[]; readonly inserted: readonly Piece[] },
+  out: PatchWriter,
+): void {
+  let gone = 0;
+  for (const { position, content } of deleted) {
+    out.splice(position - gone, content!.length, isText ? "" : []);
+    gone += content!.length;
+  }
+  for (const { position, content } of inserted)
+    out.splice(position, 0, typeof content === "string" ? content : content!.map((value) => copyOut(codec!, value)));
+}
+
+/** The visible elements of `list` that are not visible in `other`. */
+function onlyIn(list: ListState, other: ListState): Piece[] {
+  const pieces: Piece[] = [];
+  const actors = list.actors();
+  let position = 0;
+  for (const { actor, counter, length, content } of list.runs()) {
+    if (content === null) continue;
+    let from = 0;
+    const keepUpTo = (to: number): void => {
+      if (to > from) pieces.push({ position: position + from, content: content.slice(from, to) });
+    };
+    for (const shared of other.spansOf({ actor: actors[actor]!, counter, length })) {
+      if (shared.content === null) continue;
+      keepUpTo(shared.counter - counter);
+      from = shared.counter - counter + shared.length;
+    }
+    keepUpTo(length);
+    position += length;
+  }
+  return pieces;
+}
+
+function countOf(spans: readonly Span<Content>[]): number {
+  return spans.reduce((sum, { length }) => sum + length, 0);
+}

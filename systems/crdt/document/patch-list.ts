@@ -1,0 +1,73 @@
+/** The patches that observers get, and the writer that collects them. */
+import { isBytes } from "../arguments.ts";
+
+/** What every patch has. */
+type PatchTarget = {
+  /** The fields, keys and positions that lead to the changed value in the result of `read`. */
+  readonly path: readonly (string | number)[];
+};
+/** Replaces a range of a text, a list or a set. A set reads as a sorted array. */
+export type SplicePatch = PatchTarget & {
+  /** Where the range begins. In a text, it counts UTF-16 code units. */
+  readonly position: number;
+  /** The length of the range. */
+  readonly deleteCount: number;
+  /** What takes its place: a string in a text, and otherwise an array. */
+  readonly insert: string | readonly unknown[];
+};
+/** Sets the value at the path. A patch without the property `value` removes the last key of the path. */
+export type ValuePatch = PatchTarget & {
+  /** The new value, as `read` returns it. */
+  readonly value?: unknown;
+};
+/** One change of the value that `read` returns. Each applies to the result of those before it. */
+export type Patch = SplicePatch | ValuePatch;
+
+type OpenSplice = { -readonly [K in keyof SplicePatch]: SplicePatch[K] };
+
+/** Adds patches for one path to a list. */
+export class PatchWriter {
+  readonly #patches: Patch[];
+  readonly #target: PatchTarget;
+  #lastSplice: OpenSplice | null = null;
+
+  constructor(patches: Patch[], target: PatchTarget = { path: [] }) {
+    this.#patches = patches;
+    this.#target = target;
+  }
+
+  at(key: string | number): PatchWriter {
+    return new PatchWriter(this.#patches, { path: [...this.#target.path, key] });
+  }
+
+  set(value: unknown): void {
+    this.#patches.push({ ...this.#target, value });
+  }
+
+  remove(): void {
+    this.#patches.push({ ...this.#target });
+  }
+
+  /** Extends the previous splice if this one begins where that ends. The writer then owns `insert`. */
+  splice(position: number, deleteCount: number, insert: SplicePatch["insert"]): void {
+    const last = this.#lastSplice;
+    if (last === null || last !== this.#patches.at(-1) || last.position + last.insert.length !== position) {
+      this.#lastSplice = { ...this.#target, position, deleteCount, insert };
+      this.#patches.push(this.#lastSplice);
+      return;
+    }
+    last.deleteCount += deleteCount;
+    if (typeof last.insert === "string") last.insert += insert;
+    else for (const value of insert) (last.insert as unknown[]).push(value);
+  }
+}
+
+/** Copies arrays, bytes and plain objects at every depth. Frozen values are those of `jsonValueCodec`. */
+export function copyPlain<T>(value: T): T {
+  if (typeof value !== "object" || value === null) return value;
+  if (isBytes(value)) return value.slice() as T;
+  if (Object.isFrozen(value)) return value;
+  if (Array.isArray(value)) return value.map(copyPlain) as T;
+  if (Object.getPrototypeOf(value) !== Object.prototype) return value;
+  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, copyPlain(inner)])) as T;
+}

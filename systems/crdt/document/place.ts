@@ -1,0 +1,69 @@
+/** Where a value lives in a document. A place holds no state, because a rollback replaces the states of fields. */
+import type { Actor } from "../causal/clock.ts";
+import type { DotContext } from "../causal/dot-context.ts";
+import type { Causal } from "../causal/dot-store.ts";
+import type { RecordOp, RecordState } from "../types/record.ts";
+import type { ValueKey } from "../value-codec.ts";
+import type { Shape, Writer } from "./shape.ts";
+
+/** The outermost record, and what takes the operations on it. */
+export type Root = { readonly actor: Actor; readonly state: RecordState; emit(op: RecordOp): void };
+
+export class Place implements Writer {
+  readonly shape: Shape;
+  readonly #root: Root;
+  readonly #parent: Place | null;
+  readonly #key: unknown;
+
+  constructor(shape: Shape, root: Root, parent: Place | null = null, key?: unknown) {
+    this.shape = shape;
+    this.#root = root;
+    this.#parent = parent;
+    this.#key = key;
+  }
+
+  get actor(): Actor {
+    return this.#root.actor;
+  }
+
+  /** The place of a field or of a key's value. */
+  at(key: unknown): Place {
+    const { shape } = this;
+    const inner = shape.kind === "record" ? shape.fields.get(key as string)! : (shape as { inner: Shape }).inner;
+    const place = new Place(inner, this.#root, this, key);
+    return inner.kind === "causal" ? place.at(undefined) : place;
+  }
+
+  /** The state, whose type follows from the shape. An absent value has an empty one. */
+  get<S>(): S {
+    if (this.#parent === null) return this.#root.state as S;
+    const { shape } = this.#parent;
+    if (shape.kind === "causal") return this.#parent.get<Causal<S>>().store;
+    if (shape.kind === "map")
+      return (shape.type.get(this.#parent.get(), this.#key) ?? shape.type.store.nested!.create()) as S;
+    return this.#parent.get<RecordState>()[this.#key as string] as S;
+  }
+
+  /** The context of the causal type around this place. */
+  seen(): DotContext {
+    return this.shape.kind === "causal" ? this.get<Causal<unknown>>().seen : this.#parent!.seen();
+  }
+
+  /** Wraps an operation on this value in those of its containers, and applies it. */
+  emit(op: unknown): void {
+    const parent = this.#parent;
+    if (parent === null) this.#root.emit(op as RecordOp);
+    else if (parent.shape.kind === "causal") parent.emit(op);
+    else if (parent.shape.kind === "map") parent.emit(parent.shape.type.update(parent.get(), this.#key, () => op));
+    else parent.emit({ field: this.#key, op });
+  }
+
+  /** The fields and keys that lead here. They are the same in every copy of the document. */
+  names(): ValueKey[] {
+    if (this.#parent === null) return [];
+    const { shape } = this.#parent;
+    const names = this.#parent.names();
+    if (shape.kind !== "causal") names.push("codec" in shape ? shape.codec.keyOf(this.#key) : (this.#key as string));
+    return names;
+  }
+}

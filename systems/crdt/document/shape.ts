@@ -1,0 +1,149 @@
+/** What a document knows about each type that it can hold. Editors, reads and patches all follow these shapes. */
+import type { Actor, Clock } from "../causal/clock.ts";
+import type { DotContext } from "../causal/dot-context.ts";
+import type { Causal, DotStore } from "../causal/dot-store.ts";
+import { type CrdtType, encodeOp, equalBytes, TYPE_TAG } from "../crdt.ts";
+import type { IdentifierList } from "../lists/identifier-list.ts";
+import type { IdentifierOp } from "../lists/identifier-run.ts";
+import type { ListType } from "../lists/lists.ts";
+import type { OriginList } from "../lists/origin-list.ts";
+import type { OriginOp } from "../lists/origin-run.ts";
+import { gCounterIncrement, gCounterValue, type PnCounter, pnCounterAdd, pnCounterValue } from "../types/counters.ts";
+import type { LwwRegister, LwwRegisterType } from "../types/lww-register.ts";
+import type { MvStore } from "../types/mv-store.ts";
+import { crdtMap, type MapStore, type MapType } from "../types/or-map.ts";
+import { type OrSetStore, type OrSetType, orSet } from "../types/or-set.ts";
+import { isRecord, type RecordState } from "../types/record.ts";
+import { counter, disableWinsFlag, enableWinsFlag, mvRegister, putOver } from "../types/registers.ts";
+import type { ValueCodec } from "../value-codec.ts";
+
+export type Content = string | readonly unknown[];
+export type ListState = OriginList<Content> | IdentifierList<Content>;
+export type ListOp = OriginOp<Content> | IdentifierOp<Content>;
+export type AnyMap = MapStore<unknown, unknown>;
+
+/** What it takes to prepare an operation. `seen` is the context that the stores of a causal type share. */
+export type Writer = { readonly actor: Actor; get<S>(): S; seen(): DotContext };
+
+export type RecordShape = { readonly kind: "record"; readonly fields: ReadonlyMap<string, Shape> };
+export type ListShape = {
+  readonly kind: "list";
+  readonly type: ListType<ListState, ListOp, Content>;
+  readonly isText: boolean;
+  /** Fugue and RGA keep tombstones, and identifier lists do not. The state of a user's own list type is opaque. */
+  readonly family: "origin" | "identifier" | "opaque";
+};
+export type MapShape = {
+  readonly kind: "map";
+  readonly type: MapType<unknown, unknown, unknown>;
+  readonly codec: ValueCodec<unknown>;
+  readonly inner: Shape;
+};
+export type SetShape = { readonly kind: "set"; readonly type: OrSetType<unknown>; readonly codec: ValueCodec<unknown> };
+export type CounterShape = {
+  readonly kind: "counter";
+  readonly name: string;
+  read(state: unknown): number;
+  add(writer: Writer, amount: number): unknown;
+};
+export type RegisterShape = {
+  readonly kind: "register";
+  readonly name: string;
+  read(state: unknown): unknown;
+  /** Null for a last-writer-wins register, whose state is no `MvStore`. */
+  readonly readAll: ((state: MvStore<unknown>) => readonly unknown[]) | null;
+  write(writer: Writer, value: unknown): unknown;
+  /** Compares two results of `read`. */
+  isEqual(a: unknown, b: unknown): boolean;
+};
+/** A context with its store. Paths and editors skip this level. */
+type CausalShape = { readonly kind: "causal"; readonly inner: Shape };
+export type Shape = RecordShape | ListShape | MapShape | SetShape | CounterShape | RegisterShape | CausalShape;
+
+const LIST_FAMILIES: { readonly [tag: number]: ListShape["family"] } = {
+  [TYPE_TAG.fugueList]: "origin",
+  [TYPE_TAG.rgaList]: "origin",
+  [TYPE_TAG.identifierList]: "identifier",
+};
+
+/** Throws TypeError for a type that a document cannot hold. */
+export function shapeOf(type: CrdtType<unknown, unknown>): Shape {
+  const { name } = type;
+  const tag = type.signature[0]!;
+  if (isRecord(type)) {
+    const fields = Object.entries(type.fields).map(([field, inner]) => [field, shapeOf(inner)] as const);
+    return { kind: "record", fields: new Map(fields) };
+  }
+  if ("lengthOf" in type && "delete" in type) {
+    const list = type as unknown as ListShape["type"];
+    const family = LIST_FAMILIES[tag] ?? "opaque";
+    return { kind: "list", type: list, isText: list.read(list.create()) === "", family };
+  }
+  if (tag === TYPE_TAG.pnCounter) {
+    const add = (writer: Writer, n: number): unknown => pnCounterAdd(writer.get(), writer.actor, n);
+    return { kind: "counter", name, read: (state: PnCounter) => pnCounterValue(state), add };
+  }
+  if (tag === TYPE_TAG.gCounter) {
+    const add = (writer: Writer, n: number): unknown => gCounterIncrement(writer.get(), writer.actor, n);
+    return { kind: "counter", name, read: (state: Clock) => gCounterValue(state), add };
+  }
+  if (tag === TYPE_TAG.lwwRegister) return lwwShape(type as LwwRegisterType<unknown>);
+  if (!("store" in type)) throw new TypeError(`A document cannot hold the type ${name}. Use a replica for it.`);
+  return { kind: "causal", inner: storeShape(type.store as DotStore<unknown, unknown>) };
+}
+
+/** The plain value of a state. It shares nothing with the state, apart from frozen values. */
+export function plainOf(shape: Shape, state: unknown): unknown {
+  switch (shape.kind) {
+    case "record": {
+      const fields: [string, unknown][] = [];
+      for (const [field, inner] of shape.fields) fields.push([field, plainOf(inner, (state as RecordState)[field])]);
+      return Object.fromEntries(fields);
+    }
+    case "causal":
+      return plainOf(shape.inner, (state as Causal<unknown>).store);
+    case "list":
+      return shape.type.read(state as ListState);
+    case "map": {
+      const { type, codec, inner } = shape;
+      const entry = (key: unknown): unknown[] => [codec.keyOf(key), plainOf(inner, type.get(state as AnyMap, key))];
+      return Object.fromEntries(type.keys(state as AnyMap).map(entry));
+    }
+    case "set":
+      return shape.type.values(state as OrSetStore<unknown>);
+    default:
+      return shape.read(state);
+  }
+}
+
+function lwwShape(type: LwwRegisterType<unknown>): RegisterShape {
+  const bytesOf = (value: unknown): Uint8Array => encodeOp(type, { timeUs: 0, actor: "", value });
+  return {
+    kind: "register",
+    name: type.name,
+    read: (state: LwwRegister<unknown>) => type.read(state),
+    readAll: null,
+    write: (writer, value) => type.write(writer.get(), writer.actor, value),
+    isEqual: (a, b) => a === b || (a !== undefined && b !== undefined && equalBytes(bytesOf(a), bytesOf(b))),
+  };
+}
+
+function storeShape({ name, signature: [tag], codec, nested }: DotStore<unknown, unknown>): Shape {
+  if (codec === undefined) throw new TypeError(`A map needs the .store of a built-in type, but got ${name}.`);
+  if (tag === TYPE_TAG.counter) {
+    const add = (writer: Writer, n: number): unknown => counter.add(writer.seen(), writer.actor, n);
+    return { kind: "counter", name, read: (store: MvStore<number>) => counter.valueOf(store), add };
+  }
+  if (nested !== undefined) return { kind: "map", type: crdtMap(codec, nested), codec, inner: storeShape(nested) };
+  if (tag === TYPE_TAG.orSet) return { kind: "set", type: orSet(codec), codec };
+  const flag = [enableWinsFlag, disableWinsFlag].find(({ signature }) => signature[0] === tag);
+  const { valuesOf } = mvRegister(codec);
+  return {
+    kind: "register",
+    name,
+    read: (store: MvStore<boolean>) => flag?.isEnabled(store) ?? valuesOf(store).at(-1),
+    readAll: valuesOf,
+    write: (writer, value) => putOver(writer.get<MvStore<unknown>>(), writer.seen(), writer.actor, value),
+    isEqual: (a, b) => a === b || (a !== undefined && b !== undefined && codec.keyOf(a) === codec.keyOf(b)),
+  };
+}
