@@ -26,5 +26,8 @@ export function applyPatch(copy: object, patch: Patch): void {
     demand(position >= 0 && position + deleteCount <= target.length && typeof insert === typeof target);
     if (typeof target !== "string") target.splice(position, deleteCount, ...insert);
     else parent[key] = target.slice(0, position) + insert + target.slice(position + deleteCount);
+  } else if ("from" in patch) {
+    demand(Math.min(patch.from, patch.to) >= 0 && Math.max(patch.from, patch.to) < target.length);
+    (target as unknown[]).splice(patch.to, 0, ...(target as unknown[]).splice(patch.from, 1));
   } else delete parent[key];
 }

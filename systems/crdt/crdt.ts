@@ -97,6 +97,8 @@ export const TYPE_TAG = {
   merkleRegister: 22,
   context: 23,
   record: 24,
+  table: 25,
+  movableList: 26,
 } as const;
 
 const MAGIC = 0xc7;

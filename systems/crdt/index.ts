@@ -8,7 +8,7 @@ export * from "./crdt.ts";
 export type { CursorSide } from "./document/cursor.ts";
 export { type ChangeOptions, CrdtDocument, type DocumentOptions } from "./document/document.ts";
 export type { DocumentEvent, PatchEvent } from "./document/listeners.ts";
-export type { Patch, SplicePatch, ValuePatch } from "./document/patch-list.ts";
+export type { MovePatch, Patch, SplicePatch, ValuePatch } from "./document/patch-list.ts";
 export type {
   CounterEditor,
   CursorListEditor,
@@ -18,6 +18,7 @@ export type {
   SetEditor,
   ValueEditor,
 } from "./document/editors.ts";
+export type { MovableListEditor, TableEditor } from "./document/editors.ts";
 export * from "./json-value-codec.ts";
 export { crdtRecord, type RecordFields, type RecordOp, type RecordState, type RecordType } from "./types/record.ts";
 export { DotContext } from "./causal/dot-context.ts";
@@ -28,6 +29,8 @@ export { IdentifierList } from "./lists/identifier-list.ts";
 export type { IdentifierInsert, IdentifierOp } from "./lists/identifier-run.ts";
 export { checkLaws, type Draw, type HistoryUpdate, type LawSubject } from "./laws.ts";
 export * from "./lists/lists.ts";
+export { type MovableListType, type MovableOp, movableList } from "./lists/movable-list.ts";
+export type { MovableList } from "./lists/movable-state.ts";
 export * from "./types/lww-register.ts";
 export * from "./types/merkle-register.ts";
 export * from "./types/move-tree.ts";
@@ -39,6 +42,7 @@ export type { DotRange, ListDelete, ListInsert, OriginOp, OriginRule } from "./l
 export * from "./causal/read-context.ts";
 export * from "./types/registers.ts";
 export * from "./types/sets.ts";
+export { type CrdtTable, crdtTable, type TableOp, type TableType } from "./types/table.ts";
 export * from "./value-codec.ts";
 export { causalContext, versionVector } from "./causal/version-vector.ts";
 export * from "./violation.ts";

@@ -1,5 +1,6 @@
 /** Nodes of different releases talk to each other, so the snapshot of this test may only gain lines. */
 import { expect, test } from "vitest";
+import { crdtTable, movableList, textCodec } from "../../systems/crdt/index.ts";
 import { CrdtDocument, crdtRecord, fugueList, jsonValueCodec, pnCounter } from "../../systems/crdt/index.ts";
 import { WIRE_SAMPLES } from "./wire-samples.ts";
 
@@ -19,4 +20,18 @@ test("the encodings of a CRDT document are the released ones", () => {
   const encoded = [b.version(), b.changesSince(new CrdtDocument(type).version()), b.save()];
   for (const bytes of encoded.slice(1)) expect(CrdtDocument.load(type, bytes).read()).toEqual(b.read());
   expect(encoded.map((bytes) => Buffer.from(bytes).toString("hex")).join("\n")).toMatchSnapshot();
+});
+
+test("the encodings of tables and movable lists are the released ones", () => {
+  const type = crdtRecord({ columns: crdtTable(textCodec, movableList(pnCounter)) });
+  const document = new CrdtDocument(type, { random: { uint32: () => 1 } });
+  document.update(({ columns }) => {
+    const cards = columns.add("todo");
+    const [first, second] = [cards.push(), cards.push()];
+    cards.get(first).add(2);
+    cards.move(first, 1);
+    cards.delete(second);
+  });
+  expect(CrdtDocument.load(type, document.save()).read()).toEqual({ columns: { todo: [2] } });
+  expect(Buffer.from(document.save()).toString("hex")).toMatchSnapshot();
 });

@@ -3,9 +3,11 @@ import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import type { LwwRegisterType } from "../types/lww-register.ts";
 import { crdtRecord, isRecord } from "../types/record.ts";
 import type { Violation } from "../violation.ts";
+import { isContainer, withInner } from "./container.ts";
 
 /** The same type, whose `lwwRegister`s accept and overwrite timestamps from the future. */
 export function withAnyClock(type: CrdtType<unknown, unknown>): CrdtType<unknown, unknown> {
+  if (isContainer(type)) return withInner(type, withAnyClock(type.inner));
   if (isRecord(type)) {
     const fields = Object.entries(type.fields).map(([name, inner]) => [name, withAnyClock(inner)] as const);
     return fields.every(([name, inner]) => inner === type.fields[name]) ? type : crdtRecord(Object.fromEntries(fields));

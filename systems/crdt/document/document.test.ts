@@ -85,6 +85,18 @@ test("reads are typed, share nothing with callers, and omit a failed inner updat
   expectTypeOf(document.read().map).toEqualTypeOf<Record<string, Record<string, number>>>();
 });
 
+test("the editors and values of tables and movable lists are inferred", () => {
+  const card = crdtRecord({ text: fugueText, last, notes: crdt.crdtTable(crdt.integerCodec, crdt.pnCounter) });
+  const document = new CrdtDocument(crdtRecord({ cards: crdt.movableList(card) }));
+  const { text, notes } = document.fields.cards.get(document.fields.cards.push());
+  expectTypeOf(text).toEqualTypeOf<crdt.CursorListEditor<string>>();
+  expectTypeOf(notes).toEqualTypeOf<crdt.TableEditor<number, crdt.CounterEditor>>();
+  expectTypeOf(create().fields.list).not.toHaveProperty("cursorAt");
+  type Card = { text: string; last: Uint8Array | undefined; notes: Record<string, number> };
+  expectTypeOf(document.read().cards).toEqualTypeOf<Card[]>();
+  expect(document.read().cards).toEqual([{ text: "", notes: {} }]);
+});
+
 test("untidy values and foreign or damaged bytes change nothing", () => {
   const [document, other, cycle] = [create(), create(), [] as unknown[]];
   const { text, list, map, more } = document.fields;

@@ -1,6 +1,9 @@
 /** Editors read and change the fields of a document, and hide states, actors and operations. They hold no data. */
+import { shown } from "../../kit/demands.ts";
 import type { Clock } from "../causal/clock.ts";
 import { checkRange } from "../lists/lists.ts";
+import { refuseId } from "../lists/movable-list.ts";
+import type { MovableList } from "../lists/movable-state.ts";
 import type { OriginList } from "../lists/origin-list.ts";
 import type { PnCounter } from "../types/counters.ts";
 import type { LwwRegister } from "../types/lww-register.ts";
@@ -8,11 +11,20 @@ import type { MvStore } from "../types/mv-store.ts";
 import type { MapStore } from "../types/or-map.ts";
 import type { OrSetStore } from "../types/or-set.ts";
 import type { FlagType } from "../types/registers.ts";
-import { integerCodec } from "../value-codec.ts";
+import { copyIn, integerCodec, type ValueCodec } from "../value-codec.ts";
 import { CrdtError, violation } from "../violation.ts";
 import { type CursorSide, cursorAt, positionOf } from "./cursor.ts";
 import type { Place } from "./place.ts";
-import type { Content, ListShape, MapShape, RecordShape, RegisterShape, SetShape } from "./shape.ts";
+import type {
+  Content,
+  ListShape,
+  MapShape,
+  MovableShape,
+  RecordShape,
+  RegisterShape,
+  SetShape,
+  TableShape,
+} from "./shape.ts";
 import { plainOf } from "./shape.ts";
 
 /** Edits a text, where `C` is a string, or a list, where it is an array. */
@@ -49,6 +61,48 @@ export type ValueEditor<T, Unset = undefined> = { set(value: T): void; read(): T
 export type SetEditor<T> = { add(value: T): void; delete(value: T): void; has(value: T): boolean; read(): T[] };
 /** Edits a map. `at` returns the editor of a key's value, whose first write creates the key. */
 export type MapEditor<K, E> = { at(key: K): E; delete(key: K): void; has(key: K): boolean; read(): Entries<E> };
+/** Edits a table, whose values have the editor `E`. The editor of a deleted value refuses edits. */
+export type TableEditor<K, E> = {
+  /** Makes the key present, and returns its editor. A key that was deleted gets its value back. */
+  add(key: K): E;
+  /** Returns the editor of a present key. Throws CrdtError "unknown-member". */
+  get(key: K): E;
+  /** Hides the key, even if others add or edit it concurrently. */
+  delete(key: K): void;
+  /** Whether the key is present. */
+  has(key: K): boolean;
+  /** Returns the present keys in order. */
+  keys(): K[];
+  /** Returns the value of each present key. */
+  read(): { [key: string]: ReadOf<E> };
+};
+/** Edits a movable list, whose items have the editor `E`. The editor of a deleted item refuses edits. */
+export type MovableListEditor<E> = {
+  /** The number of present items. */
+  readonly length: number;
+  /** Inserts an empty item before `position`, and returns its id, which is the same in every copy of the document. */
+  insert(position: number): string;
+  /** Inserts an empty item at the end, and returns its id. */
+  push(): string;
+  /** Returns the editor of a present item. Throws CrdtError "unknown-member". */
+  get(id: string): E;
+  /** Moves a present item, so that it is at `position` afterwards. */
+  move(id: string, position: number): void;
+  /** Hides the item, even if others move or edit it concurrently. */
+  delete(id: string): void;
+  /** Shows a deleted item again, with its value and in its place. */
+  restore(id: string): void;
+  /** Whether the item is present. */
+  has(id: string): boolean;
+  /** Returns the position of an item, or null if it is absent. */
+  positionOf(id: string): number | null;
+  /** Returns the id of the item at a position. */
+  idAt(position: number): string;
+  /** Returns the ids of the present items in order. */
+  ids(): string[];
+  /** Returns their values in the same order. */
+  read(): ReadOf<E>[];
+};
 type Entries<E> = { [key: string]: Exclude<ReadOf<E>, undefined> };
 /** The plain value of an editor, or of a record of editors. */
 export type ReadOf<E> = E extends { read(): infer V } ? V : { -readonly [K in keyof E]: ReadOf<E[K]> };
@@ -58,6 +112,8 @@ export type Editors<F> = { readonly [K in keyof F]: EditorOf<F[K]> };
 // biome-ignore format: This is a table.
 type EditorOf<T> =
   T extends { fields: infer F } ? Editors<F> :
+  T extends { codec: ValueCodec<infer K>; inner: infer V } ? TableEditor<K, EditorOf<V>> :
+  T extends { inner: infer V } ? MovableListEditor<EditorOf<V>> :
   T extends FlagType ? ValueEditor<boolean, never> :
   T extends { store: { create(): infer S } } ? StoreEditor<S> :
   T extends { delete: unknown; create(): OriginList<infer C> } ? CursorListEditor<C> :
@@ -78,6 +134,10 @@ export function editorOf(place: Place): object {
       return listEditor(shape, place);
     case "map":
       return mapEditor(shape, place);
+    case "table":
+      return tableEditor(shape, place);
+    case "movable":
+      return movableEditor(shape, place);
     case "set":
       return setEditor(shape, place);
     case "register":
@@ -135,6 +195,62 @@ function mapEditor(shape: MapShape, place: Place): MapEditor<unknown, object> {
     has,
     delete: (key) => (has(key) ? place.emit(shape.type.remove(place.get(), key)) : undefined),
     read: () => plainOf(shape, place.get()) as Entries<object>,
+  };
+}
+
+function tableEditor(shape: TableShape, place: Place): TableEditor<unknown, object> {
+  const { type, codec } = shape;
+  const has = (key: unknown): boolean => type.get(place.get(), key) !== undefined;
+  const get = (key: unknown): object => {
+    if (has(key)) return editorOf(place.at(copyIn(codec, key)));
+    throw new CrdtError(violation("unknown-member", `the table has no key ${shown(codec.keyOf(key))}. Add it first.`));
+  };
+  return {
+    add: (key) => {
+      if (!has(key)) place.emit(type.add(place.get(), place.actor, key));
+      // A listener may have deleted the key again.
+      return editorOf(place.at(copyIn(codec, key)));
+    },
+    get,
+    delete: (key) => (has(key) ? place.emit(type.remove(place.get(), place.actor, key)) : undefined),
+    has,
+    keys: () => type.keys(place.get()),
+    read: () => plainOf(shape, place.get()) as Entries<object>,
+  };
+}
+
+function movableEditor(shape: MovableShape, place: Place): MovableListEditor<object> {
+  const { type } = shape;
+  const list = (): MovableList<unknown> => place.get();
+  const insert = (position: number): string => {
+    const op = type.insert(list(), place.actor, position);
+    place.emit(op);
+    return op.key;
+  };
+  return {
+    get length(): number {
+      return list().length;
+    },
+    insert,
+    push: () => insert(list().length),
+    get: (id) => (list().has(id) ? editorOf(place.at(id)) : refuseId(list(), id)),
+    move: (id, position) => {
+      const op = type.move(list(), place.actor, id, position);
+      if (list().positionOf(id) !== position) place.emit(op);
+    },
+    delete: (id) => {
+      const op = type.remove(list(), place.actor, id);
+      if (list().has(id)) place.emit(op);
+    },
+    restore: (id) => (list().has(id) ? undefined : place.emit(type.restore(list(), place.actor, id))),
+    has: (id) => list().has(id),
+    positionOf: (id) => list().positionOf(id),
+    idAt: (position) => {
+      checkRange(position, 1, list().length);
+      return list().idAt(position);
+    },
+    ids: () => list().ids(),
+    read: () => plainOf(shape, list()) as ReadOf<object>[],
   };
 }
 

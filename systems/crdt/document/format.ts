@@ -57,7 +57,8 @@ export function decodeChanges(schema: Schema, bytes: Uint8Array | ArrayBuffer): 
   if (kind === KIND.changes) return [readChanges(schema, written, reader)];
   if (kind !== KIND.snapshot) reader.failBefore("expected the result of changesSince() or save().");
   const [version, heads] = [Clock.read(reader), Clock.read(reader)];
-  const state = widen(schema.type, written.readState(reader));
+  const read = written.readState(reader);
+  const state = written === schema.type ? read : widen(schema.type, read);
   return [readChanges(schema, written, reader), { version, heads, state }];
 }
 

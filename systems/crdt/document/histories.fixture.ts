@@ -3,7 +3,7 @@ import { applyPatch } from "../../../scenarios/crdt/plain-copy.ts";
 import { Random } from "../../../sim/random.ts";
 import * as crdt from "../index.ts";
 
-const { crdtMap, crdtRecord, integerCodec, textCodec } = crdt;
+const { crdtMap, crdtRecord, crdtTable, integerCodec, movableList, textCodec } = crdt;
 export const last = crdt.lwwRegister({ codec: crdt.jsonValueCodec, nowUs: () => 0, aheadUsMax: 0 });
 const KEYS = ["__proto__", "constructor", ""];
 const TEXTS = ["a", "- a\n", "😀", "\ud83d", "\ude00b"];
@@ -19,6 +19,9 @@ export const FIELDS = {
   sets: crdtMap(textCodec, crdt.orSet(textCodec).store),
   counts: crdtMap(textCodec, crdt.counter.store),
   flags: crdtMap(textCodec, crdt.enableWinsFlag.store),
+  cards: movableList(crdtRecord({ text: crdt.fugueText, parts: movableList(crdt.pnCounter) })),
+  notes: crdtTable(textCodec, crdtTable(textCodec, crdt.rgaText)),
+  order: movableList(crdt.enableWinsFlag),
 };
 
 /** Makes one edit somewhere in the editor of this type. */
@@ -27,6 +30,10 @@ export function editRandomly(type, editor, random: Random): void {
   if (type.fields !== undefined) {
     const field = random.pick(Object.keys(type.fields));
     editRandomly(type.fields[field], editor[field], random);
+  } else if ("move" in editor) editItems(type, editor, random);
+  else if ("keys" in editor) {
+    if (random.below(4) === 0) editor.delete(key);
+    else editRandomly(type.inner, editor.add(key), random);
   } else if ("at" in editor) {
     if (random.below(4) === 0) editor.delete(key);
     else editRandomly((type.store ?? type).nested, editor.at(key), random);
@@ -38,6 +45,16 @@ export function editRandomly(type, editor, random: Random): void {
   } else if ("has" in editor) editor[random.pick(["add", "delete"])](key);
   else if ("add" in editor) editor.add(random.between(-2, 2));
   else editor.set(type.name.includes("flag") ? random.below(2) === 0 : random.below(4));
+}
+
+function editItems(type, editor, random: Random): void {
+  const action = random.below(8);
+  const id =
+    editor.length === 0 || action < 2 ? editor.insert(random.between(0, editor.length)) : random.pick(editor.ids());
+  if (action === 2) editor.delete(id);
+  else if (action === 3 || action === 4) editor.move(id, random.below(editor.length));
+  else if (action > 0) editRandomly(type.inner, editor.get(id), random);
+  if (action === 2 && random.below(4) === 0) editor.restore(id);
 }
 
 /** Half of the histories keep to one field, where edits meet more often. */

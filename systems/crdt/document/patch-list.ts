@@ -5,6 +5,8 @@ import { isBytes } from "../arguments.ts";
 type PatchTarget = {
   /** The fields, keys and positions that lead to the changed value in the result of `read`. */
   readonly path: readonly (string | number)[];
+  /** If the path has positions in movable lists: the ids of those items, outermost first. */
+  readonly ids?: readonly string[];
 };
 /** Replaces a range of a text, a list or a set. A set reads as a sorted array. */
 export type SplicePatch = PatchTarget & {
@@ -14,6 +16,15 @@ export type SplicePatch = PatchTarget & {
   readonly deleteCount: number;
   /** What takes its place: a string in a text, and otherwise an array. */
   readonly insert: string | readonly unknown[];
+  /** In a movable list: the ids of the inserted items. */
+  readonly insertedIds?: readonly string[];
+};
+/** Moves an item of a movable list. */
+export type MovePatch = PatchTarget & {
+  /** The item's position before the move. */
+  readonly from: number;
+  /** Its position afterwards. */
+  readonly to: number;
 };
 /** Sets the value at the path. A patch without the property `value` removes the last key of the path. */
 export type ValuePatch = PatchTarget & {
@@ -21,7 +32,7 @@ export type ValuePatch = PatchTarget & {
   readonly value?: unknown;
 };
 /** One change of the value that `read` returns. Each applies to the result of those before it. */
-export type Patch = SplicePatch | ValuePatch;
+export type Patch = SplicePatch | MovePatch | ValuePatch;
 
 type OpenSplice = { -readonly [K in keyof SplicePatch]: SplicePatch[K] };
 
@@ -37,7 +48,16 @@ export class PatchWriter {
   }
 
   at(key: string | number): PatchWriter {
-    return new PatchWriter(this.#patches, { path: [...this.#target.path, key] });
+    return new PatchWriter(this.#patches, { ...this.#target, path: [...this.#target.path, key] });
+  }
+
+  atItem(position: number, id: string): PatchWriter {
+    const { path, ids = [] } = this.#target;
+    return new PatchWriter(this.#patches, { path: [...path, position], ids: [...ids, id] });
+  }
+
+  move({ from, to }: Pick<MovePatch, "from" | "to">): void {
+    if (from !== to) this.#patches.push({ ...this.#target, from, to });
   }
 
   set(value: unknown): void {
@@ -48,17 +68,18 @@ export class PatchWriter {
     this.#patches.push({ ...this.#target });
   }
 
-  /** Extends the previous splice if this one begins where that ends. The writer then owns `insert`. */
-  splice(position: number, deleteCount: number, insert: SplicePatch["insert"]): void {
+  /** Extends the previous splice if this one begins where that ends. The writer then owns the arrays. */
+  splice(position: number, deleteCount: number, insert: SplicePatch["insert"], insertedIds?: readonly string[]): void {
     const last = this.#lastSplice;
     if (last === null || last !== this.#patches.at(-1) || last.position + last.insert.length !== position) {
-      this.#lastSplice = { ...this.#target, position, deleteCount, insert };
+      this.#lastSplice = { ...this.#target, position, deleteCount, insert, ...(insertedIds && { insertedIds }) };
       this.#patches.push(this.#lastSplice);
       return;
     }
     last.deleteCount += deleteCount;
     if (typeof last.insert === "string") last.insert += insert;
     else for (const value of insert) (last.insert as unknown[]).push(value);
+    for (const id of insertedIds ?? []) (last.insertedIds as string[]).push(id);
   }
 }
 

@@ -3,15 +3,20 @@
  * compares whole states, because a snapshot comes without operations.
  */
 import type { Causal } from "../causal/dot-store.ts";
+import type { MovableOp } from "../lists/movable-list.ts";
+import type { MovableList } from "../lists/movable-state.ts";
 import type { MapOp } from "../types/or-map.ts";
 import type { OrSetOp, OrSetStore } from "../types/or-set.ts";
 import type { RecordOp, RecordState } from "../types/record.ts";
+import type { TableOp } from "../types/table.ts";
 import { compareKeys, copyOut, type ValueKey } from "../value-codec.ts";
+import type { AnyTable } from "./container.ts";
 import { diffLists, watchList } from "./list-patches.ts";
 import type { PatchWriter } from "./patch-list.ts";
-import type { AnyMap, ListOp, ListState, MapShape, SetShape, Shape } from "./shape.ts";
+import type { AnyMap, ListOp, ListState, MapShape, MovableShape, SetShape, Shape, TableShape } from "./shape.ts";
 import { plainOf } from "./shape.ts";
 
+type AnyMovable = MovableList<unknown>;
 type AnySet = OrSetStore<unknown>;
 
 /** Call it before the operation is applied to the state, and its result afterwards. */
@@ -27,6 +32,10 @@ export function watch(shape: Shape, state: unknown, op: unknown, out: PatchWrite
       return watchList(shape, state as ListState, op as ListOp, out);
     case "map":
       return watchMap(shape, state as AnyMap, op as MapOp<unknown, unknown>, out);
+    case "table":
+      return watchTable(shape, state as AnyTable, op as TableOp<unknown, unknown>, out);
+    case "movable":
+      return watchMovable(shape, state as AnyMovable, op as MovableOp<unknown>, out);
     case "set":
       return watchSet(shape, state as AnySet, op as OrSetOp<unknown>, out);
     default: {
@@ -44,7 +53,8 @@ export function diff(shape: Shape, before: unknown, after: unknown, out: PatchWr
   } else if (shape.kind === "causal")
     diff(shape.inner, (before as Causal<unknown>).store, (after as Causal<unknown>).store, out);
   else if (shape.kind === "list") diffLists(shape, before as ListState, after as ListState, out);
-  else if (shape.kind === "map") diffKeys(shape, before, after, out);
+  else if (shape.kind === "map" || shape.kind === "table") diffKeys(shape, before, after, out);
+  else if (shape.kind === "movable") diffMovables(shape, before as AnyMovable, after as AnyMovable, out);
   else if (shape.kind === "set") diffSets(shape, before as AnySet, after as AnySet, out);
   else diffValues(shape, shape.read(before), shape.read(after), out);
 }
@@ -69,7 +79,20 @@ function watchMap(shape: MapShape, map: AnyMap, op: MapOp<unknown, unknown>, out
   };
 }
 
-function diffKeys({ type, codec, inner }: MapShape, before: unknown, after: unknown, out: PatchWriter): void {
+function watchTable(shape: TableShape, table: AnyTable, op: TableOp<unknown, unknown>, out: PatchWriter): () => void {
+  const { type, codec, inner } = shape;
+  const before = type.get(table, op.key);
+  const own = out.at(codec.keyOf(op.key));
+  if (op.kind === "update" && before !== undefined) return watch(inner, before, op.op, own);
+  return () => {
+    const after = type.get(table, op.key);
+    if (before === undefined && after !== undefined) own.set(plainOf(inner, after));
+    else if (before !== undefined && after === undefined) own.remove();
+  };
+}
+
+function diffKeys(shape: MapShape | TableShape, before: unknown, after: unknown, out: PatchWriter): void {
+  const { type, codec, inner } = shape;
   for (const key of type.keys(before as never))
     if (type.get(after as never, key) === undefined) out.at(codec.keyOf(key)).remove();
   for (const key of type.keys(after as never)) {
@@ -78,6 +101,44 @@ function diffKeys({ type, codec, inner }: MapShape, before: unknown, after: unkn
     if (old === undefined) out.at(codec.keyOf(key)).set(plainOf(inner, value));
     else diff(inner, old, value, out.at(codec.keyOf(key)));
   }
+}
+
+function watchMovable(shape: MovableShape, list: AnyMovable, op: MovableOp<unknown>, out: PatchWriter): () => void {
+  const { type, inner } = shape;
+  const id = op.key;
+  const from = list.positionOf(id);
+  if (op.kind === "update" && from !== null) return watch(inner, type.get(list, id), op.op, out.atItem(from, id));
+  return () => {
+    const to = list.positionOf(id);
+    if (from !== null && to !== null) out.move({ from, to });
+    else if (from !== null) out.splice(from, 1, [], []);
+    else if (to !== null) out.splice(to, 0, [plainOf(inner, type.get(list, id))], [id]);
+  };
+}
+
+function diffMovables({ type, inner }: MovableShape, before: AnyMovable, after: AnyMovable, out: PatchWriter): void {
+  const order: string[] = [];
+  for (const id of before.ids()) {
+    if (after.has(id)) order.push(id);
+    else out.splice(order.length, 1, [], []);
+  }
+  // Items that have kept their slots are in order. Each of the others moves behind its new predecessor.
+  const ids = after.ids();
+  const kept = ids.filter((id) => before.has(id));
+  for (const [i, id] of kept.entries()) {
+    const old = before.slotOf(id)!.dot;
+    const { actor, counter } = after.slotOf(id)!.dot;
+    if (old.actor === actor && old.counter === counter) continue;
+    const from = order.indexOf(id);
+    order.splice(from, 1);
+    const to = i === 0 ? 0 : order.indexOf(kept[i - 1]!) + 1;
+    order.splice(to, 0, id);
+    out.move({ from, to });
+  }
+  for (const [position, id] of ids.entries())
+    if (!before.has(id)) out.splice(position, 0, [plainOf(inner, type.get(after, id))], [id]);
+  for (const [position, id] of ids.entries())
+    if (before.has(id)) diff(inner, type.get(before, id), type.get(after, id), out.atItem(position, id));
 }
 
 function watchSet({ codec }: SetShape, { entries }: AnySet, op: OrSetOp<unknown>, out: PatchWriter): () => void {

@@ -4,6 +4,8 @@ import type { DotContext } from "../causal/dot-context.ts";
 import type { Causal } from "../causal/dot-store.ts";
 import type { RecordOp, RecordState } from "../types/record.ts";
 import type { ValueKey } from "../value-codec.ts";
+import { CrdtError, violation } from "../violation.ts";
+import { tableOf } from "./container.ts";
 import type { Shape, Writer } from "./shape.ts";
 
 /** The outermost record, and what takes the operations on it. */
@@ -26,7 +28,7 @@ export class Place implements Writer {
     return this.#root.actor;
   }
 
-  /** The place of a field or of a key's value. */
+  /** The place of a field, of a key's value, or of an item. */
   at(key: unknown): Place {
     const { shape } = this;
     const inner = shape.kind === "record" ? shape.fields.get(key as string)! : (shape as { inner: Shape }).inner;
@@ -41,6 +43,8 @@ export class Place implements Writer {
     if (shape.kind === "causal") return this.#parent.get<Causal<S>>().store;
     if (shape.kind === "map")
       return (shape.type.get(this.#parent.get(), this.#key) ?? shape.type.store.nested!.create()) as S;
+    if (shape.kind === "table" || shape.kind === "movable")
+      return (tableOf(this.#parent.get()).get(this.#name())?.value ?? shape.type.inner.create()) as S;
     return this.#parent.get<RecordState>()[this.#key as string] as S;
   }
 
@@ -55,15 +59,31 @@ export class Place implements Writer {
     if (parent === null) this.#root.emit(op as RecordOp);
     else if (parent.shape.kind === "causal") parent.emit(op);
     else if (parent.shape.kind === "map") parent.emit(parent.shape.type.update(parent.get(), this.#key, () => op));
-    else parent.emit({ field: this.#key, op });
+    else if (parent.shape.kind === "record") parent.emit({ field: this.#key, op });
+    else if (!this.#isHidden()) parent.emit({ kind: "update", key: this.#key, op });
+    else {
+      const message = `${JSON.stringify(this.names())} was deleted. Add or restore it before you edit it.`;
+      throw new CrdtError(violation("unknown-member", message));
+    }
   }
 
-  /** The fields and keys that lead here. They are the same in every copy of the document. */
+  /** The fields, keys and ids that lead here. They are the same in every copy of the document. */
   names(): ValueKey[] {
     if (this.#parent === null) return [];
-    const { shape } = this.#parent;
     const names = this.#parent.names();
-    if (shape.kind !== "causal") names.push("codec" in shape ? shape.codec.keyOf(this.#key) : (this.#key as string));
+    if (this.#parent.shape.kind !== "causal") names.push(this.#name());
     return names;
+  }
+
+  #name(): ValueKey {
+    const { shape } = this.#parent!;
+    return "codec" in shape ? shape.codec.keyOf(this.#key) : (this.#key as string);
+  }
+
+  /** True for an absent value of a table or a movable list. */
+  #isHidden(): boolean {
+    const { shape } = this.#parent!;
+    if (shape.kind !== "table" && shape.kind !== "movable") return false;
+    return shape.type.get(this.#parent!.get<never>(), this.#key as string) === undefined;
   }
 }

@@ -9,9 +9,13 @@ import { crc32 } from "../../kit/checksum.ts";
 import { compareText } from "../../kit/text.ts";
 import type { CrdtType } from "../crdt.ts";
 import { crdtRecord, isRecord, type RecordState, type RecordType, recordSignature } from "../types/record.ts";
+import { isContainer, tableOf, withInner } from "./container.ts";
 
 type AnyType = CrdtType<unknown, unknown>;
-/** `index` counts the fields of all levels in the order of their declaration. `inner` is sorted by name. */
+/**
+ * `index` counts the fields of all levels in the order of their declaration. `inner` is sorted by name. It has the
+ * fields of the record that the type is, or that its containers hold.
+ */
 type Field = { readonly name: string; readonly type: AnyType; readonly index: number; readonly inner: Field[] | null };
 
 /** Enough for any of 14 fields, 4 of 25, or 3 of 46. */
@@ -48,12 +52,22 @@ export function checksumOf(signature: ArrayLike<number>): number {
 export function widen(type: RecordType, state: RecordState): RecordState {
   const fields = Object.entries(type.fields).map(([name, inner]) => {
     if (!Object.hasOwn(state, name)) return [name, inner.create()];
-    return [name, isRecord(inner) ? widen(inner, state[name] as RecordState) : state[name]];
+    return [name, widenValue(inner, state[name])];
   });
   return Object.fromEntries(fields);
 }
 
+function widenValue(type: AnyType, state: unknown): unknown {
+  if (isRecord(type)) return widen(type, state as RecordState);
+  if (!isContainer(type)) return state;
+  const table = tableOf(state);
+  for (const [id, entry] of table) table.set(id, { ...entry, value: widenValue(type.inner, entry.value) });
+  return state;
+}
+
 function isPartOf(part: AnyType, whole: AnyType): boolean {
+  if (isContainer(part) && isContainer(whole))
+    return `${prefixOf(part, part.inner)}` === `${prefixOf(whole, whole.inner)}` && isPartOf(part.inner, whole.inner);
   if (!isRecord(part) || !isRecord(whole)) return `${part?.signature}` === `${whole.signature}`;
   const { fields } = whole;
   return Object.entries(part.fields).every(
@@ -63,22 +77,48 @@ function isPartOf(part: AnyType, whole: AnyType): boolean {
 
 function search(record: RecordType, checksum: number): RecordType | null {
   let count = 0;
+  const innerOf = (core: AnyType): Field[] | null => (isRecord(core) ? fieldsOf(core) : null);
   const fieldsOf = ({ fields }: RecordType): Field[] =>
     Object.entries(fields)
-      .map(([name, type]) => ({ name, type, index: count++, inner: isRecord(type) ? fieldsOf(type) : null }))
+      .map(([name, type]) => ({ name, type, index: count++, inner: innerOf(coreOf(type)) }))
       .sort((a, b) => compareText(a.name, b.name));
   const all = fieldsOf(record);
   for (const isAdded of candidates(count)) {
     const kept = (fields: Field[]): Field[] => fields.filter(({ index }) => !isAdded(index));
     const signatureOf = (fields: Field[]): Uint8Array =>
-      recordSignature(kept(fields).map(({ name, type, inner }) => [name, inner ? signatureOf(inner) : type.signature]));
+      recordSignature(
+        kept(fields).map(({ name, type, inner }) => [
+          name,
+          inner ? signatureAround(type, signatureOf(inner)) : type.signature,
+        ]),
+      );
     const recordOf = (fields: Field[]): RecordType =>
       crdtRecord(
-        Object.fromEntries(kept(fields).map(({ name, type, inner }) => [name, inner ? recordOf(inner) : type])),
+        Object.fromEntries(
+          kept(fields).map(({ name, type, inner }) => [name, inner ? withCore(type, recordOf(inner)) : type]),
+        ),
       );
     if (crc32(signatureOf(all)) === checksum) return recordOf(all);
   }
   return null;
+}
+
+/** The type inside all containers. */
+function coreOf(type: AnyType): AnyType {
+  return isContainer(type) ? coreOf(type.inner) : type;
+}
+
+function withCore(type: AnyType, core: AnyType): AnyType {
+  return isContainer(type) ? withInner(type, withCore(type.inner, core)) : core;
+}
+
+/** The signature of a container ends with that of its values. */
+function prefixOf(type: AnyType, inner: AnyType): number[] {
+  return type.signature.slice(0, -inner.signature.length);
+}
+
+function signatureAround(type: AnyType, core: Uint8Array): Uint8Array | number[] {
+  return isContainer(type) ? [...prefixOf(type, coreOf(type)), ...core] : core;
 }
 
 /** Which fields may have been added: any number at the end, and then few before many. */

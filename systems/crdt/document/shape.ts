@@ -6,6 +6,8 @@ import { type CrdtType, encodeOp, equalBytes, TYPE_TAG } from "../crdt.ts";
 import type { IdentifierList } from "../lists/identifier-list.ts";
 import type { IdentifierOp } from "../lists/identifier-run.ts";
 import type { ListType } from "../lists/lists.ts";
+import type { MovableListType } from "../lists/movable-list.ts";
+import type { MovableList } from "../lists/movable-state.ts";
 import type { OriginList } from "../lists/origin-list.ts";
 import type { OriginOp } from "../lists/origin-run.ts";
 import { gCounterIncrement, gCounterValue, type PnCounter, pnCounterAdd, pnCounterValue } from "../types/counters.ts";
@@ -15,7 +17,9 @@ import { crdtMap, type MapStore, type MapType } from "../types/or-map.ts";
 import { type OrSetStore, type OrSetType, orSet } from "../types/or-set.ts";
 import { isRecord, type RecordState } from "../types/record.ts";
 import { counter, disableWinsFlag, enableWinsFlag, mvRegister, putOver } from "../types/registers.ts";
+import type { TableType } from "../types/table.ts";
 import type { ValueCodec } from "../value-codec.ts";
+import { isContainer } from "./container.ts";
 
 export type Content = string | readonly unknown[];
 export type ListState = OriginList<Content> | IdentifierList<Content>;
@@ -39,6 +43,17 @@ export type MapShape = {
   readonly codec: ValueCodec<unknown>;
   readonly inner: Shape;
 };
+export type TableShape = {
+  readonly kind: "table";
+  readonly type: TableType<unknown, CrdtType<unknown, unknown>>;
+  readonly codec: ValueCodec<unknown>;
+  readonly inner: Shape;
+};
+export type MovableShape = {
+  readonly kind: "movable";
+  readonly type: MovableListType<CrdtType<unknown, unknown>>;
+  readonly inner: Shape;
+};
 export type SetShape = { readonly kind: "set"; readonly type: OrSetType<unknown>; readonly codec: ValueCodec<unknown> };
 export type CounterShape = {
   readonly kind: "counter";
@@ -58,7 +73,16 @@ export type RegisterShape = {
 };
 /** A context with its store. Paths and editors skip this level. */
 type CausalShape = { readonly kind: "causal"; readonly inner: Shape };
-export type Shape = RecordShape | ListShape | MapShape | SetShape | CounterShape | RegisterShape | CausalShape;
+export type Shape =
+  | RecordShape
+  | ListShape
+  | MapShape
+  | TableShape
+  | MovableShape
+  | SetShape
+  | CounterShape
+  | RegisterShape
+  | CausalShape;
 
 const LIST_FAMILIES: { readonly [tag: number]: ListShape["family"] } = {
   [TYPE_TAG.fugueList]: "origin",
@@ -73,6 +97,10 @@ export function shapeOf(type: CrdtType<unknown, unknown>): Shape {
   if (isRecord(type)) {
     const fields = Object.entries(type.fields).map(([field, inner]) => [field, shapeOf(inner)] as const);
     return { kind: "record", fields: new Map(fields) };
+  }
+  if (isContainer(type)) {
+    const inner = shapeOf(type.inner);
+    return "codec" in type ? { kind: "table", type, codec: type.codec, inner } : { kind: "movable", type, inner };
   }
   if ("lengthOf" in type && "delete" in type) {
     const list = type as unknown as ListShape["type"];
@@ -104,10 +132,15 @@ export function plainOf(shape: Shape, state: unknown): unknown {
       return plainOf(shape.inner, (state as Causal<unknown>).store);
     case "list":
       return shape.type.read(state as ListState);
+    case "movable": {
+      const list = state as MovableList<unknown>;
+      return list.ids().map((id) => plainOf(shape.inner, list.table.get(id)!.value));
+    }
+    case "table":
     case "map": {
       const { type, codec, inner } = shape;
-      const entry = (key: unknown): unknown[] => [codec.keyOf(key), plainOf(inner, type.get(state as AnyMap, key))];
-      return Object.fromEntries(type.keys(state as AnyMap).map(entry));
+      const entry = (key: unknown): unknown[] => [codec.keyOf(key), plainOf(inner, type.get(state as never, key))];
+      return Object.fromEntries(type.keys(state as never).map(entry));
     }
     case "set":
       return shape.type.values(state as OrSetStore<unknown>);
