@@ -43,6 +43,7 @@ export * from "./causal/read-context.ts";
 export * from "./types/registers.ts";
 export * from "./types/sets.ts";
 export { type CrdtTable, crdtTable, type TableOp, type TableType } from "./types/table.ts";
+export { UndoHistory, type UndoOptions } from "./undo/undo-history.ts";
 export * from "./value-codec.ts";
 export { causalContext, versionVector } from "./causal/version-vector.ts";
 export * from "./violation.ts";

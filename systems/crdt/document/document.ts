@@ -1,26 +1,26 @@
 /**
- * A record that is edited, observed, saved and synchronized without a host.
- *
- * Updates travel as operations, and apply in causal order. The types cannot undo an operation, so each goes to a draft
- * of the state first, and reaches the committed state only when its whole update has succeeded.
+ * A record that is edited, observed, saved and synchronized without a host. Updates travel as operations, and apply in
+ * causal order.
  */
 import { discardPromise, shown } from "../../kit/demands.ts";
-import { type Actor, Clock } from "../causal/clock.ts";
-import { applyValidated, type CrdtType, copyState, decodeOp, demandFit, encodeOp, equalStates } from "../crdt.ts";
+import type { Actor } from "../causal/clock.ts";
+import { type CrdtType, decodeOp, demandFit, encodeOp, equalStates } from "../crdt.ts";
 import { HoldBack, isDeliverable } from "../replication/hold-back.ts";
-import type { RecordFields, RecordOp, RecordState, RecordType } from "../types/record.ts";
-import { assertWhole, CrdtError } from "../violation.ts";
+import type { RecordFields, RecordOp, RecordType } from "../types/record.ts";
+import { assertWhole } from "../violation.ts";
 import { withAnyClock } from "./any-clock.ts";
 import { ChangeLog } from "./change-log.ts";
 import { type Editors, editorOf, lazyEditorsOf, type ReadOf } from "./editors.ts";
 import type { Change, Encoded, Snapshot } from "./format.ts";
 import { changeOf, decodeChanges, decodeVersion, encodeChanges, encodeVersion } from "./format.ts";
+import { INTERNALS, type Recorder } from "./internals.ts";
 import { type DocumentEvent, Listeners, type PatchEvent } from "./listeners.ts";
 import { type Patch, PatchWriter } from "./patch-list.ts";
 import { diff, watch } from "./patches.ts";
 import { Place } from "./place.ts";
 import { Schema } from "./schema.ts";
 import { plainOf, type Shape, shapeOf } from "./shape.ts";
+import { States, type Watcher } from "./states.ts";
 
 export type DocumentOptions = {
   /** The size of the recent updates that are kept and saved. A peer further behind gets all data. Default: 65,536. */
@@ -49,6 +49,7 @@ type Call = {
   merged: string[] | null;
   /** Null without observers. */
   readonly patches: Patch[] | null;
+  readonly watchers: Watcher[];
 };
 
 /** Further early updates are dropped. The version does not count them, so `changesSince` supplies them again. */
@@ -63,13 +64,11 @@ export class CrdtDocument<F extends RecordFields> {
   readonly #schema: Schema;
   readonly #shape: Shape;
   readonly #actor: Actor;
-  readonly #committed: Snapshot;
-  // Invariant: this is the committed state with #ops applied. #ops is null outside an update.
-  readonly #draft: RecordState;
-  #ops: RecordOp[] | null = null;
+  readonly #states: States;
   readonly #log: ChangeLog;
   readonly #waiting: HoldBack<Change> = new HoldBack(WAITING_COUNT_MAX);
   readonly #listeners: Listeners = new Listeners();
+  readonly #recorders: Set<Recorder> = new Set();
 
   /** Creates an empty document. Throws TypeError for a field whose type has no editor. */
   constructor(type: RecordType<F>, { logBytesMax = 65_536, random, earlier = [], ...rest }: DocumentOptions = {}) {
@@ -84,9 +83,14 @@ export class CrdtDocument<F extends RecordFields> {
     this.#schema = new Schema(this.#type, earlier);
     this.#shape = shapeOf(this.#type);
     this.#log = new ChangeLog(logBytesMax);
-    this.#committed = { version: new Clock(), heads: new Clock(), state: type.create() };
-    this.#draft = type.create();
+    this.#states = new States(this.#type);
     this.fields = editorOf(this.#place()) as Editors<F>;
+    INTERNALS.set(this, {
+      committed: new Place(this.#shape, { actor: this.#actor, state: this.#states.committed.state, emit: () => {} }),
+      recorders: this.#recorders,
+      isUpdating: () => this.#states.isUpdating,
+      update: (edit, origin) => this.#atomically(() => edit(this.#place({ editsHidden: true })), origin),
+    });
   }
 
   /**
@@ -105,7 +109,7 @@ export class CrdtDocument<F extends RecordFields> {
 
   /** Returns the values of all fields. To read only one, use its editor. */
   read(): ReadOf<Editors<F>> {
-    return plainOf(this.#shape, this.#draft) as ReadOf<Editors<F>>;
+    return plainOf(this.#shape, this.#states.draft) as ReadOf<Editors<F>>;
   }
 
   /**
@@ -118,7 +122,7 @@ export class CrdtDocument<F extends RecordFields> {
       throw new TypeError(`The options of an update are ${shown(options)}, expected { origin }.`);
     let isRefused = false;
     // An update has editors of its own, because an async helper goes on after its update was undone.
-    const place = this.#place(() => isRefused);
+    const place = this.#place({ isRefused: () => isRefused });
     return this.#atomically(() => {
       const result = edit(lazyEditorsOf(this.#type.fields, place) as Editors<F>);
       isRefused = discardPromise(result);
@@ -127,24 +131,27 @@ export class CrdtDocument<F extends RecordFields> {
     }, options?.origin);
   }
 
-  #place(isRefused?: () => boolean): Place {
+  #place({ isRefused, editsHidden = false }: { isRefused?: () => boolean; editsHidden?: boolean } = {}): Place {
     const emit = (op: RecordOp): void => {
       if (isRefused?.()) throw new TypeError(ASYNC_UPDATE);
       this.#atomically(() => this.#edit(op));
     };
-    return new Place(this.#shape, { actor: this.#actor, state: this.#draft, emit });
+    return new Place(this.#shape, { actor: this.#actor, state: this.#states.draft, editsHidden, emit });
   }
 
   #atomically<R>(work: () => R, origin?: unknown): R {
-    if (this.#ops !== null) return this.#attempt(this.#ops, work);
     const ops: RecordOp[] = [];
-    const result = this.#attempt(ops, work);
+    const result = this.#states.attempt(ops, work);
     if (ops.length === 0) return result;
-    const needs = this.#committed.heads.copy();
+    const { heads, version } = this.#states.committed;
+    const needs = heads.copy();
     needs.delete(this.#actor);
-    const change = changeOf(this.#type, this.#committed.version.next(this.#actor), needs, ops);
     const call = this.#begin(origin, true);
-    this.#commit(change, call);
+    for (const recorder of this.#recorders) {
+      const watcher = recorder.begin(origin);
+      if (watcher !== null) call.watchers.push(watcher);
+    }
+    this.#commit(changeOf(this.#type, version.next(this.#actor), needs, ops), call);
     this.#notify(call);
     return result;
   }
@@ -162,24 +169,25 @@ export class CrdtDocument<F extends RecordFields> {
    * are none. If listeners edit, the document can be ahead of the event.
    */
   observe(listener: (event: PatchEvent) => void): () => void {
-    if (this.#ops !== null) throw new TypeError("An observer cannot be added inside an update. Add it afterwards.");
+    if (this.#states.isUpdating)
+      throw new TypeError("An observer cannot be added inside an update. Add it afterwards.");
     return this.#listeners.observe(listener);
   }
 
   /** Says which updates this document has, for a peer's `changesSince`. */
   version(): Uint8Array {
-    return encodeVersion(this.#type, this.#committed.version);
+    return encodeVersion(this.#type, this.#states.committed.version);
   }
 
   /** Returns what a document of that version lacks, for its `receive`. */
   changesSince(version: Uint8Array | ArrayBuffer): Uint8Array {
-    const missing = this.#log.between(decodeVersion(this.#schema, version), this.#committed.version);
+    const missing = this.#log.between(decodeVersion(this.#schema, version), this.#states.committed.version);
     return missing === null ? this.save() : encodeChanges(this.#type, missing);
   }
 
   /** Returns the whole document with its recent updates, for `load` or `receive`. */
   save(): Uint8Array {
-    return encodeChanges(this.#type, this.#log.changes, this.#committed);
+    return encodeChanges(this.#type, this.#log.changes, this.#states.committed);
   }
 
   /**
@@ -188,9 +196,9 @@ export class CrdtDocument<F extends RecordFields> {
    * and change nothing. An update that a field's type refuses throws CrdtError, and only the updates before it stay.
    */
   receive(bytes: Uint8Array | ArrayBuffer, options?: ChangeOptions): boolean {
-    if (this.#ops !== null) throw new TypeError("A document cannot receive changes inside an update.");
+    if (this.#states.isUpdating) throw new TypeError("A document cannot receive changes inside an update.");
     const [changes, snapshot] = decodeChanges(this.#schema, bytes);
-    const { version } = this.#committed;
+    const { version } = this.#states.committed;
     const call = this.#begin(options?.origin, false);
     if (snapshot !== undefined && !version.covers(snapshot.version)) this.#merge(snapshot, changes, call);
     try {
@@ -208,69 +216,37 @@ export class CrdtDocument<F extends RecordFields> {
 
   /** The decoded operation is what peers will apply, and shares nothing with the caller's values. */
   #edit(given: RecordOp): void {
-    demandFit(this.#type, this.#draft, given, true);
-    this.#stage(decodeOp(this.#type, encodeOp(this.#type, given)));
-  }
-
-  #stage(op: RecordOp): void {
-    applyValidated(this.#type, this.#draft, op);
-    this.#ops!.push(op);
-  }
-
-  /** Adds what the work stages to `ops`. If it throws, the fields that it has changed are rebuilt. */
-  #attempt<R>(ops: RecordOp[], work: () => R): R {
-    const [outer, start] = [this.#ops, ops.length];
-    this.#ops = ops;
-    try {
-      return work();
-    } catch (error) {
-      for (const field of new Set(ops.splice(start).map((op) => op.field))) {
-        this.#draft[field] = copyState(this.#type.fields[field]!, this.#committed.state[field]);
-        for (const op of ops) if (op.field === field) this.#type.apply(this.#draft, op);
-      }
-      throw error;
-    } finally {
-      this.#ops = outer;
-    }
+    demandFit(this.#type, this.#states.draft, given, true);
+    this.#states.stage(decodeOp(this.#type, encodeOp(this.#type, given)));
   }
 
   #begin(origin: unknown, isLocal: boolean): Call {
-    return { origin, isLocal, applied: [], merged: null, patches: this.#listeners.hasObservers ? [] : null };
+    const patches = this.#listeners.hasObservers ? [] : null;
+    const { state } = this.#states.committed;
+    const watchers: Watcher[] =
+      patches === null ? [] : [(op) => watch(this.#shape, state, op, new PatchWriter(patches))];
+    return { origin, isLocal, applied: [], merged: null, patches, watchers };
   }
 
   #apply(change: Change, call: Call): void {
-    this.#attempt([], () => change.ops.forEach(this.#stage, this));
+    this.#states.attempt([], () => change.ops.forEach(this.#states.stage, this.#states));
     this.#commit(change, call);
   }
 
-  #commit(change: Change, { applied, patches }: Call): void {
-    const { state, version, heads } = this.#committed;
-    for (const op of change.ops) {
-      const report = patches === null ? null : watch(this.#shape, state, op, new PatchWriter(patches));
-      this.#type.apply(state, op);
-      report?.();
-    }
-    version.raise(change.actor, change.sequence);
-    heads.resetRemove(change.needs);
-    heads.raise(change.actor, change.sequence);
+  #commit(change: Change, { applied, watchers }: Call): void {
+    this.#states.commit(change, watchers);
     this.#log.add(change);
     applied.push(change);
   }
 
   #merge(theirs: Snapshot, log: readonly Encoded[], call: Call): void {
-    const { state, version, heads } = this.#committed;
-    const found = this.#type.validateMerge(this.#draft, theirs.state);
-    if (found !== null) throw new CrdtError(found);
-    this.#type.merge(this.#draft, theirs.state);
-    const fields = this.#listeners.hasSubscribers ? Object.keys(state) : [];
-    call.merged = fields.filter((at) => !equalStates(this.#type.fields[at]!, state[at], this.#draft[at]));
-    if (call.patches !== null) diff(this.#shape, state, this.#draft, new PatchWriter(call.patches));
-    this.#type.merge(state, theirs.state);
-    const news = log.filter(({ actor, sequence }) => !version.has(actor, sequence));
+    const news = log.filter(({ actor, sequence }) => !this.#states.committed.version.has(actor, sequence));
+    this.#states.merge(theirs, (before, after) => {
+      const fields = this.#listeners.hasSubscribers ? Object.keys(before) : [];
+      call.merged = fields.filter((at) => !equalStates(this.#type.fields[at]!, before[at], after[at]));
+      if (call.patches !== null) diff(this.#shape, before, after, new PatchWriter(call.patches));
+    });
     this.#log.merge(news, theirs.version);
-    heads.retain((actor, counter) => !theirs.version.has(actor, counter) || theirs.heads.get(actor) === counter);
-    for (const dot of theirs.heads.entries) if (!version.has(dot.actor, dot.counter)) heads.raiseTo(dot);
-    version.merge(theirs.version);
   }
 
   #notify({ origin, isLocal, applied, merged, patches }: Call): void {

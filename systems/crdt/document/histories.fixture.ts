@@ -3,6 +3,8 @@ import { applyPatch } from "../../../scenarios/crdt/plain-copy.ts";
 import { Random } from "../../../sim/random.ts";
 import * as crdt from "../index.ts";
 
+export { canonical } from "../../../scenarios/crdt/plain-copy.ts";
+
 const { crdtMap, crdtRecord, crdtTable, integerCodec, movableList, textCodec } = crdt;
 export const last = crdt.lwwRegister({ codec: crdt.jsonValueCodec, nowUs: () => 0, aheadUsMax: 0 });
 const KEYS = ["__proto__", "constructor", ""];
@@ -96,10 +98,4 @@ export function pair(fields, fill = (_editors) => {}, options = {}) {
   const first = new crdt.CrdtDocument(type, { ...options, random: { uint32: () => 1 } });
   first.update(fill);
   return [first, crdt.CrdtDocument.load(type, first.save(), { ...options, random: { uint32: () => 2 } })];
-}
-
-/** Unlike the matchers of vitest, it is not misled by keys such as "constructor". */
-export function canonical(value: unknown): string {
-  const sorted = (it) => Object.entries(it).sort(([a], [b]) => crdt.compareText(a, b));
-  return JSON.stringify(value, (_, it) => (it === Object(it) && !Array.isArray(it) ? ["{}", ...sorted(it)] : it));
 }

@@ -6,22 +6,29 @@ import type { RecordOp, RecordState } from "../types/record.ts";
 import type { ValueKey } from "../value-codec.ts";
 import { CrdtError, violation } from "../violation.ts";
 import { tableOf } from "./container.ts";
-import type { Shape, Writer } from "./shape.ts";
+import type { MapShape, Shape, Writer } from "./shape.ts";
 
 /** The outermost record, and what takes the operations on it. */
-export type Root = { readonly actor: Actor; readonly state: RecordState; emit(op: RecordOp): void };
+export type Root = {
+  readonly actor: Actor;
+  readonly state: RecordState;
+  /** Editors refuse to edit a hidden value, but an undo does so. */
+  readonly editsHidden?: boolean;
+  emit(op: RecordOp): void;
+};
 
 export class Place implements Writer {
   readonly shape: Shape;
+  readonly parent: Place | null;
+  /** The field, key or id under which the parent holds this value. */
+  readonly key: unknown;
   readonly #root: Root;
-  readonly #parent: Place | null;
-  readonly #key: unknown;
 
   constructor(shape: Shape, root: Root, parent: Place | null = null, key?: unknown) {
     this.shape = shape;
     this.#root = root;
-    this.#parent = parent;
-    this.#key = key;
+    this.parent = parent;
+    this.key = key;
   }
 
   get actor(): Actor {
@@ -38,29 +45,29 @@ export class Place implements Writer {
 
   /** The state, whose type follows from the shape. An absent value has an empty one. */
   get<S>(): S {
-    if (this.#parent === null) return this.#root.state as S;
-    const { shape } = this.#parent;
-    if (shape.kind === "causal") return this.#parent.get<Causal<S>>().store;
+    if (this.parent === null) return this.#root.state as S;
+    const { shape } = this.parent;
+    if (shape.kind === "causal") return this.parent.get<Causal<S>>().store;
     if (shape.kind === "map")
-      return (shape.type.get(this.#parent.get(), this.#key) ?? shape.type.store.nested!.create()) as S;
+      return (shape.type.get(this.parent.get(), this.key) ?? shape.type.store.nested!.create()) as S;
     if (shape.kind === "table" || shape.kind === "movable")
-      return (tableOf(this.#parent.get()).get(this.#name())?.value ?? shape.type.inner.create()) as S;
-    return this.#parent.get<RecordState>()[this.#key as string] as S;
+      return (tableOf(this.parent.get()).get(this.parent.nameOf(this.key))?.value ?? shape.type.inner.create()) as S;
+    return this.parent.get<RecordState>()[this.key as string] as S;
   }
 
   /** The context of the causal type around this place. */
   seen(): DotContext {
-    return this.shape.kind === "causal" ? this.get<Causal<unknown>>().seen : this.#parent!.seen();
+    return this.shape.kind === "causal" ? this.get<Causal<unknown>>().seen : this.parent!.seen();
   }
 
   /** Wraps an operation on this value in those of its containers, and applies it. */
   emit(op: unknown): void {
-    const parent = this.#parent;
+    const parent = this.parent;
     if (parent === null) this.#root.emit(op as RecordOp);
     else if (parent.shape.kind === "causal") parent.emit(op);
-    else if (parent.shape.kind === "map") parent.emit(parent.shape.type.update(parent.get(), this.#key, () => op));
-    else if (parent.shape.kind === "record") parent.emit({ field: this.#key, op });
-    else if (!this.#isHidden()) parent.emit({ kind: "update", key: this.#key, op });
+    else if (parent.shape.kind === "map") parent.emit(parent.shape.type.update(parent.get(), this.key, () => op));
+    else if (parent.shape.kind === "record") parent.emit({ field: this.key, op });
+    else if (this.#root.editsHidden || !this.#isHidden()) parent.emit({ kind: "update", key: this.key, op });
     else {
       const message = `${JSON.stringify(this.names())} was deleted. Add or restore it before you edit it.`;
       throw new CrdtError(violation("unknown-member", message));
@@ -69,21 +76,37 @@ export class Place implements Writer {
 
   /** The fields, keys and ids that lead here. They are the same in every copy of the document. */
   names(): ValueKey[] {
-    if (this.#parent === null) return [];
-    const names = this.#parent.names();
-    if (this.#parent.shape.kind !== "causal") names.push(this.#name());
+    if (this.parent === null) return [];
+    const names = this.parent.names();
+    if (this.parent.shape.kind !== "causal") names.push(this.parent.nameOf(this.key));
     return names;
   }
 
-  #name(): ValueKey {
-    const { shape } = this.#parent!;
-    return "codec" in shape ? shape.codec.keyOf(this.#key) : (this.#key as string);
+  /** The name of a field, key, member or item of this value. */
+  nameOf(key: unknown): ValueKey {
+    return "codec" in this.shape ? this.shape.codec.keyOf(key) : (key as string);
+  }
+
+  /** The same place under another root. */
+  within(root: Place): Place {
+    return this.parent === null ? root : new Place(this.shape, root.#root, this.parent.within(root), this.key);
+  }
+
+  /** False if a table or a movable list hides this value, or one around it. */
+  isShown(): boolean {
+    return this.parent === null || (!this.#isHidden() && this.parent.isShown());
+  }
+
+  /** The parent must be a map that has this key. */
+  removeFromMap(): void {
+    const map = this.parent!;
+    map.emit((map.shape as MapShape).type.remove(map.get(), this.key));
   }
 
   /** True for an absent value of a table or a movable list. */
   #isHidden(): boolean {
-    const { shape } = this.#parent!;
+    const { shape } = this.parent!;
     if (shape.kind !== "table" && shape.kind !== "movable") return false;
-    return shape.type.get(this.#parent!.get<never>(), this.#key as string) === undefined;
+    return shape.type.get(this.parent!.get<never>(), this.key as string) === undefined;
   }
 }

@@ -23,7 +23,7 @@ import {
   type OriginRun,
 } from "./origin-run.ts";
 import { RunIndex } from "./run-index.ts";
-import { RunTree } from "./run-tree.ts";
+import { type RunPosition, RunTree } from "./run-tree.ts";
 import { type Span, spansIn } from "./span.ts";
 import { type Violation, violation } from "../violation.ts";
 import { validateCount } from "../arguments.ts";
@@ -77,7 +77,16 @@ export class OriginList<C> {
 
   /** Prepares an insert before the visible element at `position`, or at the end. The position must be in range. */
   prepareInsert(actor: Actor, position: number, content: C): ListInsert<C> {
-    const left = position === 0 ? null : this.#tree.locate(position - 1);
+    return this.#prepareBehind(actor, position === 0 ? null : this.#tree.locate(position - 1), content);
+  }
+
+  /** Prepares an insert directly after an element, which may be deleted but must have arrived. */
+  prepareInsertAfter(actor: Actor, left: Dot, content: C): ListInsert<C> {
+    const run = this.#index.find(this.#numbers.get(left.actor)!, left.counter)!;
+    return this.#prepareBehind(actor, { run, offset: left.counter - run.counter }, content);
+  }
+
+  #prepareBehind(actor: Actor, left: RunPosition<OriginRun<C>> | null, content: C): ListInsert<C> {
     const dot = { actor, counter: this.#nextCounter(actor) };
     let right: Dot | null = null;
     if (this.rule === "fugue") {

@@ -82,7 +82,8 @@ export const PAGES: { readonly [name: string]: Page } = {
         growList moveTree TREE_ROOT TREE_TRASH versionVector causalContext Replica OpReplica KeyedReplica ValueCodec
         textCodec integerCodec numberCodec booleanCodec bytesCodec Clock DotContext ReadContext CrdtError DecodeError
         checkLaws CrdtDocument crdtRecord jsonValueCodec ListEditor CounterEditor ValueEditor SetEditor MapEditor
-        CursorListEditor Patch SplicePatch MovePatch ValuePatch crdtTable TableEditor movableList MovableListEditor`,
+        CursorListEditor Patch SplicePatch MovePatch ValuePatch crdtTable TableEditor movableList MovableListEditor
+        UndoHistory`,
     },
   },
   membership: {

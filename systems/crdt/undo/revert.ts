@@ -1,0 +1,111 @@
+/** Takes a step back with ordinary operations, so that any peer can receive them. */
+import { visibleSpans } from "../document/list-patches.ts";
+import type { Place } from "../document/place.ts";
+import { type Content, type CounterShape, type ListShape, type MapShape, plainOf } from "../document/shape.ts";
+import type { OriginList } from "../lists/origin-list.ts";
+import type { DotRange } from "../lists/origin-run.ts";
+import { gCounter } from "../types/counters.ts";
+import type { MvOp } from "../types/mv-store.ts";
+import { cellOf, nameOf } from "./cell.ts";
+import type { CellEntry, CounterEntry, Entry, KeyEntry, ListEntry, Renaming, Step } from "./step.ts";
+import { isCreatedBy, liveSum } from "./step.ts";
+
+/** Whether a value has changed, or why its type cannot go back. */
+type Outcome = boolean | { readonly obstacle: string };
+/** `place` is the entry's place in the draft, and `part` its key in the step. */
+type Site = { readonly place: Place; readonly part: string; readonly renamings: Renaming[] };
+
+/**
+ * Must be called inside an update, because it throws TypeError only after it has tried all parts. Hidden values go back
+ * too, or a later restore would bring the step's edits back. `isVisible` says whether `read` has changed.
+ */
+export function revert(step: Step, root: Place): { readonly isVisible: boolean; readonly renamings: Renaming[] } {
+  const renamings: Renaming[] = [];
+  const obstacles: { readonly place: Place; readonly obstacle: string }[] = [];
+  let isVisible = false;
+  // A key of a map goes last, and an inner key before its outer one, because it depends on what is left in its value.
+  const depthOf = ({ aspect, place }: Entry): number => (aspect === "key" ? place.names().length : Infinity);
+  const entries = [...step].sort(([, a], [, b]) => Math.sign(depthOf(b) - depthOf(a)) || 0);
+  for (const [part, entry] of entries) {
+    const place = entry.place.within(root);
+    const outcome = revertEntry(entry, { place, part, renamings });
+    if (typeof outcome !== "boolean") obstacles.push({ place, ...outcome });
+    else if (outcome && place.isShown()) isVisible = true;
+  }
+  // A new item has no earlier value. It is hidden now, unless a peer has kept it, which must not make the undo fail.
+  const blocked = obstacles.find(({ place }) => place.isShown() && !isCreatedBy(step, place));
+  if (blocked === undefined) return { isVisible, renamings };
+  throw new TypeError(
+    `The edit of ${JSON.stringify(blocked.place.names())} cannot be undone, because ${blocked.obstacle}. ` +
+      "The document is unchanged, and the history has dropped this step. Give such edits an origin that it ignores.",
+  );
+}
+
+function revertEntry(entry: Entry, site: Site): Outcome {
+  if (entry.aspect === "list") return revertList(entry, site);
+  if (entry.aspect === "counter") return revertCounter(entry, site);
+  return entry.aspect === "key" ? revertKey(entry, site) : revertCell(entry, site);
+}
+
+function revertList({ inserted, deleted }: ListEntry, { place, part, renamings }: Site): Outcome {
+  const { family, type } = place.shape as ListShape;
+  if (family !== "origin") return { obstacle: `the type ${type.name} keeps no place for deleted elements` };
+  const list = place.get<OriginList<Content>>();
+  const own: DotRange[] = [];
+  inserted.forEachRange((actor, low, high) => own.push({ actor, counter: low, length: high - low + 1 }));
+  const ranges = visibleSpans(list, own);
+  if (ranges.length > 0) place.emit({ kind: "delete", ranges });
+  for (const piece of deleted) {
+    // A peer may have inserted between these tombstones, so each span goes behind its own.
+    for (const range of list.spansOf(piece)) {
+      const start = range.counter - piece.counter;
+      const last = { actor: range.actor, counter: range.counter + range.length - 1 };
+      const op = list.prepareInsertAfter(place.actor, last, piece.content.slice(start, start + range.length));
+      place.emit(op);
+      renamings.push({ part, range, counter: op.dot.counter });
+    }
+  }
+  return ranges.length > 0 || deleted.length > 0;
+}
+
+function revertCell(entry: CellEntry, { place, part, renamings }: Site): Outcome {
+  const target = { aspect: entry.aspect, place, key: entry.key };
+  const cell = cellOf(target);
+  const others = cell.writes.filter((name) => !entry.own.has(name));
+  if (others.length === cell.writes.length) return false;
+  const hasChanged = cell.write(others.length === 0 ? entry.value : cell.valueWithout(entry.own));
+  if (hasChanged === null) return { obstacle: `the type ${(place.shape as { name: string }).name} cannot be unset` };
+  if (others.length === 0) renamings.push({ part, from: entry.replaced, to: cellOf(target).writes });
+  return hasChanged;
+}
+
+function revertCounter(entry: CounterEntry, { place, part, renamings }: Site): Outcome {
+  const { name, add } = place.shape as CounterShape;
+  if (name === gCounter.name) return { obstacle: `the type ${name} cannot be lowered` };
+  const amount = entry.amount - liveSum(entry, place);
+  // Erased additions need a new dot for the earlier steps, even if their sum is 0.
+  if (amount === 0 && entry.erased.length === 0) return false;
+  const before = isPresent(place);
+  const op = add(place, amount);
+  place.emit(op);
+  if (entry.erased.length > 0) renamings.push({ part, from: entry.erased, to: [nameOf((op as MvOp<number>).dot)] });
+  return amount !== 0 || !before;
+}
+
+function revertKey({ wasPresent }: KeyEntry, { place }: Site): Outcome {
+  if (isPresent(place) === wasPresent) return false;
+  if (wasPresent) {
+    const map = place.parent!;
+    map.emit((map.shape as MapShape).type.touch(map.seen(), map.actor, place.key));
+    return true;
+  }
+  const value = plainOf(place.shape, place.get());
+  const isEmpty = typeof value === "number" ? value === 0 : Object.keys(value as object).length === 0;
+  if (isEmpty) place.removeFromMap();
+  return isEmpty;
+}
+
+/** False only for an absent key of a map. */
+function isPresent({ parent, key }: Place): boolean {
+  return parent!.shape.kind !== "map" || parent!.shape.type.get(parent!.get(), key) !== undefined;
+}

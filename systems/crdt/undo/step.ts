@@ -1,0 +1,219 @@
+/**
+ * One step of an undo history: for each part of the document that its updates have touched, what it takes to go back.
+ * A step sums up its operations, so a value that a part had only in the middle of the step never returns.
+ */
+import { DotContext } from "../causal/dot-context.ts";
+import { visibleSpans } from "../document/list-patches.ts";
+import type { Place } from "../document/place.ts";
+import type { AnyMap, Content, CounterShape, ListOp, ListShape, ListState, MapShape } from "../document/shape.ts";
+import type { MovableOp } from "../lists/movable-list.ts";
+import type { MovableList } from "../lists/movable-state.ts";
+import type { DotRange } from "../lists/origin-run.ts";
+import type { MvOp, MvStore } from "../types/mv-store.ts";
+import type { MapOp } from "../types/or-map.ts";
+import type { OrSetOp } from "../types/or-set.ts";
+import type { RecordOp } from "../types/record.ts";
+import { type CellTarget, cellOf, nameOf } from "./cell.ts";
+
+export type ListEntry = {
+  readonly aspect: "list";
+  readonly place: Place;
+  readonly inserted: DotContext;
+  /** Older elements that the step has deleted. Their tombstones have no content. */
+  readonly deleted: (DotRange & { readonly content: Content })[];
+};
+export type CellEntry = CellTarget & {
+  /** The cell's value before the step, and the writes that it held then. */
+  readonly value: unknown;
+  readonly replaced: readonly string[];
+  /** The writes that the step has left in the cell, and those with which an undo has restored them. */
+  own: Set<string>;
+  /** True for the presence of a key or an item that was absent before the step. */
+  readonly isCreation: boolean;
+};
+export type CounterEntry = {
+  readonly aspect: "counter";
+  readonly place: Place;
+  /** What an undo adds in any case. */
+  amount: number;
+  /** The step's additions to a `counter`. A peer may erase one with its key, and it must then not be subtracted. */
+  parts: { readonly amount: number; readonly own: Set<string> }[];
+  /** The additions that the step has erased with their key. */
+  readonly erased: string[];
+};
+/** The place is that of a value in a map. */
+export type KeyEntry = { readonly aspect: "key"; readonly place: Place; readonly wasPresent: boolean };
+export type Entry = ListEntry | CellEntry | CounterEntry | KeyEntry;
+
+/** By aspect and path, which identify a part in all steps. */
+export type Step = Map<string, Entry>;
+
+/** An undo restores elements and writes under new dots. Other steps know them by their old ones. */
+export type Renaming =
+  | { readonly part: string; readonly range: DotRange; readonly counter: number }
+  | { readonly part: string; readonly from: readonly string[]; readonly to: readonly string[] };
+
+const NOTHING = (): void => {};
+
+/** Adds an operation to the step. Call it before the operation is applied at the place, and its result afterwards. */
+export function record(step: Step, place: Place, op: unknown): () => void {
+  switch (place.shape.kind) {
+    case "record":
+      return record(step, place.at((op as RecordOp).field), (op as RecordOp).op);
+    case "table":
+    case "movable":
+      return recordItem(step, place, op as MovableOp<unknown>);
+    case "map":
+      return recordKey(step, place, op as MapOp<unknown, unknown>);
+    case "set": {
+      const edit = op as OrSetOp<unknown>;
+      const members = edit.kind === "add" ? [edit.value] : edit.values;
+      return all(members.map((key) => recordCell(step, { aspect: "member", place, key })));
+    }
+    case "list":
+      recordList(step, place, op as ListOp);
+      return NOTHING;
+    case "counter":
+      return recordCounter(step, place, op as MvOp<number>);
+    default:
+      return recordCell(step, { aspect: "register", place });
+  }
+}
+
+/** `actor` has made the new dots. */
+export function rename(step: Step, renaming: Renaming, actor: string): void {
+  const entry = step.get(renaming.part);
+  if (entry?.aspect === "list" && "range" in renaming) {
+    const { range, counter } = renaming;
+    const bounds = entry.inserted.within(range.actor, range.counter, range.counter + range.length - 1);
+    const shift = counter - range.counter;
+    for (let i = 0; i < bounds.length; i += 2)
+      entry.inserted.addRange(actor, bounds[i]! + shift, bounds[i + 1]! + shift);
+  }
+  if (entry === undefined || !("from" in renaming)) return;
+  const { from, to } = renaming;
+  const isRestored = (own: Set<string>): boolean =>
+    entry.aspect === "counter" ? from.some((name) => own.has(name)) : from.every((name) => own.has(name));
+  const owners = entry.aspect === "counter" ? entry.parts : "own" in entry ? [entry] : [];
+  for (const { own } of owners) if (isRestored(own)) for (const name of to) own.add(name);
+}
+
+/** True if the step has created the key or item at this place, or one around it. */
+export function isCreatedBy(step: Step, { parent, key }: Place): boolean {
+  if (parent === null) return false;
+  const entry = step.get(partOf({ aspect: "presence", place: parent, key }));
+  return (entry?.aspect === "presence" && entry.isCreation) || isCreatedBy(step, parent);
+}
+
+/** The sum of the step's additions that the `counter` still has. */
+export function liveSum({ parts }: CounterEntry, place: Place): number {
+  if (parts.length === 0) return 0;
+  const live = new Set(place.get<MvStore<number>>().entries.map(({ dot }) => nameOf(dot)));
+  return parts.reduce((sum, { amount, own }) => ([...own].some((name) => live.has(name)) ? sum + amount : sum), 0);
+}
+
+function recordItem(step: Step, place: Place, { kind, key, op }: MovableOp<unknown>): () => void {
+  if (kind === "update") return record(step, place.at(key), op);
+  const isMove = kind === "place" && place.get<MovableList<unknown>>().slotOf(key) !== undefined;
+  return recordCell(step, { aspect: isMove ? "slot" : "presence", place, key });
+}
+
+function recordKey(step: Step, place: Place, op: MapOp<unknown, unknown>): () => void {
+  if (op.kind === "remove") return all(op.keys.map((key) => recordErasure(step, place.at(key))));
+  const value = place.at(op.key);
+  const isPresent = (place.shape as MapShape).type.get(place.get(), op.key) !== undefined;
+  if (!isPresent) recordPresence(step, value, false);
+  return op.kind === "update" ? record(step, value, op.op) : NOTHING;
+}
+
+/** A map erases the value of a removed key, so the step keeps every part of it. */
+function recordErasure(step: Step, place: Place): () => void {
+  const { shape } = place;
+  recordPresence(step, place, true);
+  if (shape.kind === "map")
+    return all(shape.type.keys(place.get<AnyMap>()).map((key) => recordErasure(step, place.at(key))));
+  if (shape.kind === "set")
+    return all(shape.type.values(place.get()).map((key) => recordCell(step, { aspect: "member", place, key })));
+  if (shape.kind !== "counter") return recordCell(step, { aspect: "register", place });
+  const entry = counterEntry(step, place);
+  entry.amount += shape.read(place.get()) - liveSum(entry, place);
+  entry.parts = [];
+  for (const { dot } of place.get<MvStore<number>>().entries) entry.erased.push(nameOf(dot));
+  return NOTHING;
+}
+
+/** The cell of a register covers the presence of its key. */
+function recordPresence(step: Step, place: Place, wasPresent: boolean): void {
+  if (place.shape.kind !== "register") entryOf(step, { aspect: "key", place, wasPresent });
+}
+
+function recordCell(step: Step, target: CellTarget): () => void {
+  const { value, writes } = cellOf(target);
+  const part = partOf(target);
+  const earlier = step.get(part) as CellEntry | undefined;
+  // If a peer has written since the step's earlier write, an undo goes back only to the peer's value.
+  const isContinued = earlier !== undefined && writes.every((name) => earlier.own.has(name));
+  const isCreation = earlier?.isCreation ?? (target.aspect === "presence" && value === false);
+  const entry = isContinued ? earlier : { ...target, value, replaced: writes, own: new Set<string>(), isCreation };
+  step.set(part, entry);
+  return () => {
+    entry.own = new Set(cellOf(target).writes);
+  };
+}
+
+function recordCounter(step: Step, place: Place, op: MvOp<number>): () => void {
+  const entry = counterEntry(step, place);
+  if ("dot" in op) {
+    entry.parts.push({ amount: op.value, own: new Set([nameOf(op.dot)]) });
+    return NOTHING;
+  }
+  const { read } = place.shape as CounterShape;
+  const before = read(place.get());
+  return () => {
+    entry.amount += before - read(place.get());
+  };
+}
+
+function recordList(step: Step, place: Place, op: ListOp): void {
+  const { inserted, deleted } = entryOf<ListEntry>(step, {
+    aspect: "list",
+    place,
+    inserted: new DotContext(),
+    deleted: [],
+  });
+  if ((place.shape as ListShape).family !== "origin") return;
+  if (op.kind === "insert") {
+    inserted.addRange(op.dot.actor, op.dot.counter, op.dot.counter + op.content.length - 1);
+    return;
+  }
+  for (const { actor, counter, length, content } of visibleSpans(place.get<ListState>(), op.ranges)) {
+    // Each pair of bounds encloses a gap between the step's own elements.
+    const bounds = [counter - 1, ...inserted.within(actor, counter, counter + length - 1), counter + length];
+    for (let i = 0; i < bounds.length; i += 2) {
+      const first = bounds[i]! + 1;
+      const older = content!.slice(first - counter, bounds[i + 1]! - counter);
+      if (older.length > 0) deleted.push({ actor, counter: first, length: older.length, content: older });
+    }
+  }
+}
+
+function counterEntry(step: Step, place: Place): CounterEntry {
+  return entryOf<CounterEntry>(step, { aspect: "counter", place, amount: 0, parts: [], erased: [] });
+}
+
+/** Returns the step's entry for the same part, or adds this one. */
+function entryOf<E extends Entry>(step: Step, first: E): E {
+  const part = partOf(first);
+  if (!step.has(part)) step.set(part, first);
+  return step.get(part) as E;
+}
+
+function partOf({ aspect, place, key }: Pick<CellTarget, "place" | "key"> & Pick<Entry, "aspect">): string {
+  return JSON.stringify([aspect, place.names(), key === undefined ? null : place.nameOf(key)]);
+}
+
+function all(calls: readonly (() => void)[]): () => void {
+  return () => {
+    for (const call of calls) call();
+  };
+}
