@@ -172,6 +172,7 @@ const CORRECTIONS = {
       operatesReplicas: "The store on `startReplica` is observed and stopped, and in some runs its group changes.",
       // Membership.
       // CRDT documents.
+      editsBoards: "Each node of `crdt-document` also edits a board, with moves, patches, cursors and undo.",
     },
   },
 } as const;

@@ -4,15 +4,16 @@ import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import { running } from "../../run/outsiders.ts";
 import { type Client, type Scenario, scenario } from "../../run/scenario.ts";
 import { behavioursOf } from "../../sim/behaviours.ts";
-import type { Codec, Host, HostRandom } from "../../sim/host.ts";
+import type { Host, HostRandom } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
 import * as crdt from "../../systems/crdt/index.ts";
 import { Journal } from "../../systems/kit/journal.ts";
-import { openLarge } from "../../systems/kit/large-datagrams.ts";
 import { CORE_DISK_POINTS, feature, HEALING_ALL, outsiders } from "../features.ts";
 import { floorsOf } from "../floors.ts";
+import { BoardUser } from "./board.ts";
 import { AwkwardListeners } from "./document-listeners.ts";
 import { documentOrders } from "./document-orders.ts";
+import { relay } from "./document-relay.ts";
 import { listed } from "./index.ts";
 
 const PORT = 7100;
@@ -87,7 +88,7 @@ export const crdtDocument: Scenario = scenario({
 });
 
 async function start(host: Host, nodes: readonly string[], settings: Settings): Promise<Client> {
-  const { hasAwkwardCallbacks, checksPromises, keepsChoices } = behavioursOf(settings);
+  const { hasAwkwardCallbacks, checksPromises, keepsChoices, editsBoards } = behavioursOf(settings);
   const boot = `${host.name}#${host.boot.incarnation}`;
   // A rerun with other timing draws `host.random` again, and would then test other edits and listeners.
   const streamOf = (name: string): HostRandom =>
@@ -96,6 +97,8 @@ async function start(host: Host, nodes: readonly string[], settings: Settings): 
   const document = new crdt.CrdtDocument(TYPE, { random: streamOf("actor"), logBytesMax: settings.logBytesMax });
   const files = { folder: "/document", name: "document", bytesMax: 2000, snapshot: () => [document.save()] };
   const journal = await Journal.open(host, { ...files, absorb: (bytes) => document.receive(bytes) });
+  const { logBytesMax } = settings;
+  const board = editsBoards ? await BoardUser.start(host, { nodes, logBytesMax, isAwkward, streamOf }) : null;
   let edits = 0;
   const edit = (id: number, isValid: boolean, random: HostRandom): void => {
     const after = random.pick([null, ...document.fields.open.read()]);
@@ -117,23 +120,21 @@ async function start(host: Host, nodes: readonly string[], settings: Settings): 
     if (!keepsChoices) for (let i = 0; i < 6; i++) acts.uint32();
     listeners.addAwkward();
   };
-  const changes = openChannel(host, PORT, "changes", (bytes) => listeners.during(() => document.receive(bytes)));
-  const versions = openChannel(host, PORT + 1, "version", (bytes, from) => changes(from, document.changesSince(bytes)));
+  const channels = relay(host, PORT, document, (bytes) => listeners.during(() => document.receive(bytes)));
   let stored = Promise.resolve();
   if (checksPromises) listeners.addObserver();
   if (isAwkward) addListener();
   document.subscribe((event) => {
     check(host, document);
     stored = journal.append(event.changes);
-    changes(host.random.pick(nodes), event.changes);
+    channels.send(host.random.pick(nodes), event.changes);
   });
   if (isAwkward) addListener();
-  host.observe("document.view", () => () => JSON.stringify(document.read()));
-  host.spawn("sync", async () => {
-    for (let i = 0; ; await host.timers.sleep(100_000)) versions(nodes[i++ % nodes.length]!, document.version());
-  });
+  host.observe("document.view", () => () => JSON.stringify(document.read()) + (board?.summary() ?? ""));
+  channels.keepAsking(nodes);
   return {
     invoke: async ({ f, value }) => {
+      const boardStored = board?.act(streamOf(`board ${value}`));
       try {
         listeners.during(() => edit(value as number, f === "edit", streamOf(`edit ${value}`)));
       } catch (error) {
@@ -141,6 +142,7 @@ async function start(host: Host, nodes: readonly string[], settings: Settings): 
         return { type: "fail", error: String(error) };
       }
       await stored;
+      if (board !== null) await boardStored;
       host.observe("document.stored", () => value);
       return { type: "ok" };
     },
@@ -166,20 +168,6 @@ function failInside(
     return;
   }
   host.always(false, "document-refuses", () => `accepted ${what}`);
-}
-
-/** Returns the function that sends. Damaged bytes reach the document, which must refuse them by their checksum. */
-function openChannel(host: Host, port: number, type: string, take: (bytes: Uint8Array, from: string) => void) {
-  const codec: Codec<Uint8Array> = { typeOf: () => type, encode: (bytes) => bytes, decode: (bytes) => bytes };
-  const onMessage = (bytes: Uint8Array, from: { host: string }): void => {
-    try {
-      take(bytes, from.host);
-    } catch (error) {
-      if (!(error instanceof crdt.DecodeError && error.offset === 0)) throw error;
-    }
-  };
-  const socket = openLarge(host, { port, codec, onMessage });
-  return (to: string, bytes: Uint8Array): void => socket.send({ host: to, port }, bytes);
 }
 
 function check(host: Host, document: crdt.CrdtDocument<typeof TYPE.fields>): void {

@@ -1,5 +1,5 @@
-/** A copy of a document's value that receives only patches. It shares no code with the library. */
-import type { Patch } from "../../systems/crdt/index.ts";
+/** A copy of a document's value that receives only patches. It shares no code with the library's patches. */
+import { compareText, type Patch } from "../../systems/crdt/index.ts";
 
 type Container = { [key: string | number]: unknown };
 
@@ -30,4 +30,32 @@ export function applyPatch(copy: object, patch: Patch): void {
     demand(Math.min(patch.from, patch.to) >= 0 && Math.max(patch.from, patch.to) < target.length);
     (target as unknown[]).splice(patch.to, 0, ...(target as unknown[]).splice(patch.from, 1));
   } else delete parent[key];
+}
+
+/** JSON with sorted keys, because a copy gets its keys in the order of the patches. */
+export function canonical(value: unknown): string {
+  if (typeof value !== "object" || value === null) return String(JSON.stringify(value));
+  if (Array.isArray(value)) return `[${value.map(canonical).join()}]`;
+  const keys = Object.keys(value).sort(compareText);
+  return `{${keys.map((key) => `${JSON.stringify(key)}:${canonical((value as Container)[key])}`).join()}}`;
+}
+
+/** Shows two values around their first difference. */
+export function difference(found: unknown, wanted: unknown): string {
+  const [actual, expected] = [canonical(found), canonical(wanted)];
+  let at = 0;
+  while (at < actual.length && actual[at] === expected[at]) at += 1;
+  const near = (text: string): string => text.slice(Math.max(0, at - 40), at + 40);
+  return `…${near(actual)}…, expected …${near(expected)}…`;
+}
+
+/** Like a comparison of their canonical texts, but it skips the frozen values that both share. */
+export function isSame(a: unknown, b: unknown): boolean {
+  if (a === b) return true;
+  if (Array.isArray(a)) return Array.isArray(b) && a.length === b.length && a.every((it, i) => isSame(it, b[i]));
+  if (Object(a) !== a || Object(b) !== b || Array.isArray(b)) return false;
+  const keys = Object.keys(a as Container);
+  const isShared = (key: string): boolean =>
+    Object.hasOwn(b as Container, key) && isSame((a as Container)[key], (b as Container)[key]);
+  return keys.length === Object.keys(b as Container).length && keys.every(isShared);
 }

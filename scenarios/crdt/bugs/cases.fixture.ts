@@ -3,6 +3,7 @@ import { witnessAck1 } from "./acknowledgements.fixture.ts";
 import { witnessCtx1, witnessCtx2, witnessCtx3 } from "./contexts.fixture.ts";
 import { witnessDecl1 } from "./declined.fixture.ts";
 import { witnessDur1, witnessDur2, witnessDur3 } from "./disks.fixture.ts";
+import * as documents from "./documents.fixture.ts";
 import { witnessDecode1, witnessPub25, witnessRcrdt7, witnessRcrdt8 } from "./lists.fixture.ts";
 import {
   witnessPub22,
@@ -49,4 +50,12 @@ export const CASES: { readonly [id: string]: Case } = {
   "DUR-4": { witness: witnessCaller, breaks: ["lost-update"] },
   "DUR-5": { witness: witnessCaller, breaks: ["acknowledged-durable"] },
   "DECODE-2": { witness: witnessCaller, breaks: ["refused"] },
+  "DOC-1": { witness: documents.witnessDoc1, breaks: ["patches"] },
+  "DOC-2": { witness: documents.witnessDoc2, breaks: ["cursor"] },
+  "DOC-3": { witness: documents.witnessDoc3, breaks: ["cursor"] },
+  "DOC-4": { witness: documents.witnessDoc4, breaks: ["lost-update"] },
+  "DOC-5": { witness: documents.witnessDoc5, breaks: ["refused"] },
+  "DOC-6": { witness: documents.witnessDoc6, breaks: ["strong-convergence"] },
+  "DOC-7": { witness: documents.witnessDoc7, breaks: ["undo"] },
+  "DOC-8": { witness: documents.witnessDoc8, breaks: ["undo"] },
 };

@@ -17,3 +17,14 @@ export const CHECKS: Bug["checks"] = [
   "liveness",
   "no-uncaught-error",
 ];
+
+/** The checks of the board in `crdt-document`. */
+export const BOARD_CHECKS: Bug["checks"] = [
+  "document-patches",
+  "document-cursors",
+  "document-items",
+  "document-undo",
+  "document-reloaded",
+  "crdt-converged",
+  "no-uncaught-error",
+];

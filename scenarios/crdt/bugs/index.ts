@@ -1,10 +1,10 @@
 /**
  * Catalogued bugs of the CRDT library. Id prefixes: RCRDT, fixed in rust-crdt; CTX, updates with an old context;
  * DECL, wrongly declined calls; DUR, durability; REQ, request ids; TRIM, trimming; ACK, missing acknowledgements;
- * RELAY, relaying; DECODE, bookkeeping that a decoder rebuilds.
+ * RELAY, relaying; DECODE, bookkeeping that a decoder rebuilds; DOC, documents.
  */
 import type { Bug } from "../../bug.ts";
-import { CHECKS } from "./checks.ts";
+import { BOARD_CHECKS, CHECKS } from "./checks.ts";
 
 export const BUGS: readonly Bug[] = [
   {
@@ -325,5 +325,89 @@ export const BUGS: readonly Bug[] = [
     scenario: "crdt-sets",
     checks: ["crdt-refuses"],
     difficulty: "easy",
+  },
+  {
+    id: "DOC-1",
+    title: "A patch of one text is joined to that of another",
+    source: "reported: automerge/automerge#951",
+    mechanism:
+      "Adjacent splices are joined without a look at their paths. The document is right, but a view that follows its patches is garbled.",
+    invariant: "a copy that receives only patches equals the document",
+    scenario: "crdt-document",
+    checks: BOARD_CHECKS,
+    difficulty: "medium",
+  },
+  {
+    id: "DOC-2",
+    title: "A cursor resolves to the start of its run",
+    source: "reported: yjs/yjs#657",
+    mechanism: "The lookup finds the run of the cursor's character, and drops the offset within it.",
+    invariant: "a cursor stays with its character",
+    scenario: "crdt-document",
+    checks: BOARD_CHECKS,
+    difficulty: "easy",
+  },
+  {
+    id: "DOC-3",
+    title: "A cursor follows restored text only where the undo was made",
+    source: "reported: yjs/yjs#638",
+    mechanism:
+      "The document that undoes a delete remembers which copy replaces each character, and resolves cursors through that. Its peers do not know the copies.",
+    invariant: "documents with the same updates resolve a cursor alike",
+    scenario: "crdt-document",
+    checks: BOARD_CHECKS,
+    difficulty: "medium",
+  },
+  {
+    id: "DOC-4",
+    title: "Of two concurrent creations of a key, one hides the other",
+    source: "reported: loro-dev/loro#759",
+    mechanism: "Each creation starts a new value, which replaces the one that a peer has created and edited.",
+    invariant: "concurrent creations of one key merge",
+    scenario: "crdt-document",
+    checks: BOARD_CHECKS,
+    difficulty: "easy",
+  },
+  {
+    id: "DOC-5",
+    title: "A move of an item that was deleted concurrently throws",
+    source: "reported: loro-dev/loro#1046",
+    mechanism: "The move takes the item out of the visible order, which no longer holds it.",
+    invariant: "a delete wins over a concurrent move and edit",
+    scenario: "crdt-document",
+    checks: BOARD_CHECKS,
+    difficulty: "medium",
+  },
+  {
+    id: "DOC-6",
+    title: "Concurrent moves of one item are decided by arrival",
+    source: "reported: yorkie-team/yorkie#676",
+    mechanism:
+      "Nothing breaks the tie between two moves of the same rank, so each replica keeps the one that it saw first.",
+    invariant: "strong convergence: the same moves give the same order",
+    scenario: "crdt-document",
+    checks: BOARD_CHECKS,
+    difficulty: "medium",
+  },
+  {
+    id: "DOC-7",
+    title: "An undo restores a value from the middle of its step",
+    source: "reported: yjs/yjs#165",
+    mechanism: "A second write of a register in one step replaces the value to which the step goes back.",
+    invariant: "an undo returns to the value before its step",
+    scenario: "crdt-document",
+    checks: BOARD_CHECKS,
+    difficulty: "easy",
+  },
+  {
+    id: "DOC-8",
+    title: "An undo loses a field that was written and then deleted with its parent",
+    source: "reported: yjs/yjs#443",
+    mechanism:
+      "The step already has the field, and does not note that it has also erased it. The undo takes that for a peer's change, and leaves the field out.",
+    invariant: "an undo returns to the value before its step",
+    scenario: "crdt-document",
+    checks: BOARD_CHECKS,
+    difficulty: "medium",
   },
 ];

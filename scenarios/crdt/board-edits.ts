@@ -1,0 +1,143 @@
+/**
+ * The board of `crdt-document`, its random edits, and what must hold after any of them.
+ *
+ * Ordinary edits can be undone. Lasting ones cannot, and each records a fact in the same update: a text has one more
+ * stamp, a card is pinned, or it is archived. No edit deletes a stamp or a pinned card, or restores an archived one. So
+ * the facts say what no move, merge or undo may change.
+ */
+import type { HostRandom } from "../../sim/host.ts";
+import * as crdt from "../../systems/crdt/index.ts";
+
+type Fact = { readonly kind: "stamp" | "pin" | "archive" | "cursor"; readonly of: string };
+type Register = crdt.MvRegisterType<number>;
+type Text = typeof crdt.fugueText;
+type Counter = typeof crdt.pnCounter;
+type Card = crdt.RecordType<{ text: Text; colour: Register; parts: crdt.MovableListType<Counter> }>;
+type Registers = crdt.MapStore<string, crdt.MvStore<number>>;
+type Fields = {
+  title: Text;
+  cards: crdt.MovableListType<Card>;
+  notes: crdt.TableType<string, Text>;
+  labels: crdt.MapType<string, Registers, crdt.MapOp<string, crdt.MvOp<number>>>;
+  tags: crdt.OrSetType<string>;
+  facts: crdt.OriginListType<Fact[]>;
+};
+export type Board = crdt.CrdtDocument<Fields>;
+type Editors = crdt.Editors<Fields>;
+export type Edit = (board: Editors, random: HostRandom) => void;
+
+const { crdtMap, fugueText, textCodec } = crdt;
+const REGISTER = crdt.mvRegister(crdt.integerCodec);
+export const BOARD: crdt.RecordType<Fields> = crdt.crdtRecord({
+  title: fugueText,
+  cards: crdt.movableList(
+    crdt.crdtRecord({ text: fugueText, colour: REGISTER, parts: crdt.movableList(crdt.pnCounter) }),
+  ),
+  notes: crdt.crdtTable(textCodec, crdt.rgaText),
+  labels: crdtMap(textCodec, crdtMap(textCodec, REGISTER.store).store),
+  tags: crdt.orSet(textCodec),
+  facts: crdt.fugueList(crdt.jsonValueCodec as crdt.ValueCodec<Fact>),
+});
+
+const STAMP = "#";
+const KEYS = ["a", "__proto__", "\ud83d"];
+const TEXTS = ["a", "- a\n", "😀", "\ude00"];
+
+/** Chooses one area, so that the edits of one step often meet. */
+export function drawOrdinaryEdit(random: HostRandom): Edit {
+  const [key, position] = [random.pick(KEYS), random.below(3)];
+  return random.pick<Edit>([
+    ({ title }, draws) => editText(title, draws),
+    ({ title }, draws) => editText(title, draws),
+    ({ notes }, draws) => (draws.chance(200_000) ? notes.delete(key) : editText(notes.add(key), draws)),
+    (board, draws) => editCards(board, draws, position),
+    (board, draws) => editCards(board, draws, position),
+    ({ labels, tags }, draws) => {
+      const inner = draws.pick(KEYS);
+      const isWhole = draws.chance(250_000);
+      if (isWhole) labels.delete(key);
+      else if (draws.chance(250_000)) labels.at(key).delete(inner);
+      else labels.at(key).at(inner).set(draws.below(9));
+      tags[draws.pick(["add", "delete"] as const)](inner);
+    },
+  ]);
+}
+
+export function editLastingly(board: Editors, random: HostRandom): void {
+  const { title, cards, notes, facts } = board;
+  const stamp = (text: crdt.ListEditor<string>, of: string): void => {
+    text.insert(random.between(0, text.length), STAMP);
+    facts.push([{ kind: "stamp", of }]);
+  };
+  const [action, key] = [random.below(8), random.pick(KEYS)];
+  const id = cards.length === 0 ? null : cards.idAt(random.below(cards.length));
+  if (action === 0) stamp(title, "title");
+  else if (action < 4) stamp(notes.add(key), `note ${key}`);
+  else if (action === 4 || id === null) facts.push([{ kind: "pin", of: insertCard(board, random) }]);
+  else if (action < 7 || isPinned(board, id)) stamp(cards.get(id).text, id);
+  else {
+    cards.delete(id);
+    facts.push([{ kind: "archive", of: id }]);
+  }
+}
+
+/** Returns how the board contradicts its facts, or null. */
+export function contradictionIn(
+  board: Board,
+  { title, cards, notes, facts }: ReturnType<Board["read"]>,
+): string | null {
+  const ids = board.fields.cards.ids();
+  if (new Set(ids).size !== ids.length || ids.length !== cards.length) return `the cards have the ids [${ids}]`;
+  const stamps = new Map<string, number>();
+  for (const { kind, of } of facts) {
+    if (kind === "stamp") stamps.set(of, (stamps.get(of) ?? 0) + 1);
+    if (kind === "pin" && !ids.includes(of)) return `the card ${of} is absent, although no node has deleted it`;
+    if (kind === "archive" && ids.includes(of)) return `the card ${of} is present, although a node has deleted it`;
+  }
+  const texts = [
+    ["title", title],
+    ...ids.map((id, i) => [id, cards[i]!.text]),
+    ...Object.entries(notes).map(([key, text]) => [`note ${key}`, text]),
+  ];
+  for (const [name, text] of texts) {
+    const expected = stamps.get(name!) ?? 0;
+    if (text!.split(STAMP).length - 1 !== expected)
+      return `${name} is ${JSON.stringify(text)}, but should have ${expected} times "${STAMP}"`;
+  }
+  return null;
+}
+
+function editText(text: crdt.ListEditor<string>, random: HostRandom): void {
+  const position = random.between(0, text.length);
+  const deletable = text
+    .read()
+    .slice(position, position + random.between(1, 4))
+    .split(STAMP)[0]!;
+  if (deletable !== "" && random.chance(450_000)) text.delete(position, deletable.length);
+  else text.insert(position, random.pick(TEXTS));
+}
+
+/** It prefers the first cards, so that nodes often edit the same one concurrently. */
+function editCards(board: Editors, random: HostRandom, position: number): void {
+  const { cards } = board;
+  const action = random.below(10);
+  const id = position >= cards.length || action === 0 ? insertCard(board, random) : cards.idAt(position);
+  const { text, colour, parts } = cards.get(id);
+  if (action < 4) cards.move(id, random.below(cards.length));
+  else if (action === 4) editText(text, random);
+  else if (action === 5) colour.set(random.below(9));
+  else if (action === 6) parts.get(parts.insert(random.between(0, parts.length))).add(random.between(1, 9));
+  else if (action === 7 && parts.length > 0) parts.move(parts.idAt(0), parts.length - 1);
+  else if (!isPinned(board, id)) cards.delete(id);
+}
+
+function insertCard({ cards }: Editors, random: HostRandom): string {
+  const id = cards.insert(random.between(0, cards.length));
+  // The first write of a register can be undone only together with its card.
+  cards.get(id).colour.set(0);
+  return id;
+}
+
+function isPinned({ facts }: Editors, id: string): boolean {
+  return facts.read().some(({ kind, of }) => kind === "pin" && of === id);
+}

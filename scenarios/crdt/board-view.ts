@@ -1,0 +1,79 @@
+/** What a user interface knows of the board from patches alone: its value, the ids of its cards, and some cursors. */
+import type { CursorSide, Patch, SplicePatch } from "../../systems/crdt/index.ts";
+import type { Board } from "./board-edits.ts";
+import { applyPatch, difference, isSame } from "./plain-copy.ts";
+
+/**
+ * While its character is there, `low` and `high` are that character's position, or -1 or the length at an end. After
+ * that they bound the cursor, because patches do not say on which side of a deleted character an insert is.
+ */
+type Cursor = { readonly bytes: Uint8Array; readonly offset: number; isLive: boolean; low: number; high: number };
+
+export class BoardView {
+  readonly #board: Board;
+  readonly #copy: object;
+  readonly #ids: string[];
+  readonly #cursors: Cursor[] = [];
+  #misfit: string | null = null;
+
+  constructor(board: Board) {
+    this.#board = board;
+    this.#copy = board.read();
+    this.#ids = board.fields.cards.ids();
+    board.observe(({ patches }) => {
+      try {
+        for (const patch of patches) this.#apply(patch);
+      } catch (error) {
+        this.#misfit ??= (error as Error).message;
+      }
+    });
+  }
+
+  /** Returns a new cursor in the title. It must not be called by a listener, for which patches may be queued. */
+  addCursor(position: number, side: CursorSide): Uint8Array {
+    const bytes = this.#board.fields.title.cursorAt(position, side);
+    const offset = side === "after" ? 1 : 0;
+    this.#cursors.push({ bytes, offset, isLive: true, low: position - offset, high: position - offset });
+    return bytes;
+  }
+
+  /** Returns how the copy differs from the board's value, or null. */
+  wrongValue(value: object): string | null {
+    const actual = [this.#ids, this.#copy];
+    const expected = [this.#board.fields.cards.ids(), value];
+    if (this.#misfit !== null || isSame(actual, expected)) return this.#misfit;
+    return `the patches gave ${difference(actual, expected)}`;
+  }
+
+  /** Returns which cursor is not where the patches have taken it, or null. */
+  wrongCursor(): string | null {
+    for (const { bytes, offset, isLive, low, high } of this.#cursors) {
+      const position = this.#board.fields.title.positionOf(bytes);
+      const [min, max] = isLive ? [low + offset, low + offset] : [low, high];
+      if (position === null || position < min || position > max)
+        return `a cursor is at ${position}, but the patches put it at ${min === max ? min : `${min} to ${max}`}`;
+    }
+    return null;
+  }
+
+  #apply(patch: Patch): void {
+    applyPatch(this.#copy, patch);
+    const [field, position] = patch.path;
+    if (field === "title") for (const cursor of this.#cursors) shift(cursor, patch as SplicePatch);
+    if (field !== "cards") return;
+    if (position !== undefined) {
+      const expected = this.#ids[position as number];
+      if (patch.ids?.[0] !== expected) throw new RangeError(`a patch of the card ${expected} has the ids ${patch.ids}`);
+    } else if ("from" in patch) this.#ids.splice(patch.to, 0, ...this.#ids.splice(patch.from, 1));
+    else if ("position" in patch) this.#ids.splice(patch.position, patch.deleteCount, ...patch.insertedIds!);
+  }
+}
+
+function shift(cursor: Cursor, { position, deleteCount, insert }: SplicePatch): void {
+  const end = position + deleteCount;
+  const growth = insert.length - deleteCount;
+  if (cursor.isLive && cursor.low >= position && cursor.low < end) cursor.isLive = false;
+  if (cursor.low > end || (cursor.isLive && cursor.low === end)) cursor.low += growth;
+  else if (cursor.low > position) cursor.low = position;
+  if (cursor.high >= position) cursor.high = Math.max(cursor.high, end) + growth;
+}

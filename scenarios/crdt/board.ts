@@ -1,0 +1,160 @@
+/** Each node of `crdt-document` also has a board, with nested types, an observer, cursors and an undo history. */
+import type { Host, HostRandom } from "../../sim/host.ts";
+import * as crdt from "../../systems/crdt/index.ts";
+import { Journal } from "../../systems/kit/journal.ts";
+import { BOARD, type Board, contradictionIn, drawOrdinaryEdit, type Edit, editLastingly } from "./board-edits.ts";
+import { BoardView } from "./board-view.ts";
+import { relay } from "./document-relay.ts";
+import { difference, isSame } from "./plain-copy.ts";
+
+const PORT = 7102;
+const USER = "user";
+const ON_PURPOSE = "This function throws on purpose.";
+
+type Options = {
+  readonly nodes: readonly string[];
+  readonly logBytesMax: number;
+  readonly isAwkward: boolean;
+  streamOf(name: string): HostRandom;
+};
+
+export class BoardUser {
+  readonly #host: Host;
+  readonly #board: Board;
+  readonly #view: BoardView;
+  readonly #history: crdt.UndoHistory;
+  /** While it is true, only this user's own steps change the board. */
+  #isRetracing = false;
+  #isUnchecked = true;
+  #stored: Promise<void> = Promise.resolve();
+
+  static async start(host: Host, options: Options): Promise<BoardUser> {
+    const { logBytesMax, streamOf } = options;
+    const board = new crdt.CrdtDocument(BOARD, { random: streamOf("board actor"), logBytesMax });
+    const files = { folder: "/board", name: "board", bytesMax: 6000, snapshot: () => [board.save()] };
+    const journal = await Journal.open(host, { ...files, absorb: (bytes) => board.receive(bytes) });
+    return new BoardUser(host, board, journal, options);
+  }
+
+  private constructor(host: Host, board: Board, journal: Journal, { nodes, isAwkward, streamOf }: Options) {
+    this.#host = host;
+    this.#board = board;
+    const acts = streamOf("board observer");
+    if (isAwkward) board.observe(() => this.#misbehave(acts));
+    this.#view = new BoardView(board);
+    this.#history = new crdt.UndoHistory(board, { origins: [USER], stepsMax: 8 });
+    const channels = relay(host, PORT, board, (bytes) => this.#call(() => board.receive(bytes)));
+    board.subscribe(({ changes }) => {
+      this.#isUnchecked = true;
+      this.#stored = journal.append(changes);
+      channels.send(host.random.pick(nodes), changes);
+    });
+    channels.keepAsking(nodes);
+  }
+
+  /** Equal on nodes that have converged. It includes the positions of all nodes' cursors. */
+  summary(): string {
+    const { title, cards, facts } = this.#board.fields;
+    const cursors = facts.read().filter(({ kind }) => kind === "cursor");
+    const positions = cursors.map(({ of }) => title.positionOf(Uint8Array.from(atob(of), (it) => it.charCodeAt(0))));
+    return JSON.stringify([cards.ids(), positions, this.#board.read()]);
+  }
+
+  /** Does a few things that a user does, and resolves when they are on disk. */
+  act(random: HostRandom): Promise<void> {
+    const history = this.#history;
+    this.#checkReloaded();
+    for (let count = random.between(1, 4); count > 0; count--) {
+      const action = random.below(16);
+      if (action < 5) this.#update(drawOrdinaryEdit(random), random);
+      else if (action < 8) this.#call(() => this.#board.update((all) => editLastingly(all, random)));
+      else if (action < 11) this.#call(() => history.undo());
+      else if (action === 11) this.#call(() => history.redo());
+      else if (action === 12) this.#shareCursor(random);
+      else if (action === 13) this.#fail(random);
+      else this.#retrace(random);
+      if (random.chance(600_000)) history.endStep();
+    }
+    return this.#stored;
+  }
+
+  #update(edit: Edit, random: HostRandom): void {
+    const editAll = (all: Parameters<Edit>[0]): void => {
+      for (let count = random.between(1, 2); count > 0; count--) edit(all, random);
+    };
+    this.#call(() => this.#board.update(editAll, { origin: USER }));
+  }
+
+  /** An update that throws must leave no trace in the board, its patches or its history. */
+  #fail(random: HostRandom): void {
+    this.#isUnchecked = true;
+    this.#update((all) => {
+      drawOrdinaryEdit(random)(all, random);
+      throw new Error(ON_PURPOSE);
+    }, random);
+  }
+
+  #shareCursor(random: HostRandom): void {
+    const { title, facts } = this.#board.fields;
+    const bytes = this.#view.addCursor(random.between(0, title.length), random.pick(["before", "after"] as const));
+    this.#call(() => facts.push([{ kind: "cursor", of: btoa(String.fromCharCode(...bytes)) }]));
+  }
+
+  /** Makes two steps. Undo and redo must then revisit each value, whatever other nodes had written before. */
+  #retrace(random: HostRandom): void {
+    const edit = drawOrdinaryEdit(random);
+    const values = [this.#board.read()];
+    this.#isRetracing = true;
+    for (let step = 0; step < 2; step++) {
+      this.#history.endStep();
+      for (let count = random.between(1, 2); count > 0; count--) this.#update(edit, random);
+      values.push(this.#board.read());
+    }
+    // Undo may pass over a step that has changed nothing.
+    const path = isSame(values[0], values[1]) || isSame(values[1], values[2]) ? [] : [1, 0, 1, 2];
+    for (const [i, at] of path.entries()) {
+      const method = i < 2 ? "undo" : "redo";
+      this.#call(() => this.#history[method]());
+      const [actual, expected] = [this.#board.read(), values[at]!];
+      this.#host.always(
+        isSame(actual, expected),
+        "document-undo",
+        () => `${method} gave ${difference(actual, expected)}`,
+      );
+    }
+    this.#isRetracing = false;
+  }
+
+  /** A later move or merge can repair what depended on the order of arrival, long before the nodes converge. */
+  #checkReloaded(): void {
+    const loaded = crdt.CrdtDocument.load(BOARD, this.#board.save(), { random: { uint32: () => 0 } });
+    const [actual, expected] = [this.#board, loaded].map((each) => [each.fields.cards.ids(), each.read()]);
+    const details = (): string => `the board differs from its loaded save: ${difference(actual, expected)}`;
+    this.#host.always(isSame(actual, expected), "document-reloaded", details);
+  }
+
+  #misbehave(random: HostRandom): void {
+    // Every node sees an edit, so a higher rate would never let the edits end.
+    if (!this.#isRetracing && random.chance(20_000)) this.#board.update((all) => editLastingly(all, random));
+    if (!this.#isRetracing && random.chance(20_000)) this.#history.undo();
+    if (random.chance(100_000)) throw new Error(ON_PURPOSE);
+  }
+
+  /** Makes a change, and checks the board once all listeners have run. */
+  #call(change: () => unknown): void {
+    try {
+      change();
+    } catch (error) {
+      const errors: Error[] = error instanceof AggregateError ? error.errors : [error];
+      for (const each of errors) if (each.message !== ON_PURPOSE) throw each;
+    }
+    if (!this.#isUnchecked) return;
+    this.#isUnchecked = false;
+    const value = this.#board.read();
+    const demand = (property: string, found: string | null): void =>
+      this.#host.always(found === null, property, () => found);
+    demand("document-patches", this.#view.wrongValue(value));
+    demand("document-cursors", this.#view.wrongCursor());
+    demand("document-items", contradictionIn(this.#board, value));
+  }
+}
