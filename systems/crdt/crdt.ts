@@ -12,9 +12,8 @@
  * throw on a well-formed input. Operations and other states are never changed and nothing of them is shared afterwards.
  */
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
-import { CrdtError, type Violation, violation } from "./violation.ts";
-import { discardPromise } from "../kit/demands.ts";
-import { refuse } from "./arguments.ts";
+import { decodedIfFit } from "./fitness.ts";
+import { CrdtError, type Violation } from "./violation.ts";
 
 /** What all types have in common. `S` is the state, which is changed in place, and `O` an operation. */
 export type CrdtType<S, O> = {
@@ -202,17 +201,7 @@ export function applyValidated<S, O>(type: CrdtType<S, O>, state: S, op: O | nul
  * that the state lacks, because no peer could deliver it.
  */
 export function demandFit<S, O>(type: CrdtType<S, O>, state: S, op: O, isCausal: boolean): void {
-  if (discardPromise(op)) refuse(op, "an operation: prepare must return one synchronously");
-  try {
-    decodeOp(type, encodeOp(type, op));
-  } catch (error) {
-    if (op === undefined) refuse(op, "an operation: prepare must return one, or null");
-    if (error instanceof CrdtError) throw error;
-    throw new CrdtError(violation("out-of-range", `this cannot be stored as an operation of ${type.name}: ${error}`));
-  }
-  const found = type.validateOp(state, op);
-  const isEarly = found?.code === "missing-dots" || found?.code === "unknown-member";
-  if (found !== null && (isCausal || !isEarly)) throw new CrdtError(found);
+  decodedIfFit(type, state, op, isCausal);
 }
 
 /** Merges another state, or throws CrdtError and leaves the state as it was. */

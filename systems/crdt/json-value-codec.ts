@@ -23,14 +23,25 @@ export const jsonValueCodec: ValueCodec<JsonValue> = {
   read: (reader) => {
     const text = reader.text("a JSON value");
     try {
-      const value: JsonValue = JSON.parse(text, (_key, part: unknown) => Object.freeze(part));
-      if (canonical(value, []) === text) return value;
+      const value: JsonValue = JSON.parse(text);
+      // The engine's own text is much cheaper, but it lists keys that are integers first.
+      if ((freeze(value, 0) ? JSON.stringify(value) : canonical(value, [])) === text) return value;
     } catch {
       // Malformed text gets the same error as text that is not canonical.
     }
     return reader.fail("a value is not canonical JSON.");
   },
 };
+
+/** Freezes a parsed value. Returns false if it is too deep, or if the keys of an object are not in order. */
+function freeze(value: unknown, depth: number): boolean {
+  if (typeof value !== "object" || value === null) return true;
+  if (depth >= DEPTH_MAX) return false;
+  const keys = Array.isArray(value) ? [] : Object.keys(value);
+  let isInOrder = keys.every((key, i) => i === 0 || compareText(keys[i - 1]!, key) < 0);
+  for (const part of Object.values(Object.freeze(value))) isInOrder = freeze(part, depth + 1) && isInOrder;
+  return isInOrder;
+}
 
 function canonical(value: unknown, path: readonly (string | number)[]): string {
   const found = nonJsonName(value);

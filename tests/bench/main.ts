@@ -8,6 +8,7 @@ import { benchCampaign } from "./campaign.ts";
 import { benchCheckers } from "./checkers.ts";
 import { benchCrashBugs, benchCrashStates } from "./crashes.ts";
 import { benchCrdt } from "./crdt.ts";
+import { benchDocuments } from "./crdt/documents.ts";
 import { benchCrdtScale } from "./crdt/scale.ts";
 import { benchEngines } from "./engines.ts";
 import { benchExplanations } from "./explanations.ts";
@@ -63,6 +64,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["membership", benchMembership],
   ["checkers", benchAllCheckers],
   ["tla", benchTla],
+  ["crdt-documents", benchDocuments],
   ["crdt", benchCrdt],
   ["crdt-scale", benchCrdtScale],
   ["engines", benchEngines],

@@ -27,9 +27,13 @@ export class ChangeLog {
   merge(news: readonly Encoded[], theirs: Clock): void {
     // The updates that the sender lacks go last, or its log could push them out just before it asks for them.
     const all = [...this.#changes.splice(0), ...news];
-    const rank = ({ actor, sequence }: Encoded): number => (theirs.has(actor, sequence) ? 0 : 1);
+    const lacked: Encoded[] = [];
     this.#bytes = 0;
-    for (const change of all.sort((a, b) => rank(a) - rank(b))) this.add(change);
+    for (const change of all) {
+      if (theirs.has(change.actor, change.sequence)) this.add(change);
+      else lacked.push(change);
+    }
+    for (const change of lacked) this.add(change);
   }
 
   /** The updates of `ours` that `theirs` lacks, or null if the log no longer has all of them. */

@@ -1,7 +1,7 @@
 /** Tables and movable lists hold many values of one type, into which a document's schema descends. */
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import { type MovableListType, movableList } from "../lists/movable-list.ts";
-import { MovableList } from "../lists/movable-state.ts";
+import type { MovableList } from "../lists/movable-state.ts";
 import { type CrdtTable, crdtTable, type TableType } from "../types/table.ts";
 
 type AnyType = CrdtType<unknown, unknown>;
@@ -21,5 +21,5 @@ export function withInner(type: Container, inner: AnyType): Container {
 
 /** The entries in the state of a container, including the hidden ones. */
 export function tableOf(state: unknown): AnyTable {
-  return state instanceof MovableList ? state.table : (state as AnyTable);
+  return state instanceof Map ? state : (state as MovableList<unknown>).table;
 }

@@ -4,7 +4,8 @@
  */
 import { discardPromise, shown } from "../../kit/demands.ts";
 import type { Actor } from "../causal/clock.ts";
-import { type CrdtType, decodeOp, demandFit, encodeOp, equalStates } from "../crdt.ts";
+import { type CrdtType, equalStates } from "../crdt.ts";
+import { decodedIfFit } from "../fitness.ts";
 import { HoldBack, isDeliverable } from "../replication/hold-back.ts";
 import type { RecordFields, RecordOp, RecordType } from "../types/record.ts";
 import { assertWhole } from "../violation.ts";
@@ -176,18 +177,18 @@ export class CrdtDocument<F extends RecordFields> {
 
   /** Says which updates this document has, for a peer's `changesSince`. */
   version(): Uint8Array {
-    return encodeVersion(this.#type, this.#states.committed.version);
+    return encodeVersion(this.#schema, this.#states.committed.version);
   }
 
   /** Returns what a document of that version lacks, for its `receive`. */
   changesSince(version: Uint8Array | ArrayBuffer): Uint8Array {
     const missing = this.#log.between(decodeVersion(this.#schema, version), this.#states.committed.version);
-    return missing === null ? this.save() : encodeChanges(this.#type, missing);
+    return missing === null ? this.save() : encodeChanges(this.#schema, missing);
   }
 
   /** Returns the whole document with its recent updates, for `load` or `receive`. */
   save(): Uint8Array {
-    return encodeChanges(this.#type, this.#log.changes, this.#states.committed);
+    return encodeChanges(this.#schema, this.#log.changes, this.#states.committed);
   }
 
   /**
@@ -216,8 +217,7 @@ export class CrdtDocument<F extends RecordFields> {
 
   /** The decoded operation is what peers will apply, and shares nothing with the caller's values. */
   #edit(given: RecordOp): void {
-    demandFit(this.#type, this.#states.draft, given, true);
-    this.#states.stage(decodeOp(this.#type, encodeOp(this.#type, given)));
+    this.#states.stage(decodedIfFit(this.#type, this.#states.draft, given, true));
   }
 
   #begin(origin: unknown, isLocal: boolean): Call {
@@ -254,7 +254,7 @@ export class CrdtDocument<F extends RecordFields> {
     if (this.#listeners.hasSubscribers) {
       const fields = new Set(merged);
       for (const { ops } of applied) for (const { field } of ops) fields.add(field);
-      const changes = merged === null ? encodeChanges(this.#type, applied) : this.save();
+      const changes = merged === null ? encodeChanges(this.#schema, applied) : this.save();
       event = { fields: [...fields], changes, isLocal };
     }
     this.#listeners.notify(event, patches === null || patches.length === 0 ? null : { patches, origin, isLocal });

@@ -127,6 +127,14 @@ type StoreEditor<S> =
   S extends MapStore<infer K, infer V> ? MapEditor<K, StoreEditor<V>> :
   S extends OrSetStore<infer V> ? SetEditor<V> : never;
 
+const LENGTH = Symbol("length");
+const LENGTH_PROPERTY = {
+  enumerable: true,
+  get(this: { [LENGTH](): number }): number {
+    return this[LENGTH]();
+  },
+};
+
 export function editorOf(place: Place): object {
   const { shape } = place;
   switch (shape.kind) {
@@ -148,8 +156,10 @@ export function editorOf(place: Place): object {
         read: () => shape.read(place.get()),
       };
     default: {
-      const fields = [...(shape as RecordShape).fields.keys()];
-      return Object.freeze(Object.fromEntries(fields.map((field) => [field, editorOf(place.at(field))])));
+      const { blank, fields } = shape as RecordShape;
+      const editors = { ...blank };
+      for (const field of fields.keys()) editors[field] = editorOf(place.at(field));
+      return Object.freeze(editors);
     }
   }
 }
@@ -172,10 +182,8 @@ function listEditor({ type, isText }: ListShape, place: Place): CursorListEditor
     if (content.length > 0) place.emit(type.insert(place.get(), place.actor, position, content));
     else checkRange(position, 0, type.lengthOf(place.get()));
   };
-  return {
-    get length(): number {
-      return type.lengthOf(place.get());
-    },
+  return withLength<CursorListEditor<Content>>({
+    [LENGTH]: () => type.lengthOf(place.get()),
     insert,
     push: (content) => insert(type.lengthOf(place.get()), content),
     delete: (position, count = 1) => {
@@ -185,7 +193,7 @@ function listEditor({ type, isText }: ListShape, place: Place): CursorListEditor
     read: () => type.read(place.get()),
     cursorAt: (position, side = "before") => cursorAt(place, position, side),
     positionOf: (cursor) => positionOf(place, cursor),
-  };
+  });
 }
 
 function mapEditor(shape: MapShape, place: Place): MapEditor<unknown, object> {
@@ -227,10 +235,8 @@ function movableEditor(shape: MovableShape, place: Place): MovableListEditor<obj
     place.emit(op);
     return op.key;
   };
-  return {
-    get length(): number {
-      return list().length;
-    },
+  return withLength<MovableListEditor<object>>({
+    [LENGTH]: () => list().length,
     insert,
     push: () => insert(list().length),
     get: (id) => (list().has(id) ? editorOf(place.at(id)) : refuseId(list(), id)),
@@ -251,7 +257,7 @@ function movableEditor(shape: MovableShape, place: Place): MovableListEditor<obj
     },
     ids: () => list().ids(),
     read: () => plainOf(shape, list()) as ReadOf<object>[],
-  };
+  });
 }
 
 function setEditor({ type }: SetShape, place: Place): SetEditor<unknown> {
@@ -266,4 +272,9 @@ function setEditor({ type }: SetShape, place: Place): SetEditor<unknown> {
 function registerEditor({ read, readAll, write }: RegisterShape, place: Place): ValueEditor<unknown> {
   const editor = { set: (value: unknown) => place.emit(write(place, value)), read: () => read(place.get()) };
   return readAll === null ? editor : Object.assign(editor, { readAll: () => readAll(place.get()) });
+}
+
+/** All editors share one getter. With one of its own, each would be a slow kind of object, and each update makes some. */
+function withLength<E>(editor: Omit<E, "length"> & { [LENGTH](): number }): E {
+  return Object.defineProperty(editor, "length", LENGTH_PROPERTY) as E;
 }

@@ -6,7 +6,7 @@ import { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "../../kit/checksum.ts";
 import { Clock, type Dot, readDot, writeDot } from "../causal/clock.ts";
 import type { RecordOp, RecordState, RecordType } from "../types/record.ts";
-import { checksumOf, type Schema, widen } from "./schema.ts";
+import { type Schema, widen } from "./schema.ts";
 
 export type Encoded = { readonly actor: string; readonly sequence: number; readonly bytes: Uint8Array };
 /** One update. It follows its actor's previous update, and those of `needs`. */
@@ -25,8 +25,8 @@ export function changeOf(type: RecordType, dot: Dot, needs: Clock, ops: readonly
   return { actor: dot.actor, sequence: dot.counter, needs, ops, bytes: writer.finish() };
 }
 
-export function encodeVersion(type: RecordType, version: Clock): Uint8Array {
-  const writer = begin(type, KIND.version);
+export function encodeVersion(schema: Schema, version: Clock): Uint8Array {
+  const writer = begin(schema, KIND.version);
   version.write(writer);
   return sealChecksum(writer.finish());
 }
@@ -39,12 +39,12 @@ export function decodeVersion(schema: Schema, bytes: Uint8Array | ArrayBuffer): 
   return version;
 }
 
-export function encodeChanges(type: RecordType, changes: readonly Encoded[], snapshot?: Snapshot): Uint8Array {
-  const writer = begin(type, snapshot === undefined ? KIND.changes : KIND.snapshot);
+export function encodeChanges(schema: Schema, changes: readonly Encoded[], snapshot?: Snapshot): Uint8Array {
+  const writer = begin(schema, snapshot === undefined ? KIND.changes : KIND.snapshot);
   if (snapshot !== undefined) {
     snapshot.version.write(writer);
     snapshot.heads.write(writer);
-    type.writeState(writer, snapshot.state);
+    schema.type.writeState(writer, snapshot.state);
   }
   for (const { bytes } of changes) writer.blob(bytes);
   return sealChecksum(writer.finish());
@@ -68,7 +68,8 @@ function readChanges({ type }: Schema, written: RecordType, outer: ByteReader): 
     const bytes = outer.blob("a change");
     const reader = new ByteReader(bytes);
     const ops: RecordOp[] = [];
-    const [dot, needs] = [readDot(reader), Clock.read(reader)];
+    const dot = readDot(reader);
+    const needs = Clock.read(reader);
     while (reader.remaining > 0) ops.push(written.readOp(reader));
     // An operation's bytes have the position of its field, which added fields shift.
     if (written !== type) changes.push(changeOf(type, dot, needs, ops));
@@ -77,11 +78,11 @@ function readChanges({ type }: Schema, written: RecordType, outer: ByteReader): 
   return changes;
 }
 
-function begin(type: RecordType, kind: number): ByteWriter {
+function begin({ checksum }: Schema, kind: number): ByteWriter {
   const writer = new ByteWriter();
   writer.skip(CHECKSUM_BYTES);
   writer.byte(FORMAT);
-  writer.u32(checksumOf(type.signature));
+  writer.u32(checksum);
   writer.byte(kind);
   return writer;
 }

@@ -15,7 +15,10 @@ export function watchList(shape: ListShape, list: ListState, op: ListOp, out: Pa
   if (shape.family === "opaque") return replaceAll;
   const deleted = op.kind === "delete" ? visibleSpans(list, op.ranges) : [];
   return () => {
-    const inserted = op.kind === "insert" ? visibleSpans(list, [{ ...op.dot, length: op.content.length }]) : [];
+    const inserted =
+      op.kind === "insert"
+        ? visibleSpans(list, [{ actor: op.dot.actor, counter: op.dot.counter, length: op.content.length }])
+        : [];
     // No editor repeats a dot, but such an operation is valid, and its spans then say more than has happened.
     if (list.length !== length + countOf(inserted) - countOf(deleted)) replaceAll();
     else write(shape, list, { deleted, inserted }, out);

@@ -6,7 +6,7 @@ export type DocumentEvent<Field = string> = { fields: readonly Field[]; changes:
 
 /** What an observer gets for one call of `update` or `receive`. */
 export type PatchEvent = {
-  /** How the result of `read` has changed, in order. The observer may keep and modify their arrays and records. */
+  /** How the result of `read` has changed, in order. The observer may keep and modify the values in them. */
   readonly patches: readonly Patch[];
   /** The option `origin` of that call. */
   readonly origin: unknown;

@@ -34,52 +34,59 @@ export type ValuePatch = PatchTarget & {
 /** One change of the value that `read` returns. Each applies to the result of those before it. */
 export type Patch = SplicePatch | MovePatch | ValuePatch;
 
-type OpenSplice = { -readonly [K in keyof SplicePatch]: SplicePatch[K] };
+type Open<P> = { -readonly [K in keyof P]: P[K] };
 
-/** Adds patches for one path to a list. */
+/** Adds patches for one path to a list. It spreads no objects, which would cost a sixth of a keystroke. */
 export class PatchWriter {
   readonly #patches: Patch[];
-  readonly #target: PatchTarget;
-  #lastSplice: OpenSplice | null = null;
+  readonly #path: PatchTarget["path"];
+  readonly #ids: PatchTarget["ids"];
+  #lastSplice: Open<SplicePatch> | null = null;
 
-  constructor(patches: Patch[], target: PatchTarget = { path: [] }) {
+  constructor(patches: Patch[], path: PatchTarget["path"] = [], ids?: PatchTarget["ids"]) {
     this.#patches = patches;
-    this.#target = target;
+    this.#path = path;
+    this.#ids = ids;
   }
 
   at(key: string | number): PatchWriter {
-    return new PatchWriter(this.#patches, { ...this.#target, path: [...this.#target.path, key] });
+    return new PatchWriter(this.#patches, [...this.#path, key], this.#ids);
   }
 
   atItem(position: number, id: string): PatchWriter {
-    const { path, ids = [] } = this.#target;
-    return new PatchWriter(this.#patches, { path: [...path, position], ids: [...ids, id] });
+    return new PatchWriter(this.#patches, [...this.#path, position], [...(this.#ids ?? []), id]);
   }
 
   move({ from, to }: Pick<MovePatch, "from" | "to">): void {
-    if (from !== to) this.#patches.push({ ...this.#target, from, to });
+    if (from !== to) this.#add({ path: this.#path, from, to });
   }
 
   set(value: unknown): void {
-    this.#patches.push({ ...this.#target, value });
+    this.#add({ path: this.#path, value });
   }
 
   remove(): void {
-    this.#patches.push({ ...this.#target });
+    this.#add({ path: this.#path });
   }
 
   /** Extends the previous splice if this one begins where that ends. The writer then owns the arrays. */
   splice(position: number, deleteCount: number, insert: SplicePatch["insert"], insertedIds?: readonly string[]): void {
     const last = this.#lastSplice;
     if (last === null || last !== this.#patches.at(-1) || last.position + last.insert.length !== position) {
-      this.#lastSplice = { ...this.#target, position, deleteCount, insert, ...(insertedIds && { insertedIds }) };
-      this.#patches.push(this.#lastSplice);
+      this.#lastSplice = { path: this.#path, position, deleteCount, insert };
+      if (insertedIds !== undefined) this.#lastSplice.insertedIds = insertedIds;
+      this.#add(this.#lastSplice);
       return;
     }
     last.deleteCount += deleteCount;
     if (typeof last.insert === "string") last.insert += insert;
     else for (const value of insert) (last.insert as unknown[]).push(value);
     for (const id of insertedIds ?? []) (last.insertedIds as string[]).push(id);
+  }
+
+  #add(patch: Open<Patch>): void {
+    if (this.#ids !== undefined) patch.ids = this.#ids;
+    this.#patches.push(patch);
   }
 }
 

@@ -24,6 +24,7 @@ const KNOWN_MAX = 1_000;
 
 export class Schema {
   readonly type: RecordType;
+  readonly checksum: number;
   /** By checksum. Null after a search that has failed. */
   readonly #known: Map<number, RecordType | null>;
 
@@ -32,6 +33,7 @@ export class Schema {
     if (!Array.isArray(earlier) || !earlier.every((each) => isPartOf(each, type)))
       throw new TypeError(`The option "earlier" must list records whose fields are all in ${type.name}.`);
     this.type = type;
+    this.checksum = checksumOf(type.signature);
     this.#known = new Map([...earlier, type].map((each) => [checksumOf(each.signature), each]));
   }
 
@@ -44,7 +46,7 @@ export class Schema {
   }
 }
 
-export function checksumOf(signature: ArrayLike<number>): number {
+function checksumOf(signature: ArrayLike<number>): number {
   return crc32(new Uint8Array(signature));
 }
 

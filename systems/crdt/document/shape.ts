@@ -29,7 +29,12 @@ export type AnyMap = MapStore<unknown, unknown>;
 /** What it takes to prepare an operation. `seen` is the context that the stores of a causal type share. */
 export type Writer = { readonly actor: Actor; get<S>(): S; seen(): DotContext };
 
-export type RecordShape = { readonly kind: "record"; readonly fields: ReadonlyMap<string, Shape> };
+export type RecordShape = {
+  readonly kind: "record";
+  readonly fields: ReadonlyMap<string, Shape>;
+  /** It has each field as its own property, so that an assignment to a copy also works for "__proto__". */
+  readonly blank: RecordState;
+};
 export type ListShape = {
   readonly kind: "list";
   readonly type: ListType<ListState, ListOp, Content>;
@@ -96,7 +101,7 @@ export function shapeOf(type: CrdtType<unknown, unknown>): Shape {
   const tag = type.signature[0]!;
   if (isRecord(type)) {
     const fields = Object.entries(type.fields).map(([field, inner]) => [field, shapeOf(inner)] as const);
-    return { kind: "record", fields: new Map(fields) };
+    return { kind: "record", fields: new Map(fields), blank: { ...type.fields } };
   }
   if (isContainer(type)) {
     const inner = shapeOf(type.inner);
@@ -124,9 +129,9 @@ export function shapeOf(type: CrdtType<unknown, unknown>): Shape {
 export function plainOf(shape: Shape, state: unknown): unknown {
   switch (shape.kind) {
     case "record": {
-      const fields: [string, unknown][] = [];
-      for (const [field, inner] of shape.fields) fields.push([field, plainOf(inner, (state as RecordState)[field])]);
-      return Object.fromEntries(fields);
+      const plain = { ...shape.blank };
+      for (const [field, inner] of shape.fields) plain[field] = plainOf(inner, (state as RecordState)[field]);
+      return plain;
     }
     case "causal":
       return plainOf(shape.inner, (state as Causal<unknown>).store);

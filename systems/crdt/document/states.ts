@@ -3,17 +3,19 @@
  * the committed state only when its whole update has succeeded.
  */
 import { Clock } from "../causal/clock.ts";
-import { applyValidated, copyState } from "../crdt.ts";
+import { applyValidated } from "../crdt.ts";
 import type { RecordOp, RecordState, RecordType } from "../types/record.ts";
 import { CrdtError } from "../violation.ts";
 import type { Change, Snapshot } from "./format.ts";
+import { unshare } from "./unshare.ts";
 
 /** It is called before the operation is applied to the committed state, and its result afterwards. */
 export type Watcher = (op: RecordOp) => () => void;
 
 export class States {
   readonly committed: Snapshot;
-  // Invariant: this is the committed state with #ops applied. #ops is null outside an update.
+  // Invariant: this is the committed state with #ops applied. #ops is null outside an update. The two
+  // may share parts, which are then not changed.
   readonly draft: RecordState;
   #ops: RecordOp[] | null = null;
   readonly #type: RecordType;
@@ -41,8 +43,8 @@ export class States {
       return work();
     } catch (error) {
       for (const field of new Set(ops.splice(start).map((op) => op.field))) {
-        this.draft[field] = copyState(this.#type.fields[field]!, this.committed.state[field]);
-        for (const op of ops) if (op.field === field) this.#type.apply(this.draft, op);
+        this.draft[field] = this.committed.state[field];
+        for (const op of ops) if (op.field === field) this.#type.apply(this.#draftFor(op), op);
       }
       throw error;
     } finally {
@@ -52,7 +54,7 @@ export class States {
 
   /** Applies an operation to the draft, or throws CrdtError. Must be called inside `attempt`. */
   stage(op: RecordOp): void {
-    applyValidated(this.#type, this.draft, op);
+    applyValidated(this.#type, this.#draftFor(op), op);
     this.#ops!.push(op);
   }
 
@@ -69,16 +71,23 @@ export class States {
     heads.raise(change.actor, change.sequence);
   }
 
-  /** Merges a snapshot, or throws CrdtError. `compare` gets the states before and after the merge. */
+  /** Merges a snapshot, or throws CrdtError. An empty document adopts its state. `compare` gets both versions. */
   merge(theirs: Snapshot, compare: (before: RecordState, after: RecordState) => void): void {
     const { state, version, heads } = this.committed;
     const found = this.#type.validateMerge(this.draft, theirs.state);
     if (found !== null) throw new CrdtError(found);
-    this.#type.merge(this.draft, theirs.state);
+    const isEmpty = version.isEmpty;
+    if (isEmpty) Object.assign(this.draft, theirs.state);
+    else this.#type.merge(this.#draftFor(null), theirs.state);
     compare(state, this.draft);
-    this.#type.merge(state, theirs.state);
+    if (isEmpty) Object.assign(state, theirs.state);
+    else this.#type.merge(state, theirs.state);
     heads.retain((actor, counter) => !theirs.version.has(actor, counter) || theirs.heads.get(actor) === counter);
     for (const dot of theirs.heads.entries) if (!version.has(dot.actor, dot.counter)) heads.raiseTo(dot);
     version.merge(theirs.version);
+  }
+
+  #draftFor(op: RecordOp | null): RecordState {
+    return unshare(this.#type, this.draft, this.committed.state, op) as RecordState;
   }
 }

@@ -77,8 +77,12 @@ export function valuesContent<T>(codec: ValueCodec<T>): ContentKind<T[]> {
       for (const value of more) owned.push(value);
       return owned;
     },
-    // Not concat: there may be more parts than a call takes arguments.
-    join: (parts) => parts.flat() as T[],
+    // There may be more parts than `concat` takes arguments, and `flat` is slow.
+    join: (parts) => {
+      const all: T[] = [];
+      for (const part of parts) for (const value of part) all.push(value);
+      return all;
+    },
     isEqual: (a, b) => a.length === b.length && a.every((value, i) => codec.keyOf(value) === codec.keyOf(b[i]!)),
     check: (content) => {
       if (!Array.isArray(content)) refuse(content, "an array of elements");

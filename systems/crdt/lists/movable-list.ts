@@ -123,7 +123,8 @@ export function placeAfter(list: AnyList, actor: Actor, id: string | null, left:
   const insert = list.slots.prepareInsert(demandActor(actor), position, []);
   const key = id ?? `${insert.dot.counter}@${actor}`;
   const rank = id === null ? 0 : list.slotOf(id)!.rank + 1;
-  return { kind: "place", key, op: { ...insert, content: [{ id: key, rank }] } };
+  insert.content.push({ id: key, rank });
+  return { kind: "place", key, op: insert };
 }
 
 /** Throws CrdtError "unknown-member" for an item that is not present. */

@@ -37,7 +37,9 @@ export class MovableList<S> {
   }
 
   ids(): string[] {
-    return Array.from(this.#indexed().visible, ({ id }) => id);
+    return this.#indexed()
+      .visible.toArray()
+      .map(({ id }) => id);
   }
 
   /** The position must be in range. */

@@ -212,14 +212,26 @@ export function readOriginList<C>(reader: ByteReader, rule: OriginRule, kind: Co
   return list;
 }
 
+/** Splits the runs where elements were deleted. Unlike `liveParts`, it makes no object for each part. */
 function loadRuns<C>(reader: ByteReader, list: OriginList<C>, runs: readonly FlatRun[], names: readonly Actor[]): void {
-  const parts = runs.map((run) => liveParts(list.deleted, names[run.actor]!, run.counter, run.length));
-  const content = list.kind.read(reader, liveLength(parts));
+  let length = 0;
+  const deleted = runs.map((run) => {
+    const gone = list.deleted.within(names[run.actor]!, run.counter, run.counter + run.length - 1);
+    length += run.length;
+    for (let i = 0; i < gone.length; i += 2) length -= gone[i + 1]! - gone[i]! + 1;
+    return gone;
+  });
+  const content = list.kind.read(reader, length);
   let at = 0;
   for (let i = 0; i < runs.length; i++) {
-    for (const [from, to, isLive] of parts[i]!) {
-      list.load(cut(runs[i]!, from, to, isLive ? list.kind.slice(content, at, at + to - from) : null));
-      if (isLive) at += to - from;
+    const run = runs[i]!;
+    const gone = deleted[i]!;
+    for (let j = 0, from = 0; from < run.length; j += 2) {
+      const low = j < gone.length ? gone[j]! - run.counter : run.length;
+      if (low > from) list.load(cut(run, from, low, list.kind.slice(content, at, at + low - from)));
+      at += low - from;
+      from = j < gone.length ? gone[j + 1]! - run.counter + 1 : low;
+      if (from > low) list.load(cut<C>(run, low, from, null));
     }
   }
 }
@@ -231,8 +243,10 @@ function readWaiting<C>(reader: ByteReader, list: OriginList<C>, actorCount: num
     const actor = readActor(reader, actorCount);
     const counter = readPositive(reader, "the counter of a waiting run");
     const length = readPositive(reader, "the length of a waiting run");
-    const [leftActor, leftCounter] = readOrigin(reader, actorCount);
-    const [rightActor, rightCounter] = readOrigin(reader, actorCount);
+    const leftActor = readOriginActor(reader, actorCount);
+    const leftCounter = readOriginCounter(reader, leftActor);
+    const rightActor = readOriginActor(reader, actorCount);
+    const rightCounter = readOriginCounter(reader, rightActor);
     const stamp = list.rule === "rga" ? readPositive(reader, "a stamp") : 0;
     waiting.push({ actor, counter, length, leftActor, leftCounter, rightActor, rightCounter, stamp });
   }
@@ -244,7 +258,7 @@ function readWaiting<C>(reader: ByteReader, list: OriginList<C>, actorCount: num
   if (list.rule === "rga" && waiting.some((run) => run.rightActor >= 0)) {
     reader.fail("a waiting run of an RGA list has a right neighbour.");
   }
-  demandUse(reader, actorCount, [...runs, ...waiting]);
+  if (actorCount > 1 || runs.length === 0) demandUse(reader, actorCount, runs.concat(waiting));
   const names = list.actors();
   const parts = waiting.map((run) => liveParts(list.deleted, names[run.actor]!, run.counter, run.length));
   const content = list.kind.read(reader, liveLength(parts));
@@ -261,10 +275,10 @@ function readWaiting<C>(reader: ByteReader, list: OriginList<C>, actorCount: num
 
 /** Every actor of the table must be in some run: otherwise equal lists could have different tables. */
 function demandUse(reader: ByteReader, actorCount: number, runs: readonly FlatRun[]): void {
-  const used = new Set<number>();
-  for (const run of runs)
-    for (const actor of [run.actor, run.leftActor, run.rightActor]) if (actor >= 0) used.add(actor);
-  if (used.size !== actorCount) reader.fail(`the table has ${actorCount} actors, the runs use ${used.size}.`);
+  const used = new Set<number>().add(-1);
+  for (let i = 0; i < runs.length && used.size <= actorCount; i++)
+    used.add(runs[i]!.actor).add(runs[i]!.leftActor).add(runs[i]!.rightActor);
+  if (used.size <= actorCount) reader.fail(`the table has ${actorCount} actors, the runs use ${used.size - 1}.`);
 }
 
 function liveLength(parts: readonly (readonly [number, number, boolean][])[]): number {
@@ -306,19 +320,25 @@ function readRuns(reader: ByteReader, actorCount: number, rule: OriginRule): Fla
     if (counter < 1 || !Number.isSafeInteger(counter + length)) reader.fail(`a run has the counter ${counter}.`);
     const left = flags & 3;
     const right = (flags >> 2) & 3;
-    let [leftActor, leftCounter] = left === EXPLICIT ? readOrigin(reader, actorCount) : [-1, 0];
+    let leftActor = left === EXPLICIT ? readOriginActor(reader, actorCount) : -1;
+    let leftCounter = readOriginCounter(reader, leftActor);
     if (left === LEFT_BEFORE) {
       if (before === undefined) reader.fail("the first run refers to a preceding run.");
-      [leftActor, leftCounter] = [before.actor, before.counter + before.length - 1];
-    } else if (left === LEFT_OWN) [leftActor, leftCounter] = [actor, counter - 1];
-    const [rightActor, rightCounter] = right === EXPLICIT ? readOrigin(reader, actorCount) : [-1, 0];
+      leftActor = before.actor;
+      leftCounter = before.counter + before.length - 1;
+    } else if (left === LEFT_OWN) {
+      leftActor = actor;
+      leftCounter = counter - 1;
+    }
+    const rightActor = right === EXPLICIT ? readOriginActor(reader, actorCount) : -1;
+    const rightCounter = readOriginCounter(reader, rightActor);
     if (rule === "rga" && (flags & SAME_SHIFT) === 0) shift = reader.int("the stamp of a run");
     const stamp = rule === "rga" ? counter + shift : 0;
     if (rule === "rga" && stamp < 1) reader.fail(`a run has the stamp ${stamp}.`);
     runs.push({ actor, counter, length, leftActor, leftCounter, rightActor, rightCounter, stamp });
     ends[actor] = counter + length - 1;
   }
-  const byEnd = runsByEnd(runs);
+  const byEnd = count > 1 ? runsByEnd(runs) : [];
   resolveRights(reader, runs, found, byEnd);
   const expected = flagsOf(runs, rule, byEnd);
   for (let i = 0; i < count; i++) {
@@ -356,8 +376,12 @@ function readActor(reader: ByteReader, actorCount: number): number {
   return actor;
 }
 
-function readOrigin(reader: ByteReader, actorCount: number): [number, number] {
+function readOriginActor(reader: ByteReader, actorCount: number): number {
   const actor = reader.uint("the actor of an origin") - 1;
   if (actor >= actorCount) reader.fail(`the actor of an origin is number ${actor} of ${actorCount}.`);
-  return actor < 0 ? [-1, 0] : [actor, readPositive(reader, "the counter of an origin")];
+  return actor;
+}
+
+function readOriginCounter(reader: ByteReader, actor: number): number {
+  return actor < 0 ? 0 : readPositive(reader, "the counter of an origin");
 }

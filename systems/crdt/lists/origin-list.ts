@@ -28,6 +28,9 @@ import { type Span, spansIn } from "./span.ts";
 import { type Violation, violation } from "../violation.ts";
 import { validateCount } from "../arguments.ts";
 
+/** It is replaced by the first insert that has to wait, and never changed. */
+const NOTHING_PENDING = new Map<number, never>();
+
 /** The state of a Fugue or RGA list. */
 export class OriginList<C> {
   readonly rule: OriginRule;
@@ -36,13 +39,15 @@ export class OriginList<C> {
   // gapless.
   readonly #tree: RunTree<OriginRun<C>> = new RunTree();
   readonly #index: RunIndex<OriginRun<C>> = new RunIndex();
-  readonly #actors: Actor[] = [];
-  readonly #numbers: Map<Actor, number> = new Map();
-  readonly #counts: number[] = [];
+  // A board has thousands of short lists with one writer. So the first actor is not in #numbers, which is made for the
+  // second, and these arrays are replaced for the first, because a push would reserve room for 17.
+  #actors: Actor[] = [];
+  #numbers: Map<Actor, number> | null = null;
+  #counts: number[] = [];
   // Invariant: a run in #tree is live exactly when its dots are not here.
   readonly #deleted: DotContext = new DotContext();
   /** For each actor, inserts that cannot be placed yet: ascending, disjoint, beyond #counts. */
-  readonly #pending: Map<number, OriginRun<C>[]> = new Map();
+  #pending: Map<number, OriginRun<C>[]> = NOTHING_PENDING;
   /** The largest stamp of an element here. */
   #stampMax = 0;
 
@@ -62,7 +67,7 @@ export class OriginList<C> {
 
   read(): C {
     const parts: C[] = [];
-    for (const run of this.#tree) if (run.content !== null) parts.push(run.content);
+    for (const run of this.#tree.toArray()) if (run.content !== null) parts.push(run.content);
     return this.kind.join(parts);
   }
 
@@ -82,7 +87,7 @@ export class OriginList<C> {
 
   /** Prepares an insert directly after an element, which may be deleted but must have arrived. */
   prepareInsertAfter(actor: Actor, left: Dot, content: C): ListInsert<C> {
-    const run = this.#index.find(this.#numbers.get(left.actor)!, left.counter)!;
+    const run = this.#index.find(this.#numberOf(left.actor)!, left.counter)!;
     return this.#prepareBehind(actor, { run, offset: left.counter - run.counter }, content);
   }
 
@@ -133,7 +138,7 @@ export class OriginList<C> {
    * The visible position of an element, or of where it would be if it were not deleted; null when it has not arrived.
    */
   positionOf(dot: Dot): number | null {
-    const actor = this.#numbers.get(dot.actor);
+    const actor = this.#numberOf(dot.actor);
     const run = actor === undefined ? undefined : this.#index.find(actor, dot.counter);
     if (run === undefined) return null;
     return this.#tree.positionOf(run) + (run.isLive ? dot.counter - run.counter : 0);
@@ -141,7 +146,7 @@ export class OriginList<C> {
 
   /** Returns where the elements of a range are, in the order of their dots. It omits those that have not arrived. */
   spansOf(range: DotRange): Span<C>[] {
-    const actor = this.#numbers.get(range.actor);
+    const actor = this.#numberOf(range.actor);
     return spansIn({ kind: this.kind, tree: this.#tree, index: this.#index, actor }, range);
   }
 
@@ -219,8 +224,19 @@ export class OriginList<C> {
     if (isChanged) this.#drain();
   }
 
+  /** Returns an independent list with the same runs. */
+  copy(): OriginList<C> {
+    const list = new OriginList(this.rule, this.kind);
+    for (const actor of this.#actors) list.#number(actor);
+    list.#deleted.merge(this.#deleted);
+    for (const run of this.#tree.toArray()) list.load(this.#cut(run, 0, run.length, run.isLive));
+    for (const runs of this.#pending.values()) for (const run of runs) list.#addPending(run);
+    return list;
+  }
+
   validateMerge(other: OriginList<C>): Violation | null {
-    const numbers = other.#actors.map((name) => this.#numbers.get(name) ?? UNKNOWN);
+    if (this.#actors.length === 0) return null;
+    const numbers = other.#actors.map((name) => this.#numberOf(name) ?? UNKNOWN);
     for (const runs of [other.#tree, other.pending()]) {
       for (const run of runs) {
         const found = this.#validateRun(translate(run, numbers), other.#actors[run.actor]!);
@@ -286,9 +302,15 @@ export class OriginList<C> {
         next += run.length;
       }
     }
-    for (const run of this.#tree) {
-      const left = run.leftActor < 0 ? null : this.#index.find(run.leftActor, run.leftCounter);
-      const right = run.rightActor < 0 ? null : this.#index.find(run.rightActor, run.rightCounter);
+    const runs = this.#tree.toArray();
+    for (let i = 0; i < runs.length; i++) {
+      const run = runs[i]!;
+      // Most origins are in the adjacent runs, which need no search.
+      const isLeftPlain = run.leftActor < 0 || (i > 0 && holds(runs[i - 1]!, run.leftActor, run.leftCounter));
+      const isRightPlain =
+        run.rightActor < 0 || (i + 1 < runs.length && holds(runs[i + 1]!, run.rightActor, run.rightCounter));
+      const left = isLeftPlain ? null : this.#index.find(run.leftActor, run.leftCounter);
+      const right = isRightPlain ? null : this.#index.find(run.rightActor, run.rightCounter);
       if (left === undefined || right === undefined) return "a run refers to a missing neighbour";
       if (left !== null && (left === run || this.#tree.compare(left, run) >= 0))
         return "a run comes before its left neighbour";
@@ -399,7 +421,7 @@ export class OriginList<C> {
   }
 
   #compareDots(a: Dot, b: Dot): number {
-    return this.#compareOrigins(this.#numbers.get(a.actor)!, a.counter, this.#numbers.get(b.actor)!, b.counter, 1);
+    return this.#compareOrigins(this.#numberOf(a.actor)!, a.counter, this.#numberOf(b.actor)!, b.counter, 1);
   }
 
   /** The run that ends with this element, splitting one if needed. */
@@ -444,7 +466,7 @@ export class OriginList<C> {
 
   #delete(actor: Actor, low: number, high: number): void {
     this.#deleted.addRange(actor, low, high);
-    const number = this.#numbers.get(actor);
+    const number = this.#numberOf(actor);
     if (number === undefined) return;
     for (const found of this.#index.overlapping(number, low, high)) {
       if (!found.isLive) continue;
@@ -489,6 +511,7 @@ export class OriginList<C> {
       slot += 1;
     }
     if (!isKept) return false;
+    if (this.#pending === NOTHING_PENDING) this.#pending = new Map();
     this.#pending.set(piece.actor, waiting);
     return true;
   }
@@ -529,11 +552,19 @@ export class OriginList<C> {
 
   // ------------------------------------------------------------------ tables and checks
 
+  #numberOf(actor: Actor): number | undefined {
+    return this.#actors.length > 0 && actor === this.#actors[0] ? 0 : this.#numbers?.get(actor);
+  }
+
   #number(actor: Actor): number {
-    let number = this.#numbers.get(actor);
-    if (number === undefined) {
-      number = this.#actors.length;
-      this.#numbers.set(actor, number);
+    const known = this.#numberOf(actor);
+    if (known !== undefined) return known;
+    const number = this.#actors.length;
+    if (number === 0) {
+      this.#actors = [actor];
+      this.#counts = [0];
+    } else {
+      (this.#numbers ??= new Map()).set(actor, number);
       this.#actors.push(actor);
       this.#counts.push(0);
     }
@@ -545,19 +576,19 @@ export class OriginList<C> {
   }
 
   #countOf(actor: Actor): number {
-    const number = this.#numbers.get(actor);
+    const number = this.#numberOf(actor);
     return number === undefined ? 0 : this.#counts[number]!;
   }
 
   /** Never a dot that was seen, waiting or deleted: those were spent. */
   #nextCounter(actor: Actor): number {
-    const last = this.#pending.get(this.#numbers.get(actor) ?? -1)?.at(-1);
+    const last = this.#pending.get(this.#numberOf(actor) ?? -1)?.at(-1);
     const waiting = last === undefined ? 0 : last.counter + last.length - 1;
     return Math.max(this.#countOf(actor), waiting, this.#deleted.max(actor)) + 1;
   }
 
   #stampOf(dot: Dot): number {
-    const run = this.#index.find(this.#numbers.get(dot.actor)!, dot.counter)!; // the caller checked that it has arrived
+    const run = this.#index.find(this.#numberOf(dot.actor)!, dot.counter)!; // the caller checked that it has arrived
     return run.stamp + dot.counter - run.counter;
   }
 
@@ -575,7 +606,7 @@ export class OriginList<C> {
 
   /** A duplicate must be what is here. */
   #validateKnown(op: ListInsert<C>): Violation | null {
-    const known = this.#index.find(this.#numbers.get(op.dot.actor)!, op.dot.counter)!; // counted, so it is here
+    const known = this.#index.find(this.#numberOf(op.dot.actor)!, op.dot.counter)!; // counted, so it is here
     const isFirst = known.counter === op.dot.counter;
     const left = isFirst
       ? this.#origin(known.leftActor, known.leftCounter)
@@ -643,6 +674,10 @@ function firstEndingAfter(runs: readonly OriginRun<unknown>[], counter: number):
     else high = middle;
   }
   return low;
+}
+
+function holds(run: OriginRun<unknown>, actor: number, counter: number): boolean {
+  return run.actor === actor && counter >= run.counter && counter < run.counter + run.length;
 }
 
 function isSameDot(a: Dot | null, b: Dot | null): boolean {

@@ -13,7 +13,7 @@ const CHUNK_MAX = 256;
 
 export class RunIndex<R extends IndexedRun> {
   // Invariants: for each actor the chunks hold runs by ascending counter, disjoint; no chunk is empty.
-  readonly #chunks: (Sorted<Sorted<R>> | undefined)[] = [];
+  #chunks: (Sorted<Sorted<R>> | undefined)[] = [];
 
   /** The run that holds the element, or undefined. */
   find(actor: number, counter: number): R | undefined {
@@ -24,6 +24,8 @@ export class RunIndex<R extends IndexedRun> {
   }
 
   insert(run: R): void {
+    // A push would reserve room for 17 actors, and many lists have only one.
+    if (this.#chunks.length === 0) this.#chunks = [undefined];
     while (this.#chunks.length <= run.actor) this.#chunks.push(undefined);
     const chunks = this.#chunks[run.actor];
     if (chunks === undefined || chunks.items.length === 0) {

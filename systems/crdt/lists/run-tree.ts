@@ -12,7 +12,7 @@ export type TreeNode<R> = {
   /** Null in a leaf. */
   readonly children: TreeNode<R>[] | null;
   /** Empty in an inner node. */
-  readonly runs: R[];
+  runs: R[];
   next: TreeNode<R> | null;
   previous: TreeNode<R> | null;
 };
@@ -63,7 +63,9 @@ export class RunTree<R extends TreeRun<R>> {
     const leaf = after === null ? this.#first : after.leaf!; // `after` is in the tree
     const isLast = leaf.runs[leaf.runs.length - 1] === after; // loading in order appends
     const at = after === null ? 0 : isLast ? leaf.runs.length : leaf.runs.indexOf(after) + 1;
-    if (at === leaf.runs.length) leaf.runs.push(run);
+    // A push would reserve room for 17 runs, and many lists have only one.
+    if (leaf.runs.length === 0) leaf.runs = [run];
+    else if (at === leaf.runs.length) leaf.runs.push(run);
     else leaf.runs.splice(at, 0, run);
     run.leaf = leaf;
     if (run.isLive) addLive(leaf, run.length);
@@ -149,6 +151,13 @@ export class RunTree<R extends TreeRun<R>> {
     }
     const { runs } = node;
     return runs[lastIndex(runs.length, (i) => isBefore(runs[i]!))] ?? null;
+  }
+
+  /** The runs in order. It is several times faster than the iterator. */
+  toArray(): R[] {
+    const all = this.#first.runs.slice();
+    for (let leaf = this.#first.next; leaf !== null; leaf = leaf.next) all.push(...leaf.runs);
+    return all;
   }
 
   *[Symbol.iterator](): Generator<R> {

@@ -25,8 +25,13 @@ export function crdtRecord(fields: RecordFields): RecordType {
     if (typeof fields[name]?.merge !== "function")
       throw new TypeError(`The field "${name}" needs a CRDT type, such as fugueText or orSet(textCodec).`);
   }
-  const each = (call: (type: CrdtType<unknown, unknown>, name: string) => unknown): RecordState =>
-    Object.fromEntries(names.map((name) => [name, call(fields[name]!, name)]));
+  // A copy of this has its own properties, so an assignment also works for a field named "__proto__".
+  const blank: RecordState = Object.fromEntries(names.map((name) => [name, null]));
+  const each = (call: (type: CrdtType<unknown, unknown>, name: string) => unknown): RecordState => {
+    const state = { ...blank };
+    for (const name of names) state[name] = call(fields[name]!, name);
+    return state;
+  };
   return {
     fields,
     name: `record(${names.map((name) => `${name}: ${fields[name]!.name}`).join(", ")})`,

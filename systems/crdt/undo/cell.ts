@@ -95,16 +95,17 @@ function presenceCell(place: Place, key: string): Cell {
 }
 
 function slotCell(place: Place, id: string): Cell {
-  const list = place.get<MovableList<unknown>>();
-  const { dot } = list.slotOf(id)!;
+  // An operation can replace the state by a copy.
+  const list = (): MovableList<unknown> => place.get();
+  const { dot } = list().slotOf(id)!;
   return {
     writes: [nameOf(dot)],
     value: dot,
     valueWithout: () => dot,
     write: (slot) => {
-      const position = list.positionOf(id);
-      place.emit(placeAfter(list, place.actor, id, slot as Dot));
-      return list.positionOf(id) !== position;
+      const position = list().positionOf(id);
+      place.emit(placeAfter(list(), place.actor, id, slot as Dot));
+      return list().positionOf(id) !== position;
     },
   };
 }

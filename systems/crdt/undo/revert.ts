@@ -50,17 +50,18 @@ function revertEntry(entry: Entry, site: Site): Outcome {
 function revertList({ inserted, deleted }: ListEntry, { place, part, renamings }: Site): Outcome {
   const { family, type } = place.shape as ListShape;
   if (family !== "origin") return { obstacle: `the type ${type.name} keeps no place for deleted elements` };
-  const list = place.get<OriginList<Content>>();
+  // An operation can replace the state by a copy.
+  const list = (): OriginList<Content> => place.get();
   const own: DotRange[] = [];
   inserted.forEachRange((actor, low, high) => own.push({ actor, counter: low, length: high - low + 1 }));
-  const ranges = visibleSpans(list, own);
+  const ranges = visibleSpans(list(), own);
   if (ranges.length > 0) place.emit({ kind: "delete", ranges });
   for (const piece of deleted) {
     // A peer may have inserted between these tombstones, so each span goes behind its own.
-    for (const range of list.spansOf(piece)) {
+    for (const range of list().spansOf(piece)) {
       const start = range.counter - piece.counter;
       const last = { actor: range.actor, counter: range.counter + range.length - 1 };
-      const op = list.prepareInsertAfter(place.actor, last, piece.content.slice(start, start + range.length));
+      const op = list().prepareInsertAfter(place.actor, last, piece.content.slice(start, start + range.length));
       place.emit(op);
       renamings.push({ part, range, counter: op.dot.counter });
     }

@@ -41,6 +41,8 @@ test("for one writer, undo and redo revisit each earlier value", () => {
         if (canonical(copy) !== values[at]) values[++at] = canonical(copy);
         continue;
       }
+      if (random.below(3) === 0)
+        expect(() => document.update((all) => [edit(all), JSON.parse("")])).toThrow(SyntaxError);
       const [method, direction] = random.below(5) < 3 ? ["undo", -1] : ["redo", 1];
       for (let count = random.between(1, 4); count > 0; count--) {
         while (history[method]() && canonical(copy) === values[at]);

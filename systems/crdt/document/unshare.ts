@@ -1,0 +1,54 @@
+/**
+ * After a load or a rollback, the draft shares its parts with the committed state. A part is copied when it is first
+ * changed, so neither takes a copy of all cards of a board.
+ */
+import { type CrdtType, copyState } from "../crdt.ts";
+import { MovableList } from "../lists/movable-state.ts";
+import { OriginList } from "../lists/origin-list.ts";
+import { isRecord, type RecordOp, type RecordState } from "../types/record.ts";
+import { disableWinsFlag } from "../types/registers.ts";
+import type { TableOp } from "../types/table.ts";
+import { type Container, isContainer, tableOf } from "./container.ts";
+
+/** Returns the draft, or a copy, in which nothing that the operation changes is shared. Null stands for any change. */
+export function unshare(type: CrdtType<unknown, unknown>, draft: unknown, committed: unknown, op: unknown): unknown {
+  if (isRecord(type)) {
+    const own = (draft === committed ? { ...(draft as RecordState) } : draft) as RecordState;
+    const edit = op as RecordOp | null;
+    for (const field of edit === null ? Object.keys(own) : [edit.field])
+      own[field] = unshare(
+        type.fields[field]!,
+        own[field],
+        (committed as RecordState)[field],
+        edit === null ? null : edit.op,
+      );
+    return own;
+  }
+  if (isContainer(type)) return unshareEntries(type, draft, committed, op as TableOp<unknown, unknown> | null);
+  if (draft !== committed) return draft;
+  // A merge would search the place of every run again.
+  return draft instanceof OriginList ? draft.copy() : copyState(type, draft);
+}
+
+function unshareEntries(
+  type: Container,
+  draft: unknown,
+  committed: unknown,
+  op: TableOp<unknown, unknown> | null,
+): unknown {
+  const table = draft === committed ? new Map(tableOf(draft)) : tableOf(draft);
+  const ids = op === null ? table.keys() : ["codec" in type ? type.codec.keyOf(op.key) : (op.key as string)];
+  for (const id of ids) {
+    const entry = table.get(id);
+    const other = tableOf(committed).get(id);
+    if (entry === undefined || other === undefined) continue;
+    let { presence, value } = entry;
+    if (op === null || op.kind === "presence")
+      presence = unshare(disableWinsFlag, presence, other.presence, null) as typeof presence;
+    if (op === null || op.kind === "update")
+      value = unshare(type.inner, value, other.value, op === null ? null : op.op);
+    if (presence !== entry.presence || value !== entry.value) table.set(id, { key: entry.key, presence, value });
+  }
+  if (draft !== committed) return draft;
+  return draft instanceof MovableList ? new MovableList(draft.slots.copy(), table) : table;
+}

@@ -1,0 +1,28 @@
+/** Whether a writer's own operation is fit to be applied and sent. */
+import { ByteReader, ByteWriter } from "../kit/bytes.ts";
+import { discardPromise } from "../kit/demands.ts";
+import { refuse } from "./arguments.ts";
+import type { CrdtType } from "./crdt.ts";
+import { CrdtError, violation } from "./violation.ts";
+
+/** Throws as `demandFit` describes, and otherwise returns the operation as a peer would decode it. */
+export function decodedIfFit<S, O>(type: CrdtType<S, O>, state: S, op: O, isCausal: boolean): O {
+  if (discardPromise(op)) refuse(op, "an operation: prepare must return one synchronously");
+  let decoded: O;
+  try {
+    // The header of `encodeOp` has the type's whole signature, which can be much longer than a keystroke.
+    const writer = new ByteWriter();
+    type.writeOp(writer, op);
+    const reader = new ByteReader(writer.finish());
+    decoded = type.readOp(reader);
+    reader.end();
+  } catch (error) {
+    if (op === undefined) refuse(op, "an operation: prepare must return one, or null");
+    if (error instanceof CrdtError) throw error;
+    throw new CrdtError(violation("out-of-range", `this cannot be stored as an operation of ${type.name}: ${error}`));
+  }
+  const found = type.validateOp(state, op);
+  const isEarly = found?.code === "missing-dots" || found?.code === "unknown-member";
+  if (found !== null && (isCausal || !isEarly)) throw new CrdtError(found);
+  return decoded;
+}
