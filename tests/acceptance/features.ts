@@ -12,6 +12,7 @@ import { debug } from "../cli/debugger.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
 import { until } from "../etcd/servers.ts";
 import { canIsolate } from "../live/live.fixture.ts";
+import { boardExample } from "./board.ts";
 import { gatewayExample } from "./gateway.ts";
 import { mysqlExample } from "./mysql.ts";
 import type { Project } from "./project.ts";
@@ -82,6 +83,7 @@ export type FeatureName =
   | "entries"
   | "library"
   | "blink"
+  | "board"
   | "level"
   | "lsm"
   | "ranges"
@@ -128,6 +130,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     expect(output).toContain("npx seedbed replay stack --seed 1");
   },
   raftGroup: raftGroupExample,
+  board: boardExample,
   busiest: async (project) => {
     const faults = [{ kind: "kill", hosts: ["busiest"], atUs: 1_000_000, forUs: 300_000 }];
     project.write({ "busiest.json": JSON.stringify({ format: 1, faults }) });

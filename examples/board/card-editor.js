@@ -1,0 +1,57 @@
+// Binds CodeMirror to the text of one card.
+import { Annotation, EditorState, StateEffect, StateField } from "@codemirror/state";
+import { Decoration, EditorView, WidgetType } from "@codemirror/view";
+
+/** The origin of updates that an editor already shows. */
+export const TYPING = "typing";
+
+const fromPatch = Annotation.define();
+const setPeers = StateEffect.define();
+
+class Caret extends WidgetType {
+  toDOM() {
+    return Object.assign(document.createElement("span"), { className: "peer" });
+  }
+}
+const caret = Decoration.widget({ widget: new Caret(), side: 1 });
+const peers = StateField.define({
+  create: () => Decoration.none,
+  update: (carets, { effects, changes }) => effects.find((it) => it.is(setPeers))?.value ?? carets.map(changes),
+  provide: (field) => EditorView.decorations.from(field),
+});
+
+/** `text` comes from the patch that inserts the card, because later patches continue from that. */
+export function createEditor(board, { id, text, onSelect }) {
+  const type = ({ cards }, changes) => {
+    const { text } = cards.get(id);
+    changes.iterChanges((from, to, position, _end, inserted) => {
+      text.delete(position, to - from);
+      text.insert(position, inserted.toString());
+    });
+  };
+  const view = new EditorView({
+    doc: text,
+    // By default, CodeMirror counts "\r\n" as one position.
+    extensions: [peers, EditorState.lineSeparator.of("\n"), EditorView.lineWrapping],
+    dispatchTransactions: (transactions) => {
+      view.update(transactions);
+      const own = transactions.filter((it) => !it.annotation(fromPatch) && (it.docChanged || it.selection));
+      for (const { changes } of own) board.update((fields) => type(fields, changes), { origin: TYPING });
+      if (own.length > 0) onSelect(board.fields.cards.get(id).text.cursorAt(view.state.selection.main.head));
+    },
+  });
+
+  return {
+    view,
+    apply({ position, deleteCount, insert }) {
+      const changes = { from: position, to: position + deleteCount, insert };
+      view.dispatch({ changes, annotations: fromPatch.of(true) });
+    },
+    showCursors(cursors) {
+      // The character of a cursor may not have arrived yet.
+      const positions = cursors.map(board.fields.cards.get(id).text.positionOf).filter((it) => it !== null);
+      const carets = positions.map((position) => caret.range(position));
+      view.dispatch({ effects: setPeers.of(Decoration.set(carets, true)) });
+    },
+  };
+}
