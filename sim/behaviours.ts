@@ -174,6 +174,7 @@ const CORRECTIONS = {
       expiresDeadNames: "Nodes exchange the ages of dead records, and send a node its own trimmed record.",
       hasTurnover: "In some runs of membership and the balancer, nodes leave, are forgotten and have tags.",
       // CRDT documents.
+      editsBoards: "Each node of `crdt-document` also edits a board, with moves, patches, cursors and undo.",
     },
   },
 } as const;

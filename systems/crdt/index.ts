@@ -5,8 +5,20 @@ export { compareText } from "../kit/text.ts";
 export * from "./causal/clock.ts";
 export * from "./types/counters.ts";
 export * from "./crdt.ts";
-export { CrdtDocument, type DocumentEvent, type DocumentOptions } from "./document/document.ts";
-export type { CounterEditor, Editors, ListEditor, MapEditor, SetEditor, ValueEditor } from "./document/editors.ts";
+export type { CursorSide } from "./document/cursor.ts";
+export { type ChangeOptions, CrdtDocument, type DocumentOptions } from "./document/document.ts";
+export type { DocumentEvent, PatchEvent } from "./document/listeners.ts";
+export type { MovePatch, Patch, SplicePatch, ValuePatch } from "./document/patch-list.ts";
+export type {
+  CounterEditor,
+  CursorListEditor,
+  Editors,
+  ListEditor,
+  MapEditor,
+  SetEditor,
+  ValueEditor,
+} from "./document/editors.ts";
+export type { MovableListEditor, TableEditor } from "./document/editors.ts";
 export * from "./json-value-codec.ts";
 export { crdtRecord, type RecordFields, type RecordOp, type RecordState, type RecordType } from "./types/record.ts";
 export { DotContext } from "./causal/dot-context.ts";
@@ -17,6 +29,8 @@ export { IdentifierList } from "./lists/identifier-list.ts";
 export type { IdentifierInsert, IdentifierOp } from "./lists/identifier-run.ts";
 export { checkLaws, type Draw, type HistoryUpdate, type LawSubject } from "./laws.ts";
 export * from "./lists/lists.ts";
+export { type MovableListType, type MovableOp, movableList } from "./lists/movable-list.ts";
+export type { MovableList } from "./lists/movable-state.ts";
 export * from "./types/lww-register.ts";
 export * from "./types/merkle-register.ts";
 export * from "./types/move-tree.ts";
@@ -28,6 +42,8 @@ export type { DotRange, ListDelete, ListInsert, OriginOp, OriginRule } from "./l
 export * from "./causal/read-context.ts";
 export * from "./types/registers.ts";
 export * from "./types/sets.ts";
+export { type CrdtTable, crdtTable, type TableOp, type TableType } from "./types/table.ts";
+export { UndoHistory, type UndoOptions } from "./undo/undo-history.ts";
 export * from "./value-codec.ts";
 export { causalContext, versionVector } from "./causal/version-vector.ts";
 export * from "./violation.ts";

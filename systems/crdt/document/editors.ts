@@ -1,18 +1,31 @@
 /** Editors read and change the fields of a document, and hide states, actors and operations. They hold no data. */
-import type { Actor, Clock } from "../causal/clock.ts";
-import type { DotContext } from "../causal/dot-context.ts";
-import type { Causal, DotStore } from "../causal/dot-store.ts";
-import { type CrdtType, TYPE_TAG } from "../crdt.ts";
-import { checkRange, type ListType } from "../lists/lists.ts";
-import { gCounterIncrement, gCounterValue, type PnCounter, pnCounterAdd, pnCounterValue } from "../types/counters.ts";
-import type { LwwRegister, LwwRegisterType } from "../types/lww-register.ts";
+import { shown } from "../../kit/demands.ts";
+import type { Clock } from "../causal/clock.ts";
+import { checkRange } from "../lists/lists.ts";
+import { refuseId } from "../lists/movable-list.ts";
+import type { MovableList } from "../lists/movable-state.ts";
+import type { OriginList } from "../lists/origin-list.ts";
+import type { PnCounter } from "../types/counters.ts";
+import type { LwwRegister } from "../types/lww-register.ts";
 import type { MvStore } from "../types/mv-store.ts";
-import { crdtMap, type MapStore } from "../types/or-map.ts";
-import { type OrSetStore, orSet } from "../types/or-set.ts";
-import { isRecord, type RecordFields } from "../types/record.ts";
-import { counter, disableWinsFlag, enableWinsFlag, type FlagType, mvRegister, putOver } from "../types/registers.ts";
-import { integerCodec } from "../value-codec.ts";
+import type { MapStore } from "../types/or-map.ts";
+import type { OrSetStore } from "../types/or-set.ts";
+import type { FlagType } from "../types/registers.ts";
+import { copyIn, integerCodec, type ValueCodec } from "../value-codec.ts";
 import { CrdtError, violation } from "../violation.ts";
+import { type CursorSide, cursorAt, positionOf } from "./cursor.ts";
+import type { Place } from "./place.ts";
+import type {
+  Content,
+  ListShape,
+  MapShape,
+  MovableShape,
+  RecordShape,
+  RegisterShape,
+  SetShape,
+  TableShape,
+} from "./shape.ts";
+import { plainOf } from "./shape.ts";
 
 /** Edits a text, where `C` is a string, or a list, where it is an array. */
 export type ListEditor<C> = {
@@ -27,6 +40,19 @@ export type ListEditor<C> = {
   /** Returns the whole text or list. */
   read(): C;
 };
+/** Edits a Fugue or RGA text or list, which also has cursors. */
+export type CursorListEditor<C> = ListEditor<C> & {
+  /**
+   * Returns bytes that follow a position through later edits, in every copy of the document. The cursor stays
+   * `"before"` the next element, which is the default, or `"after"` the previous one. Without one, it stays at that end.
+   */
+  cursorAt(position: number, side?: CursorSide): Uint8Array;
+  /**
+   * Returns the position of a cursor, or null if its element has not arrived. If that was deleted, it is where the
+   * element was. Throws DecodeError for damaged bytes, and CrdtError "foreign-context" for a cursor of another field.
+   */
+  positionOf(cursor: Uint8Array | ArrayBuffer): number | null;
+};
 /** Edits a counter by whole amounts. */
 export type CounterEditor = { add(amount: number): void; read(): number };
 /** Edits a flag or a register. Of concurrent values of an `mvRegister`, `read` returns the last in key order. */
@@ -35,6 +61,48 @@ export type ValueEditor<T, Unset = undefined> = { set(value: T): void; read(): T
 export type SetEditor<T> = { add(value: T): void; delete(value: T): void; has(value: T): boolean; read(): T[] };
 /** Edits a map. `at` returns the editor of a key's value, whose first write creates the key. */
 export type MapEditor<K, E> = { at(key: K): E; delete(key: K): void; has(key: K): boolean; read(): Entries<E> };
+/** Edits a table, whose values have the editor `E`. The editor of a deleted value refuses edits. */
+export type TableEditor<K, E> = {
+  /** Makes the key present, and returns its editor. A key that was deleted gets its value back. */
+  add(key: K): E;
+  /** Returns the editor of a present key. Throws CrdtError "unknown-member". */
+  get(key: K): E;
+  /** Hides the key, even if others add or edit it concurrently. */
+  delete(key: K): void;
+  /** Whether the key is present. */
+  has(key: K): boolean;
+  /** Returns the present keys in order. */
+  keys(): K[];
+  /** Returns the value of each present key. */
+  read(): { [key: string]: ReadOf<E> };
+};
+/** Edits a movable list, whose items have the editor `E`. The editor of a deleted item refuses edits. */
+export type MovableListEditor<E> = {
+  /** The number of present items. */
+  readonly length: number;
+  /** Inserts an empty item before `position`, and returns its id, which is the same in every copy of the document. */
+  insert(position: number): string;
+  /** Inserts an empty item at the end, and returns its id. */
+  push(): string;
+  /** Returns the editor of a present item. Throws CrdtError "unknown-member". */
+  get(id: string): E;
+  /** Moves a present item, so that it is at `position` afterwards. */
+  move(id: string, position: number): void;
+  /** Hides the item, even if others move or edit it concurrently. */
+  delete(id: string): void;
+  /** Shows a deleted item again, with its value and in its place. */
+  restore(id: string): void;
+  /** Whether the item is present. */
+  has(id: string): boolean;
+  /** Returns the position of an item, or null if it is absent. */
+  positionOf(id: string): number | null;
+  /** Returns the id of the item at a position. */
+  idAt(position: number): string;
+  /** Returns the ids of the present items in order. */
+  ids(): string[];
+  /** Returns their values in the same order. */
+  read(): ReadOf<E>[];
+};
 type Entries<E> = { [key: string]: Exclude<ReadOf<E>, undefined> };
 /** The plain value of an editor, or of a record of editors. */
 export type ReadOf<E> = E extends { read(): infer V } ? V : { -readonly [K in keyof E]: ReadOf<E[K]> };
@@ -44,8 +112,11 @@ export type Editors<F> = { readonly [K in keyof F]: EditorOf<F[K]> };
 // biome-ignore format: This is a table.
 type EditorOf<T> =
   T extends { fields: infer F } ? Editors<F> :
+  T extends { codec: ValueCodec<infer K>; inner: infer V } ? TableEditor<K, EditorOf<V>> :
+  T extends { inner: infer V } ? MovableListEditor<EditorOf<V>> :
   T extends FlagType ? ValueEditor<boolean, never> :
   T extends { store: { create(): infer S } } ? StoreEditor<S> :
+  T extends { delete: unknown; create(): OriginList<infer C> } ? CursorListEditor<C> :
   T extends { delete: unknown; read(state: never): infer C } ? ListEditor<C> :
   T extends { create(): LwwRegister<infer V> } ? ValueEditor<V> :
   T extends { create(): PnCounter | Clock } ? CounterEditor : never;
@@ -56,112 +127,154 @@ type StoreEditor<S> =
   S extends MapStore<infer K, infer V> ? MapEditor<K, StoreEditor<V>> :
   S extends OrSetStore<infer V> ? SetEditor<V> : never;
 
-/** Where a value lives. The tag of its type tells what `get` returns, and which operations `emit` takes. */
-export type Place = { readonly actor: Actor; get<S>(): S; emit(op: unknown): void };
+const LENGTH = Symbol("length");
+const LENGTH_PROPERTY = {
+  enumerable: true,
+  get(this: { [LENGTH](): number }): number {
+    return this[LENGTH]();
+  },
+};
 
-export function editorsOf(fields: RecordFields, { actor, get, emit }: Place): object {
-  const editors = Object.entries(fields).map(([field, type]) => [
-    field,
-    editorOf(type, { actor, get: <S>() => get<Record<string, S>>()[field]!, emit: (op) => emit({ field, op }) }),
-  ]);
-  return Object.freeze(Object.fromEntries(editors));
+export function editorOf(place: Place): object {
+  const { shape } = place;
+  switch (shape.kind) {
+    case "list":
+      return listEditor(shape, place);
+    case "map":
+      return mapEditor(shape, place);
+    case "table":
+      return tableEditor(shape, place);
+    case "movable":
+      return movableEditor(shape, place);
+    case "set":
+      return setEditor(shape, place);
+    case "register":
+      return registerEditor(shape, place);
+    case "counter":
+      return {
+        add: (amount: number) => (integerCodec.keyOf(amount) === 0 ? undefined : place.emit(shape.add(place, amount))),
+        read: () => shape.read(place.get()),
+      };
+    default: {
+      const { blank, fields } = shape as RecordShape;
+      const editors = { ...blank };
+      for (const field of fields.keys()) editors[field] = editorOf(place.at(field));
+      return Object.freeze(editors);
+    }
+  }
 }
 
-/** Like `editorsOf`, but it makes only the editors that are used, which keeps the updates of a large record fast. */
-export function lazyEditorsOf(fields: RecordFields, place: Place): object {
+/** Like `editorOf` for a record, but it makes only the editors that are used, which keeps a large record fast. */
+export function lazyEditorsOf(fields: { readonly [field: string]: unknown }, place: Place): object {
   const get = (made: Record<string, unknown>, field: string): unknown => {
-    if (Object.hasOwn(fields, field) && made[field] === fields[field])
-      Object.assign(made, editorsOf({ [field]: fields[field]! }, place));
+    if (Object.hasOwn(fields, field) && made[field] === fields[field]) made[field] = editorOf(place.at(field));
     return made[field];
   };
   return new Proxy({ ...fields }, { get, set: () => false });
 }
 
-export function readOf(editor: object): unknown {
-  if ("read" in editor && typeof editor.read === "function") return editor.read();
-  return Object.fromEntries(Object.entries(editor).map(([field, inner]) => [field, readOf(inner)]));
-}
-
-function editorOf(type: CrdtType<unknown, unknown>, place: Place): object {
-  const { actor, get, emit } = place;
-  const [tag] = type.signature;
-  if (isRecord(type)) return editorsOf(type.fields, place);
-  if ("lengthOf" in type && "delete" in type) return listEditor(type as AnyList, place);
-  if (tag === TYPE_TAG.pnCounter) return counterEditor(place, (n) => pnCounterAdd(get(), actor, n), pnCounterValue);
-  if (tag === TYPE_TAG.gCounter) return counterEditor(place, (n) => gCounterIncrement(get(), actor, n), gCounterValue);
-  if (tag === TYPE_TAG.lwwRegister) {
-    const { write, read } = type as LwwRegisterType<unknown>;
-    return { set: (value: unknown) => emit(write(get(), actor, value)), read: () => read(get()) };
-  }
-  if (!("store" in type)) throw new TypeError(`A document cannot hold the type ${type.name}. Use a replica for it.`);
-  const editorAt = storeEditor(type.store as DotStore<unknown, unknown>, () => get<Causal<unknown>>().seen);
-  return editorAt({ actor, emit, get: <S>() => get<Causal<S>>().store });
-}
-
-type AnyList = ListType<unknown, unknown, string | readonly unknown[]>;
-
-function listEditor(type: AnyList, { actor, get, emit }: Place): ListEditor<string | readonly unknown[]> {
-  const isText = type.read(type.create()) === "";
-  const insert = (position: number, content: string | readonly unknown[]): void => {
+function listEditor({ type, isText }: ListShape, place: Place): CursorListEditor<Content> {
+  const insert = (position: number, content: Content): void => {
     if (isText ? typeof content !== "string" : !Array.isArray(content)) {
       const message = `the content is of type ${typeof content}, expected ${isText ? "a string" : "an array"}.`;
       throw new CrdtError(violation("out-of-range", message));
     }
-    if (content.length > 0) emit(type.insert(get(), actor, position, content));
-    else checkRange(position, 0, type.lengthOf(get()));
+    if (content.length > 0) place.emit(type.insert(place.get(), place.actor, position, content));
+    else checkRange(position, 0, type.lengthOf(place.get()));
+  };
+  return withLength<CursorListEditor<Content>>({
+    [LENGTH]: () => type.lengthOf(place.get()),
+    insert,
+    push: (content) => insert(type.lengthOf(place.get()), content),
+    delete: (position, count = 1) => {
+      const op = type.delete(place.get(), { position, count });
+      if (count > 0) place.emit(op);
+    },
+    read: () => type.read(place.get()),
+    cursorAt: (position, side = "before") => cursorAt(place, position, side),
+    positionOf: (cursor) => positionOf(place, cursor),
+  });
+}
+
+function mapEditor(shape: MapShape, place: Place): MapEditor<unknown, object> {
+  const has = (key: unknown): boolean => shape.type.get(place.get(), key) !== undefined;
+  return {
+    at: (key) => editorOf(place.at(key)),
+    has,
+    delete: (key) => (has(key) ? place.emit(shape.type.remove(place.get(), key)) : undefined),
+    read: () => plainOf(shape, place.get()) as Entries<object>,
+  };
+}
+
+function tableEditor(shape: TableShape, place: Place): TableEditor<unknown, object> {
+  const { type, codec } = shape;
+  const has = (key: unknown): boolean => type.get(place.get(), key) !== undefined;
+  const get = (key: unknown): object => {
+    if (has(key)) return editorOf(place.at(copyIn(codec, key)));
+    throw new CrdtError(violation("unknown-member", `the table has no key ${shown(codec.keyOf(key))}. Add it first.`));
   };
   return {
-    get length(): number {
-      return type.lengthOf(get());
+    add: (key) => {
+      if (!has(key)) place.emit(type.add(place.get(), place.actor, key));
+      // A listener may have deleted the key again.
+      return editorOf(place.at(copyIn(codec, key)));
     },
-    insert,
-    push: (content) => insert(type.lengthOf(get()), content),
-    delete: (position, count = 1) => {
-      const op = type.delete(get(), { position, count });
-      if (count > 0) emit(op);
-    },
-    read: () => type.read(get()),
+    get,
+    delete: (key) => (has(key) ? place.emit(type.remove(place.get(), place.actor, key)) : undefined),
+    has,
+    keys: () => type.keys(place.get()),
+    read: () => plainOf(shape, place.get()) as Entries<object>,
   };
 }
 
-function counterEditor<S>({ get, emit }: Place, add: (n: number) => unknown, sum: (state: S) => number): CounterEditor {
-  return { add: (n) => (integerCodec.keyOf(n) === 0 ? undefined : emit(add(n))), read: () => sum(get()) };
+function movableEditor(shape: MovableShape, place: Place): MovableListEditor<object> {
+  const { type } = shape;
+  const list = (): MovableList<unknown> => place.get();
+  const insert = (position: number): string => {
+    const op = type.insert(list(), place.actor, position);
+    place.emit(op);
+    return op.key;
+  };
+  return withLength<MovableListEditor<object>>({
+    [LENGTH]: () => list().length,
+    insert,
+    push: () => insert(list().length),
+    get: (id) => (list().has(id) ? editorOf(place.at(id)) : refuseId(list(), id)),
+    move: (id, position) => {
+      const op = type.move(list(), place.actor, id, position);
+      if (list().positionOf(id) !== position) place.emit(op);
+    },
+    delete: (id) => {
+      const op = type.remove(list(), place.actor, id);
+      if (list().has(id)) place.emit(op);
+    },
+    restore: (id) => (list().has(id) ? undefined : place.emit(type.restore(list(), place.actor, id))),
+    has: (id) => list().has(id),
+    positionOf: (id) => list().positionOf(id),
+    idAt: (position) => {
+      checkRange(position, 1, list().length);
+      return list().idAt(position);
+    },
+    ids: () => list().ids(),
+    read: () => plainOf(shape, list()) as ReadOf<object>[],
+  });
 }
 
-/** The place comes in a second step, because all keys of a map share the first. */
-function storeEditor(store: DotStore<unknown, unknown>, seen: () => DotContext): (place: Place) => object {
-  const { codec, nested } = store;
-  const [tag] = store.signature;
-  if (codec === undefined) throw new TypeError(`A map needs the .store of a built-in type, but got ${store.name}.`);
-  if (tag === TYPE_TAG.counter)
-    return (at) => counterEditor(at, (n) => counter.add(seen(), at.actor, n), counter.valueOf);
-  if (nested !== undefined) {
-    const [map, editorAt] = [crdtMap(codec, nested), storeEditor(nested, seen)];
-    return ({ actor, get, emit }): MapEditor<unknown, object> => {
-      const has = (key: unknown): boolean => map.get(get(), key) !== undefined;
-      const at = (key: unknown): object => {
-        const value = <S>(): S => (map.get(get(), key) ?? nested.create()) as S;
-        return editorAt({ actor, get: value, emit: (op) => emit(map.update(get(), key, () => op)) });
-      };
-      const entry = (key: unknown): unknown[] => [codec.keyOf(key), readOf(at(key))];
-      const remove = (key: unknown): void => (has(key) ? emit(map.remove(get(), key)) : undefined);
-      return { at, has, delete: remove, read: () => Object.fromEntries(map.keys(get()).map(entry)) };
-    };
-  }
-  if (tag === TYPE_TAG.orSet) {
-    const set = orSet(codec);
-    return ({ actor, get, emit }): SetEditor<unknown> => ({
-      add: (value) => emit(set.add(seen(), actor, value)),
-      delete: (value) => (set.has(get(), value) ? emit(set.remove(get(), value)) : undefined),
-      has: (value) => set.has(get(), value),
-      read: () => set.values(get()),
-    });
-  }
-  const flag = [enableWinsFlag, disableWinsFlag].find(({ signature }) => signature[0] === tag);
-  const { valuesOf } = mvRegister(codec);
-  return ({ actor, get, emit }: Place) => ({
-    set: (value: unknown) => emit(putOver(get<MvStore<unknown>>(), seen(), actor, value)),
-    read: () => flag?.isEnabled(get()) ?? valuesOf(get()).at(-1),
-    readAll: () => valuesOf(get()),
-  });
+function setEditor({ type }: SetShape, place: Place): SetEditor<unknown> {
+  return {
+    add: (value) => place.emit(type.add(place.seen(), place.actor, value)),
+    delete: (value) => (type.has(place.get(), value) ? place.emit(type.remove(place.get(), value)) : undefined),
+    has: (value) => type.has(place.get(), value),
+    read: () => type.values(place.get()),
+  };
+}
+
+function registerEditor({ read, readAll, write }: RegisterShape, place: Place): ValueEditor<unknown> {
+  const editor = { set: (value: unknown) => place.emit(write(place, value)), read: () => read(place.get()) };
+  return readAll === null ? editor : Object.assign(editor, { readAll: () => readAll(place.get()) });
+}
+
+/** All editors share one getter. With one of its own, each would be a slow kind of object, and each update makes some. */
+function withLength<E>(editor: Omit<E, "length"> & { [LENGTH](): number }): E {
+  return Object.defineProperty(editor, "length", LENGTH_PROPERTY) as E;
 }
