@@ -26,7 +26,7 @@ test("no process reads twice in a row, and what wrote before is as it was", () =
 
 test("at least a third of the compare-and-sets swap, and some do not", async () => {
   const results = [];
-  for (const seed of sweep(["1", "2"], ["1", "2", "3", "4"])) {
+  for (const seed of sweep(["1", "2", "3", "4"], ["1", "2", "3", "4", "5", "6", "7", "8"])) {
     const { history } = await execute(kv, { seed, settings: { chaosUs: 1_000_000, nodes: 3 } });
     // Those after healing are not drawn.
     const drawn = history.filter(({ f, type, timeUs }) => f === "cas" && type === "ok" && timeUs < 1_600_000);
