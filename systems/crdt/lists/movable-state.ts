@@ -20,8 +20,9 @@ type Item = Slot & { readonly dot: Dot; length: number; isLive: boolean; leaf: T
 type Index = { readonly items: Map<string, Item>; readonly visible: RunTree<Item> };
 
 export class MovableList<S> {
+  /** Every slot that an item has had, in order. */
   readonly slots: OriginList<Slot[]>;
-  // Invariant: every slot's id has an entry. Its flag is first written by a remove.
+  /** The values by id. Every slot's id has an entry, whose flag is first written by a remove. */
   readonly table: CrdtTable<string, S>;
   /** Null until it is needed, and again after a merge. An operation updates it in logarithmic time. */
   #index: Index | null = null;
@@ -36,6 +37,7 @@ export class MovableList<S> {
     return this.#indexed().visible.live;
   }
 
+  /** The ids of the present items in order. */
   ids(): string[] {
     return this.#indexed()
       .visible.toArray()
@@ -47,6 +49,7 @@ export class MovableList<S> {
     return this.#indexed().visible.locate(position).run.id;
   }
 
+  /** Whether the item is present. */
   has(id: string): boolean {
     return (this.#indexed().items.get(id)?.leaf ?? null) !== null;
   }
