@@ -71,7 +71,10 @@ function decideAdmission({ kind, name }: Request, situation: Situation, seats: r
     return isVoting ? refuse(`${name} votes with its present disk, so there is nothing to replace.`) : underWay;
   if (report.id !== 0) return refuse(`${name} has the disk of a removed member, or of another group. ${howToJoin}`);
   if (!seats.some((each) => report.contacts.includes(each.name)))
-    return refuse(`${name} waits for a group with ${report.contacts.join(" or ")}, but this has ${namesOf(seats)}.`);
+    return refuse(
+      `${name} waits for a group with ${report.contacts.join(" or ")}, but this has ${namesOf(seats)}. ` +
+        "Start it with one of these in the option join.",
+    );
   if (roster.nextId > ID_MAX) return refuse(`The group has used all of its ${ID_MAX} ids.`);
   if (seat === undefined && seats.length >= MEMBERS_MAX) return refuse(`A group has at most ${MEMBERS_MAX} members.`);
   return { kind: "propose", roster: nextRoster(roster, configuration, name, report.ticket) };

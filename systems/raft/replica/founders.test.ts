@@ -64,6 +64,14 @@ test("a host may get another name in its position, and the refusal of an empty d
     expect(hosts.filesOf("n4")).toEqual([]);
   }));
 
+test("a group that can change refuses another name in a position", () =>
+  withHosts({}, async (hosts) => {
+    await hosts.start(THREE, { members: THREE, canChange: true }, true);
+    await hosts.add("n1", 100);
+    await hosts.start(["n3"], { members: ["n1", "typo", "n3"], canChange: true });
+    expect(hosts.roleOf("n3")).toBe("refused");
+  }));
+
 test("a member ignores a group that others have founded with a longer list", () =>
   withHosts({}, async (hosts) => {
     await hosts.start(["n1"], { members: ["n1"] }, true);

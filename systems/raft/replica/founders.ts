@@ -3,7 +3,8 @@
  *
  * A founder's id is its position in that list, and until its first snapshot it takes its voters from there. With
  * another list it would count another quorum, and split the group. So the file `founders` records the list, before
- * the identity is written. It is empty for a member that joined later. A host may get a new name in its old position.
+ * the identity is written. It is empty for a member that joined later. A host may get a new name in its old position,
+ * unless the group can change: its calls then find members by their names.
  */
 import { DecodeError } from "../../kit/decode-error.ts";
 import { type DiskHost, makeFolder, readFile, replaceFile } from "../../kit/files.ts";
@@ -31,6 +32,7 @@ export type Start = {
   readonly members: readonly string[] | null;
   /** Whether an empty folder founds the group. */
   readonly isFirst: boolean;
+  readonly canChange: boolean;
 };
 
 /** The folder is sound, but this start does not fit it. The message names the remedy. */
@@ -62,12 +64,18 @@ export async function identify(host: DiskHost, start: Start): Promise<Identity> 
     await checkCount(host, start, id, members.length);
     // A member that is alone commits at once, and must not return to a larger group afterwards.
     if (members.length > 1) return { id, founders: members, isRecorded: false };
-  } else if (members.length !== founders.length || members.some((it, i) => ![-1, i].includes(founders.indexOf(it)))) {
+  } else if (!isSameGroup(members, founders, start)) {
     const lists = `${JSON.stringify(members)}, but the group was founded by ${JSON.stringify(founders)}`;
     throw new MismatchError(`options.members is ${lists}. ${REMEDY}`);
   }
   if (members.some((member, i) => member !== founders?.[i])) await recordFounders(host, folder, members);
   return { id, founders: members, isRecorded: true };
+}
+
+function isSameGroup(members: readonly string[], founders: readonly string[], { canChange }: Start): boolean {
+  const isInPlace = (name: string, i: number): boolean =>
+    name === founders[i] || (!canChange && !founders.includes(name));
+  return members.length === founders.length && members.every(isInPlace);
 }
 
 export async function recordFounders(host: DiskHost, folder: string, founders: readonly string[]): Promise<void> {

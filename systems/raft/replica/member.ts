@@ -92,7 +92,7 @@ export class Member<State, Command> implements GroupMember {
       return this.#boot({ id: members.indexOf(host.name) + 1, founders: members, isRecorded: true, isNew: isFirst });
     let identity: Identity;
     try {
-      identity = await orExit(host, () => identify(host, { name: host.name, folder, members, isFirst }));
+      identity = await orExit(host, () => identify(host, { name: host.name, folder, members, isFirst, canChange }));
     } catch (error) {
       if (error instanceof UntrustedDiskError && canChange) return this.#wait(error.message);
       if (!(error instanceof UntrustedDiskError || error instanceof MismatchError)) throw error;
