@@ -119,8 +119,10 @@ export class CrdtDocument<F extends RecordFields> {
    */
   update<R>(edit: (fields: Editors<F>) => R, options?: ChangeOptions): R {
     if (edit?.constructor.name === "AsyncFunction") throw new TypeError(ASYNC_UPDATE);
-    if (typeof options === "string" || (options && Object.keys(options).some((name) => name !== "origin")))
-      throw new TypeError(`The options of an update are ${shown(options)}, expected { origin }.`);
+    const unknown =
+      typeof options === "string" ? options : options && Object.keys(options).find((it) => it !== "origin");
+    if (unknown !== undefined && unknown !== null)
+      throw new TypeError(`The options of an update have ${shown(unknown)}, expected { origin }.`);
     let isRefused = false;
     // An update has editors of its own, because an async helper goes on after its update was undone.
     const place = this.#place({ isRefused: () => isRefused });

@@ -50,5 +50,5 @@ function unshareEntries(
     if (presence !== entry.presence || value !== entry.value) table.set(id, { key: entry.key, presence, value });
   }
   if (draft !== committed) return draft;
-  return draft instanceof MovableList ? new MovableList(draft.slots.copy(), table) : table;
+  return draft instanceof MovableList ? new MovableList(draft.slots.copy(), table as typeof draft.table) : table;
 }
