@@ -67,6 +67,7 @@ function turnover(hasDirectory: boolean): Scenario {
     node: (_name, context) => (host) => startNode(host, optionsOf(context), hasDirectory),
     client,
     operations,
+    livenessOperations: (process, { nodes }) => nodes.map((node) => ({ process, afterUs: 0, f: "list", value: node })),
     faults: {
       kinds: [
         ...(["partition", "loss", "delay", "duplicate", "reorder", "hold", "kill", "power-loss", "pause"] as const),
