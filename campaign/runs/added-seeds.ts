@@ -59,6 +59,7 @@ export type Covering = {
   readonly fixed: { readonly [name: string]: string };
   readonly given: Given;
   readonly inputOf: RunSelection["inputOf"];
+  readonly notify: (notice: string) => void;
 };
 
 /** A range asks for exact seeds, so its summary only names the values that it lacks. */
@@ -116,6 +117,12 @@ export function coveringRuns(entry: Cataloged, covering: Covering): PlannedRun[]
   for (let i = 0; i < CANDIDATES_MAX && open.size > 0; i++) {
     const seed = `${prefix}/cover/${i}`;
     if (fulfil(seed)) runs.push({ entry, input: inputOf(entry, seed), isCorpus: false, origin: "covering" });
+  }
+  const unmet = [...open].find(({ settings }) => entry.scenario.covers?.includes(settings));
+  // Fixed settings and kinds of faults may rule a combination out on purpose.
+  if (unmet !== undefined && given === "nothing" && Object.keys(fixed).length === 0) {
+    const what = `none of ${CANDIDATES_MAX} seeds has ${JSON.stringify(unmet.settings)}`;
+    covering.notify(`scenario ${entry.scenario.name}: covers: ${what}, so no run was added for it.`);
   }
   return runs;
 }

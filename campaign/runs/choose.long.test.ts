@@ -5,6 +5,8 @@ import { expect, test } from "vitest";
 import { LISTED } from "../../scenarios/index.ts";
 import type { Plan } from "../../nemesis/index.ts";
 import { resolveInput } from "../../run/resolve.ts";
+import { selectScenarios } from "../catalog.ts";
+import { coveringRuns } from "./added-seeds.ts";
 import { chooseRuns } from "./choose.ts";
 import { numberedSeeds } from "./run-plan.ts";
 
@@ -115,4 +117,15 @@ test("a campaign begins with each loss in each mode of replication, unless it is
   };
   expect((await endings(8)).size).toBe(15);
   expect((await endings(4)).size).toBeLessThan(15);
+});
+
+test("a combination that no seed has gets a notice, and a misspelt setting is refused", async () => {
+  const [{ scenario, ref }] = await selectScenarios({ arguments: ["kv-calm"] });
+  const notices: string[] = [];
+  const covering = { seeds: numberedSeeds("b/", 0, 8), prefix: "b", isRange: false, fixed: {}, given: "nothing" };
+  const runsFor = (covers) =>
+    coveringRuns({ ref, scenario: { ...scenario, covers } }, { ...covering, notify: (text) => notices.push(text) });
+  expect(runsFor([{ nodes: [99] }])).toEqual([]);
+  expect(notices).toEqual([expect.stringContaining('none of 1000 seeds has {"nodes":[99]}')]);
+  expect(() => runsFor([{ node: [3] }])).toThrow('there is no setting "node"');
 });

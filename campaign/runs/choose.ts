@@ -142,7 +142,7 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
   const shard = choice.shard === undefined ? {} : { shard: choice.shard };
   const rows = choice.episodes === "only" ? listedSeeds([]) : seedList;
   const mayAim = plan === undefined && kinds === null && strategy === undefined;
-  first.push(...selected.flatMap((entry) => coveringRunsOf(entry, choice, { rows, base: usedBase, mayAim })));
+  first.push(...selected.flatMap((entry) => coveringRunsOf(entry, choice, { rows, base: usedBase, mayAim }, notice)));
   const selection = { first, seeds: rows, scenarios: selected, inputOf: input, ...shard };
   const planned = isGuided(strategy)
     ? await guidedRuns({ ...choice, strategy }, usedBase, { first, scenarios: selected, runCount: seedList.length })
@@ -170,6 +170,7 @@ function coveringRunsOf(
   entry: Cataloged,
   choice: RunChoice,
   { rows, base, mayAim }: { readonly rows: SeedList; readonly base: string | null; readonly mayAim: boolean },
+  notice: Notice,
 ): PlannedRun[] {
   if (!rows.isConsecutive || choice.plan !== undefined) return [];
   const own = base !== null && mayAim && isAimable(entry.scenario) ? aimedSeeds(base, rows.length) : rows;
@@ -180,6 +181,7 @@ function coveringRunsOf(
     fixed: choice.settings,
     given: choice.kinds === null ? "nothing" : "plan",
     inputOf: inputOf(choice),
+    notify: notice,
   });
 }
 
