@@ -334,9 +334,10 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   readonly aimsFaults?: boolean;
   /**
    * If true, the settings, plan and workload of a seed also depend on the name, so that similar scenarios of one
-   * campaign try different runs. Default: false.
+   * campaign try different runs. The scenario's own name means the same, but a copy with another name does not inherit
+   * it. Default: false.
    */
-  readonly drawsIndependently?: boolean;
+  readonly drawsIndependently?: boolean | string;
   /** Combinations of settings, each of which an early run of a campaign gets (docs/campaigns/ci.md). Default: none. */
   readonly covers?: readonly Combination[];
 };

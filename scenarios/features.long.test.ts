@@ -65,9 +65,13 @@ test("a run with lease reads and changes of membership is validated against both
 });
 
 test("a boot after a repair is validated as one", async () => {
-  const input = { seed: "1", settings: { hasRepair: true, chaosUs: 300_000 } };
-  const { verdict, specification } = await run(kv, input, { isValidating: true });
-  expect([verdict, specification.matched.RepairedRestart]).toEqual(["held", 1]);
+  const settings = { hasRepair: true, endsWithDiskRot: true, nodes: 3, chaosUs: 300_000 };
+  for (let seed = 1; seed <= 20; seed++) {
+    const { verdict, specification } = await run(kv, { seed: `${seed}`, settings }, { isValidating: true });
+    expect(verdict).toBe("held");
+    if (specification.matched.RepairedRestart === 1) return;
+  }
+  expect.fail("no node was repaired");
 });
 
 test("an old log and old clocks pass 2^32 in a validated run", async () => {

@@ -29,8 +29,13 @@ export const BUILT_IN = {
   leftOut: [],
 } as const;
 
-/** The core has many scenarios with the same settings and faults, which one campaign runs together. */
-export const CORE: typeof BUILT_IN & { readonly drawsIndependently: true } = { ...BUILT_IN, drawsIndependently: true };
+/**
+ * The core has many scenarios with the same settings and faults, which one campaign runs together. A user's scenario
+ * that is derived from one of them keeps its draws.
+ */
+export function core(name: string): typeof BUILT_IN & { readonly drawsIndependently: string } {
+  return { ...BUILT_IN, drawsIndependently: name };
+}
 
 /**
  * Returns the function by which a scenario takes its listing: `scenario({ ...listed("kv"), … })`.
@@ -38,11 +43,11 @@ export const CORE: typeof BUILT_IN & { readonly drawsIndependently: true } = { .
  */
 export function listingIn(
   scenarios: readonly Listed[],
-  common: typeof BUILT_IN = BUILT_IN,
+  fieldsOf: (name: string) => typeof BUILT_IN = () => BUILT_IN,
 ): (name: string) => Listing & typeof BUILT_IN {
   return (name) => {
     const found = scenarios.find((each) => each.name === name);
     if (found === undefined) throw new RangeError(`the scenario "${name}" is not in the index.ts of its folder`);
-    return { name, title: found.title, default: found.default, ...common };
+    return { name, title: found.title, default: found.default, ...fieldsOf(name) };
   };
 }

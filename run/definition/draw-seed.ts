@@ -1,7 +1,7 @@
 /** The seed from which a run's settings, plan and workload are drawn. */
 import { settingFor } from "../../sim/behaviours.ts";
 
-export type Drawing = { readonly name: string; readonly drawsIndependently?: boolean };
+export type Drawing = { readonly name: string; readonly drawsIndependently?: boolean | string };
 
 const CORRECTIONS: readonly string[] = Object.keys(settingFor("drawsByName"));
 
@@ -10,6 +10,7 @@ const CORRECTIONS: readonly string[] = Object.keys(settingFor("drawsByName"));
  * part of it. `settings` may be those that an input fixes, where a correction is on unless it is switched off.
  */
 export function drawSeed(scenario: Drawing, seed: string, settings: { readonly [name: string]: unknown }): string {
-  const isOn = scenario.drawsIndependently === true && CORRECTIONS.every((name) => String(settings[name]) !== "false");
-  return isOn ? `${seed}/${scenario.name}` : seed;
+  const { name, drawsIndependently } = scenario;
+  if (drawsIndependently !== true && drawsIndependently !== name) return seed;
+  return CORRECTIONS.every((setting) => String(settings[setting]) !== "false") ? `${seed}/${name}` : seed;
 }

@@ -127,7 +127,7 @@ const scenarioSchema = z.strictObject({
     )
     .optional(),
   aimsFaults: z.boolean().optional(),
-  drawsIndependently: z.boolean().optional(),
+  drawsIndependently: z.union([z.boolean(), text], "expected true, false or the name").optional(),
   covers: z.array(z.record(text, choices.min(1))).optional(),
 });
 

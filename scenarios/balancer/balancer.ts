@@ -16,7 +16,7 @@ import { CORE_DISK_POINTS, feature, lastingChains, withOtherProgram, withStorms 
 import { withTurnover } from "../membership/turnover.ts";
 import { withOldClocks } from "../untidy.ts";
 import { floorsOf } from "../floors.ts";
-import { CORE } from "../listed.ts";
+import { core } from "../listed.ts";
 
 /** Longer than two rounds of anti-entropy after the longest way back into an overlay. */
 const REST_US = 3_500_000;
@@ -60,7 +60,7 @@ function balancerScenario(variant: {
   return scenario({
     name: variant.name,
     title: variant.title,
-    ...CORE,
+    ...core(variant.name),
     checksLeaks: { files: 1, sockets: 8, timers: 16 },
     settings: { ...BALANCER_SETTINGS, ...(!variant.isGrey && { hasSlowBackend }) },
     node: balancerNode,

@@ -36,7 +36,7 @@ import {
 } from "../../run/scenario.ts";
 import type { NoSettings, Settings, SettingsSpec } from "../../run/settings.ts";
 import { floorsOf } from "../floors.ts";
-import { CORE } from "../listed.ts";
+import { core } from "../listed.ts";
 import { withAnyOrder } from "./any-order.ts";
 import { awkwardCalls } from "./awkward.ts";
 import { runSecondReplica } from "./second-replica.ts";
@@ -102,7 +102,7 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
   return scenario({
     name: family.name,
     title: family.title,
-    ...CORE,
+    ...core(family.name),
     covers: family.covers ?? [],
     checksLeaks: { files: 2, sockets: 3, timers: 3 },
     settings: { ...crdtSettings(names), ...family.settings, storm: CORE_STORMS },

@@ -1,5 +1,5 @@
 /** The scenarios of the CRDT library. */
-import { CORE, type Listed, type Listing, listingIn } from "../listed.ts";
+import { core, type Listed, type Listing, listingIn } from "../listed.ts";
 
 export const SCENARIOS: readonly Listed[] = [
   {
@@ -46,4 +46,4 @@ export const SCENARIOS: readonly Listed[] = [
   },
 ];
 
-export const listed: (name: string) => Listing = listingIn(SCENARIOS, CORE);
+export const listed: (name: string) => Listing = listingIn(SCENARIOS, core);

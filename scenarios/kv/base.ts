@@ -31,7 +31,7 @@ import { type Check, type PlannedOperation, type Scenario, type Specification, s
 import { CORE_DISK_POINTS, type Feature } from "../features.ts";
 import { floorsOf } from "../floors.ts";
 import { lastLoss } from "../last-losses.ts";
-import { CORE } from "../listed.ts";
+import { core } from "../listed.ts";
 
 const RAFT_PORT = 7000;
 export const CLIENT_PORT = 7001;
@@ -90,7 +90,7 @@ export function kvScenario(variant: KvVariant): Scenario {
   return scenario({
     name: variant.name,
     title: variant.title,
-    ...CORE,
+    ...core(variant.name),
     covers: variant.covers ?? [],
     checksLeaks: kvResources,
     aimsFaults: variant.plan === undefined,

@@ -1,5 +1,5 @@
 /** The scenarios of the key-value store on Raft. */
-import { CORE, type Listed, type Listing, listingIn } from "../listed.ts";
+import { core, type Listed, type Listing, listingIn } from "../listed.ts";
 
 export const SCENARIOS: readonly Listed[] = [
   {
@@ -88,4 +88,4 @@ export const SCENARIOS: readonly Listed[] = [
   },
 ];
 
-export const listed: (name: string) => Listing = listingIn(SCENARIOS, CORE);
+export const listed: (name: string) => Listing = listingIn(SCENARIOS, core);

@@ -39,7 +39,7 @@ import type { Setting, Settings } from "../../run/settings.ts";
 import { CORE_DISK_POINTS, lastingChains } from "../features.ts";
 import { floorsOf } from "../floors.ts";
 import { lastLoss, olderLastWipe } from "../last-losses.ts";
-import { CORE } from "../listed.ts";
+import { BUILT_IN, core } from "../listed.ts";
 
 /** The protocol monitor sees every datagram, which is slow, so it watches only a sample of the larger clusters. */
 function isObserved({ settings }: MembershipContext): boolean {
@@ -90,8 +90,8 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
   return scenario({
     name: variant.name,
     title: variant.title,
-    ...CORE,
-    copyingRunsPerMillion: variant.copyingRunsPerMillion ?? CORE.copyingRunsPerMillion,
+    ...core(variant.name),
+    copyingRunsPerMillion: variant.copyingRunsPerMillion ?? BUILT_IN.copyingRunsPerMillion,
     covers: variant.covers ?? [],
     checksLeaks: { files: 1, sockets: 7, timers: 16 },
     sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).membershipSentences(),
