@@ -22,9 +22,11 @@ import { productionOptions } from "../../systems/membership/production.ts";
 import { CORE_DISK_POINTS, feature, withOtherProgram } from "../features.ts";
 import { CLIENT_PORT, CONTACT, type Request, startNode } from "./turnover-node.ts";
 
+/** All are features that require the turnover's behaviour, so that an older baseline is drawn again without them. */
 const SETTINGS = {
-  activeViewMax: { kind: "choice", of: [2, 3, 7], about: "maximum neighbours per node" },
-  hasShortDay: { kind: "boolean", about: "names expire after 4 s instead of a day" },
+  hasTinyViews: feature(333_000, "a node has at most two neighbours", requiring("hasTurnover")),
+  hasSmallViews: feature(500_000, "without hasTinyViews: at most three instead of seven", requiring("hasTurnover")),
+  hasShortDay: feature(500_000, "names expire after 4 s instead of a day", requiring("hasTurnover")),
 } as const;
 
 type Context = ScenarioContext<typeof SETTINGS>;
@@ -95,11 +97,12 @@ function turnover(hasDirectory: boolean): Scenario {
 /** The production options, with shorter times. */
 function optionsOf({ settings }: Context): MembershipOptions {
   const { overlay, gm, probe, kv, ...rest } = productionOptions([CONTACT]);
+  const activeViewMax = settings.hasTinyViews ? 2 : settings.hasSmallViews ? 3 : 7;
   const day = settings.hasShortDay && { trimAfterUs: SHORT_DAY_US, trimEveryUs: TRIM_EVERY_US, refreshUs: 1_000_000 };
   const swim = { ...SWIM_DEFAULTS, startUs: 200_000, directUs: 220_000, indirectUs: 220_000, suspectUs: 500_000 };
   return {
     ...rest,
-    overlay: { ...overlay, activeViewMax: settings.activeViewMax, joinUs: 200_000, saveUs: 300_000 },
+    overlay: { ...overlay, activeViewMax, joinUs: 200_000, saveUs: 300_000 },
     detector: { kind: "swim", swim },
     gm: { ...gm, ...day, resyncUs: 500_000, digestUs: 200_000 },
     probe: { ...probe, probeUsMin: 200_000, sweepUs: 2_000_000 },
