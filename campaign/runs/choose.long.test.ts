@@ -62,7 +62,9 @@ test("with --nemesis a run has the plan that its seed gives with those kinds alo
   expect(kinds.filter((kind) => kind !== "kill" && kind !== "pause")).toEqual([]);
   for (const { entry, input } of planned) {
     expect(input.workload).toBeUndefined();
-    expect(resolveInput(entry.scenario, { seed: input.seed, settings: input.settings! }).plan).toEqual(input.plan);
+    // A given plan switches off the features that the seed would draw.
+    const { settings } = resolveInput(entry.scenario, input);
+    expect(resolveInput(entry.scenario, { seed: input.seed, settings }).plan).toEqual(input.plan);
   }
 });
 

@@ -32,6 +32,8 @@ function run(command: string, ...args: string[]): { exitCode: number | null; std
     cwd: project.folder,
     encoding: "utf8",
     env: plainEnv(),
+    // The JSON of `list` has every setting of every scenario.
+    maxBuffer: 16 << 20,
   });
   return { exitCode: status, stdout, stderr };
 }

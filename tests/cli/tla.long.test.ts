@@ -290,7 +290,7 @@ test("Ctrl-C ends a search with its counts, and exit code 130", async () => {
   expect(code).toBe(130);
 });
 
-const CALM = ["--seed", "1", "--set", "chaosUs=300000"];
+const CALM = ["--seed", "1", "--set", "chaosUs=300000", "--set", "nodes=3"];
 
 test("a run that its specification allows is told with its steps and what was not seen", async () => {
   const told = await run("validate", "kv", ...CALM);
@@ -308,7 +308,7 @@ test("a run that its specification does not allow is told by the first step that
     "invalid  kv-boasting  seed "N": N protocol steps that RaftTrace allows
         then, at N ms (event N), "send-heartbeat", which it does not allow: SendHeartbeat
         event N (send-heartbeat): SendHeartbeat does not allow this step: line N col N to line N col N of module Raft: N =< N is false
-        npx seedbed tla validate wrong.ts --seed N --set chaosUs=N
+        npx seedbed tla validate wrong.ts --seed N --set chaosUs=N --set nodes=N
     exit N"
   `);
 });

@@ -90,8 +90,9 @@ describe.each(["e67b4ad", "5faf6ad"])("the files of %s", (release) => {
   test("states and operations of every CRDT type decode to the same values", () => {
     const stored = JSON.parse(read(path.join(FIXTURES, release, "crdt.json"))) as Record<string, CrdtBytes>;
     const samples = crdtSamples(crdt);
-    // Records are newer than these releases. wire.test.ts has their samples.
-    const tags = [...samples.map(({ type }) => type.signature[0]), crdt.TYPE_TAG.record];
+    // These types are newer than these releases. wire.test.ts has their samples.
+    const { record, table, movableList } = crdt.TYPE_TAG;
+    const tags = [...samples.map(({ type }) => type.signature[0]), record, table, movableList];
     expect(new Set(tags).size).toBe(Object.keys(crdt.TYPE_TAG).length);
     const bytes = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, "hex"));
     for (const { type, bytes: today } of samples) {

@@ -10,7 +10,7 @@ export type Budget = {
 };
 
 /** Three files run at a time on two cores, so a push takes about a third of these seconds for its tests. */
-export const BUDGET: Budget = { seconds: 3_900, fixedSecondsMax: 2_700 };
+export const BUDGET: Budget = { seconds: 3_900, fixedSecondsMax: 2_900 };
 
 export type Push = {
   readonly turn: number;
