@@ -14,7 +14,7 @@ import { ChangeLog } from "./change-log.ts";
 import { type Editors, editorOf, lazyEditorsOf, type ReadOf } from "./editors.ts";
 import type { Change, Encoded, Snapshot } from "./format.ts";
 import { changeOf, decodeChanges, decodeVersion, encodeChanges, encodeVersion } from "./format.ts";
-import { INTERNALS, type Recorder } from "./internals.ts";
+import { attachInternals, type Recorder } from "./internals.ts";
 import { type DocumentEvent, Listeners, type PatchEvent } from "./listeners.ts";
 import { type Patch, PatchWriter } from "./patch-list.ts";
 import { diff, watch } from "./patches.ts";
@@ -86,7 +86,7 @@ export class CrdtDocument<F extends RecordFields> {
     this.#log = new ChangeLog(logBytesMax);
     this.#states = new States(this.#type);
     this.fields = editorOf(this.#place()) as Editors<F>;
-    INTERNALS.set(this, {
+    attachInternals(this, {
       committed: new Place(this.#shape, { actor: this.#actor, state: this.#states.committed.state, emit: () => {} }),
       recorders: this.#recorders,
       isUpdating: () => this.#states.isUpdating,

@@ -20,5 +20,13 @@ export type Internals = {
   update<R>(edit: (root: Place) => R, origin: unknown): R;
 };
 
-/** By document. */
-export const INTERNALS: WeakMap<object, Internals> = new WeakMap();
+const INTERNALS = Symbol("internals");
+
+export function attachInternals(document: object, internals: Internals): void {
+  Object.defineProperty(document, INTERNALS, { value: internals });
+}
+
+/** Undefined for anything but a document. */
+export function internalsOf(document: unknown): Internals | undefined {
+  return (document as { readonly [INTERNALS]?: Internals } | null | undefined)?.[INTERNALS];
+}

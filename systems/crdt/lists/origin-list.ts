@@ -28,9 +28,6 @@ import { type Span, spansIn } from "./span.ts";
 import { type Violation, violation } from "../violation.ts";
 import { validateCount } from "../arguments.ts";
 
-/** It is replaced by the first insert that has to wait, and never changed. */
-const NOTHING_PENDING = new Map<number, never>();
-
 /** The state of a Fugue or RGA list. */
 export class OriginList<C> {
   readonly rule: OriginRule;
@@ -47,7 +44,8 @@ export class OriginList<C> {
   // Invariant: a run in #tree is live exactly when its dots are not here.
   readonly #deleted: DotContext = new DotContext();
   /** For each actor, inserts that cannot be placed yet: ascending, disjoint, beyond #counts. */
-  #pending: Map<number, OriginRun<C>[]> = NOTHING_PENDING;
+  /** Null until a run has to wait, because a document may hold many thousands of lists. */
+  #pending: Map<number, OriginRun<C>[]> | null = null;
   /** The largest stamp of an element here. */
   #stampMax = 0;
 
@@ -172,7 +170,7 @@ export class OriginList<C> {
     };
     if (this.#isReady(piece)) {
       this.#integrate(piece);
-      if (this.#pending.size > 0) this.#drain();
+      if (this.#pending?.size) this.#drain();
     } else if (this.#addPending(piece)) this.#drain();
   }
 
@@ -217,7 +215,7 @@ export class OriginList<C> {
     for (let actor = 0; actor < other.#actors.length; actor++) {
       const have = this.#counts[numbers[actor]!]!;
       const news = other.#index.overlapping(actor, have + 1, other.#counts[actor]!);
-      for (const run of [...news, ...(other.#pending.get(actor) ?? [])]) {
+      for (const run of [...news, ...(other.#pending?.get(actor) ?? [])]) {
         isChanged = this.#addPending(translate(run, numbers)) || isChanged;
       }
     }
@@ -230,7 +228,7 @@ export class OriginList<C> {
     for (const actor of this.#actors) list.#number(actor);
     list.#deleted.merge(this.#deleted);
     for (const run of this.#tree.toArray()) list.load(this.#cut(run, 0, run.length, run.isLive));
-    for (const runs of this.#pending.values()) for (const run of runs) list.#addPending(run);
+    for (const runs of this.#pending?.values() ?? []) for (const run of runs) list.#addPending(run);
     return list;
   }
 
@@ -272,7 +270,7 @@ export class OriginList<C> {
   }
 
   pending(): readonly OriginRun<C>[] {
-    return [...this.#pending.values()].flat();
+    return [...(this.#pending?.values() ?? [])].flat();
   }
 
   /** Returns the actor's index in the actor table, adding the actor if it is new. */
@@ -495,7 +493,7 @@ export class OriginList<C> {
 
   /** Keeps the part of a piece that is neither here nor waiting already. False when there is none. */
   #addPending(piece: OriginRun<C>): boolean {
-    const waiting = this.#pending.get(piece.actor) ?? [];
+    const waiting = this.#pending?.get(piece.actor) ?? [];
     const end = piece.counter + piece.length;
     let from = Math.max(piece.counter, this.#counts[piece.actor]! + 1);
     let slot = firstEndingAfter(waiting, from);
@@ -511,7 +509,7 @@ export class OriginList<C> {
       slot += 1;
     }
     if (!isKept) return false;
-    if (this.#pending === NOTHING_PENDING) this.#pending = new Map();
+    this.#pending ??= new Map();
     this.#pending.set(piece.actor, waiting);
     return true;
   }
@@ -524,12 +522,12 @@ export class OriginList<C> {
     const placed = new Map<number, number>();
     /** Actors that are among the goals, or can get no further. */
     const blocked = new Set<number>();
-    for (const first of this.#pending.keys()) {
+    for (const first of this.#pending?.keys() ?? []) {
       const goals: (readonly [actor: number, count: number])[] = [[first, Infinity]];
       for (;;) {
         const [actor, count] = goals.at(-1)!; // the first goal is never reached
         const at = placed.get(actor) ?? 0;
-        const run = this.#pending.get(actor)?.[at];
+        const run = this.#pending?.get(actor)?.[at];
         blocked.add(actor);
         if (this.#counts[actor]! >= count) blocked.delete(goals.pop()![0]);
         else if (run?.counter !== this.#counts[actor]! + 1) break;
@@ -544,8 +542,8 @@ export class OriginList<C> {
       }
     }
     for (const [actor, count] of placed) {
-      const waiting = this.#pending.get(actor)!; // it was there when it was counted
-      if (count === waiting.length) this.#pending.delete(actor);
+      const waiting = this.#pending!.get(actor)!; // it was there when it was counted
+      if (count === waiting.length) this.#pending!.delete(actor);
       else waiting.splice(0, count);
     }
   }
@@ -582,7 +580,7 @@ export class OriginList<C> {
 
   /** Never a dot that was seen, waiting or deleted: those were spent. */
   #nextCounter(actor: Actor): number {
-    const last = this.#pending.get(this.#numberOf(actor) ?? -1)?.at(-1);
+    const last = this.#pending?.get(this.#numberOf(actor) ?? -1)?.at(-1);
     const waiting = last === undefined ? 0 : last.counter + last.length - 1;
     return Math.max(this.#countOf(actor), waiting, this.#deleted.max(actor)) + 1;
   }

@@ -1,6 +1,6 @@
 /** Undo and redo of one user's edits. The history lives in memory, and is no part of the document. */
 import type { CrdtDocument } from "../document/document.ts";
-import { INTERNALS, type Internals, type Recorder } from "../document/internals.ts";
+import { type Internals, internalsOf, type Recorder } from "../document/internals.ts";
 import type { RecordFields } from "../types/record.ts";
 import { assertWhole } from "../violation.ts";
 import { revert } from "./revert.ts";
@@ -28,7 +28,7 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
 
   /** Starts to record. Updates form one step until `endStep`, `undo` or `redo` is called. */
   constructor(document: CrdtDocument<F>, { origins, stepsMax = 100, ...rest }: UndoOptions = {}) {
-    const internals = INTERNALS.get(document);
+    const internals = internalsOf(document);
     if (internals === undefined) throw new TypeError("An undo history needs a CrdtDocument.");
     for (const name of Object.keys(rest)) throw new TypeError(`"${name}" is no option: use origins or stepsMax.`);
     if (origins !== undefined && !Array.isArray(origins)) throw new TypeError('The option "origins" must be an array.');
