@@ -10,6 +10,7 @@ import { balancer } from "./balancer/balancer.ts";
 import { SCENARIOS as CRDT } from "./crdt/index.ts";
 import { KV_FEATURES } from "./kv/features.ts";
 import { kv } from "./kv/kv.ts";
+import { membership } from "./membership/membership.ts";
 import { stack } from "./stack/stack.ts";
 
 const SEEDS = Array.from({ length: 60 }, (_, i) => String(i));
@@ -36,6 +37,11 @@ test("a variant of a feature overrides only the requirement that contradicts it"
   const older = drawn(kv, { hasFixes09: "false", hasFixes010: "false" });
   expect(older.some((it) => it.hasMembershipChanges && it.healing === "core")).toBe(false);
   expect(drawn(kv, { healing: "all" }).some((it) => it.changesWithOutsiders)).toBe(false);
+});
+
+test("the settings that a seed has drawn can all be fixed, as a guided search does", () => {
+  for (const scenario of [kv, balancer, membership, stack])
+    for (const settings of drawn(scenario)) expect(resolveSettings(scenario, "other", settings)).toEqual(settings);
 });
 
 test("a given plan switches off the features that are not fixed", () => {

@@ -19,8 +19,8 @@ test("the corpus runs before the seeds unless it is left out", async () => {
     const { runs } = await prepare({ ...CHOICE, corpus }, null, () => {});
     return [...runs].map(({ isCorpus, input }) => (isCorpus ? "corpus" : input.seed));
   };
-  expect([...new Set(await runsOf(true))]).toEqual(["corpus", "b/cover/1", "b/0", "b/1"]);
-  expect(await runsOf(false)).toEqual(["b/cover/1", "b/0", "b/1"]);
+  expect([...new Set(await runsOf(true))]).toEqual(["corpus", "b/0", "b/1"]);
+  expect(await runsOf(false)).toEqual(["b/0", "b/1"]);
 });
 
 test("a scenario file that differs from its hash stops the test", () => {

@@ -24,7 +24,9 @@ test.each(["kv", "crdt-sets", "membership", "balancer"])("states of %s change no
 
 test("a calm run stops giving new states, while its counters go on growing", async () => {
   const settings = { nodes: 3, hasFaults: false, isBuggified: false, chaosUs: 8_000_000 };
-  const { states, operations } = await run(await load("kv-calm"), { seed: "1", settings }, WITH_STATES);
+  // These draws have a steady workload, which reaches its last state early.
+  const calm = { ...(await load("kv-calm")), drawsIndependently: false };
+  const { states, operations } = await run(calm, { seed: "1", settings }, WITH_STATES);
   expect(operations.ok).toBeGreaterThan(500);
   expect(states!.length).toBeLessThan(60);
   expect(states!.filter(([, , timeUs]) => timeUs > 4_000_000)).toEqual([]);
@@ -32,7 +34,7 @@ test("a calm run stops giving new states, while its counters go on growing", asy
 
 test("a trait that cannot be compared fails the run by its name", async () => {
   const watch = (): object => ({ states: { "raft.state": () => ({ log: [] }) } });
-  const { properties } = await run({ ...kv, targets: [], watch }, { seed: "1" }, WITH_STATES);
+  const { properties } = await run({ ...kv, targets: [], watch }, { seed: "1", settings: { nodes: 3 } }, WITH_STATES);
   expect(properties.find(({ verdict }) => verdict === "invalid")?.reason).toContain("states.raft.state().log");
 });
 

@@ -26,12 +26,10 @@ export function fitFeatures(
     .sort(([x], [y]) => Number(isFixed(y)) - Number(isFixed(x)));
   const settled = new Set(Object.keys(spec).filter(isFixed));
   const fitted: Requirement[][] = [];
-  for (const [name, own] of features) {
+  for (const [position, [name, own]] of features.entries()) {
     if (settings[name] !== true) continue;
     // A variant of this feature is one that requires it. Where the two contradict each other, the variant decides.
-    const ofVariants = fitted
-      .filter((earlier) => earlier.some(([other, [first]]) => other === name && first === true))
-      .flat();
+    const ofVariants = fitted.filter((earlier) => requiresFeature(earlier, name)).flat();
     const requires = own.filter((requirement) => !ofVariants.some((other) => contradicts(requirement, other)));
     const unmet = requires.filter(([other, values]) => !values.includes(settings[other]!));
     const conflicts = unmet.filter(([other]) => settled.has(other));
@@ -41,7 +39,11 @@ export function fitFeatures(
       continue;
     }
     const [other, values] = conflicts.find(([, values]) => values.length > 0) ?? [];
-    if (other !== undefined && given !== "stored input")
+    // A later variant switches this feature on with its own requirements, so the settings of such a run fit too.
+    const hasLaterVariant = features
+      .slice(position + 1)
+      .some(([variant, needs]) => isFixed(variant) && settings[variant] === true && requiresFeature(needs, name));
+    if (other !== undefined && given !== "stored input" && !hasLaterVariant)
       return `setting ${name}=true needs ${other}=${values!.join(" or ")}, found ${settings[other]}.`;
     for (const [other, [first]] of unmet) if (first !== undefined && !settled.has(other)) settings[other] = first;
     for (const [other, values] of requires) if (values.length > 0) settled.add(other);
@@ -49,6 +51,10 @@ export function fitFeatures(
     fitted.push(requires);
   }
   return null;
+}
+
+function requiresFeature(requirements: readonly Requirement[], name: string): boolean {
+  return requirements.some(([other, [first]]) => other === name && first === true);
 }
 
 function contradicts([name, values]: Requirement, [otherName, others]: Requirement): boolean {

@@ -21,7 +21,8 @@ function tampered(change: (observation: Observation) => Observation): Scenario {
 
 describe("a run of kv", () => {
   it("is a behaviour of its specification, and says how often each action was matched", async () => {
-    const { specification, verdict, properties } = await run(kv, { seed }, { isValidating: true });
+    const settings = { hasMembershipChanges: false, hasLeaseReads: false, hasRepair: false };
+    const { specification, verdict, properties } = await run(kv, { seed, settings }, { isValidating: true });
     expect(verdict).toBe("held");
     expect(properties).toContainEqual({ name: "specification", verdict: "valid", reason: "", monitor: true });
     expect(specification).toMatchObject({ module: "RaftTrace", verdict: "valid", mismatch: null });

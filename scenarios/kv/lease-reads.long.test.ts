@@ -24,7 +24,8 @@ function withLastRead(moment: "before" | "after"): Scenario {
       for (const each of moment === "before" ? [read, observation] : [observation, read]) tell(each);
     });
   };
-  return { ...kvLateAnswers, specification: { ...original, observe } };
+  // With these draws, SEED has a second leader after the first read by a lease.
+  return { ...kvLateAnswers, drawsIndependently: false, specification: { ...original, observe } };
 }
 
 it("a leader may read by its lease until another one is in office", async () => {

@@ -323,7 +323,10 @@ test("no sentence denies a fault that watch injects", async () => {
         node: () => (host) => host.always(host.boot.incarnation === 1, "boots-once"),
         watch: (control) => (control.after(1e6, () => control.restart("n1")), {}) });`,
   });
-  const output = await folder.expect("seedbed campaign own.mjs --seed 1 --workers 1; seedbed explain 1 --workers 1", 1);
-  expect(output).toMatch(/faults: kill \(n1\).*The scenario itself injects kill/s);
-  expect(output).not.toMatch(/without any|no fault|0 faults/);
+  const command = "seedbed campaign own.mjs --seed 1 --workers 1; seedbed explain 1 --workers 1";
+  // On a slow machine, stderr has a line of progress that counts the faults of the plan.
+  const { code, stdout, output } = await folder.run(command);
+  expect(code, output).toBe(1);
+  expect(stdout).toMatch(/faults: kill \(n1\).*The scenario itself injects kill/s);
+  expect(stdout).not.toMatch(/without any|no fault|0 faults/);
 }, 300_000);
