@@ -65,7 +65,7 @@ export async function startReplica<State, Command, Result>(
   const settings = settingsOf(host, options);
   const member = new Member(host, settings, options);
   await withFolders(host, [settings.folder], () => member.start());
-  const { calls, machine, group, notices } = member;
+  const { calls, machine, group, requests, notices } = member;
   return {
     submit: (command) => machine.submit(command),
     read: (query) => calls.read(() => query(machine.state)),
@@ -82,9 +82,9 @@ export async function startReplica<State, Command, Result>(
     status: () => member.status(),
     subscribe: (listener) => notices.subscribe(listener),
     members: () => group.members(),
-    addMember: (name) => group.change({ kind: "add", name }),
-    removeMember: (name) => group.change({ kind: "remove", name }),
-    replaceMember: (name) => group.change({ kind: "replace", name }),
+    addMember: (name) => requests.change({ kind: "add", name }),
+    removeMember: (name) => requests.change({ kind: "remove", name }),
+    replaceMember: (name) => requests.change({ kind: "replace", name }),
     stop: () => member.stop(),
   };
 }

@@ -15,6 +15,7 @@ import { Group, type GroupMember } from "./group.ts";
 import { Machine } from "./machine.ts";
 import { Notices, type ReplicaStatus } from "./notices.ts";
 import type { ReplicaOptions, Settings } from "./options.ts";
+import { type Requester, Requests } from "./requests.ts";
 import { firstRoster } from "./roster.ts";
 
 const STOPPED = "This replica has been stopped.";
@@ -23,10 +24,11 @@ const HOW_TO_JOIN = "Start it with the option join, and call addMember or replac
 /** How often in a heartbeat interval a member that stops looks whether it may go. */
 const STOP_TICKS = 5;
 
-export class Member<State, Command> implements GroupMember {
+export class Member<State, Command> implements GroupMember, Requester {
   readonly calls: Calls;
   readonly machine: Machine<State, Command>;
   readonly group: Group;
+  readonly requests: Requests;
   readonly notices: Notices;
   node: RaftNode | null = null;
   isRecorded = true;
@@ -47,6 +49,7 @@ export class Member<State, Command> implements GroupMember {
     this.calls = new Calls(host, settings, this);
     this.machine = new Machine(options, this.calls);
     this.group = new Group(host, settings, this);
+    this.requests = new Requests(host, settings, this);
     this.notices = new Notices(host, () => this.status());
     // A write waits for as long as the disk is full, but `stop` must not.
     const sleep = (delayUs: number): Promise<void> =>

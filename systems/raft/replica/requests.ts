@@ -1,0 +1,130 @@
+/**
+ * Carries out the calls that change the group. A call asks the hosts for their reports at each heartbeat, and does what
+ * `decide` says, until this member has applied the whole change.
+ */
+import type { Host } from "../../../sim/host.ts";
+import { type Calls, type MemberView, ReplicaError } from "./calls.ts";
+import { decide, type Request } from "./decision.ts";
+import type { Machine } from "./machine.ts";
+import { demandName, type Settings } from "./options.ts";
+import type { Port, Report } from "./port.ts";
+import { presentSeats, type Roster } from "./roster.ts";
+
+export type Requester = MemberView & {
+  readonly calls: Calls;
+  readonly machine: Pick<Machine<unknown, unknown>, "id" | "roster" | "submitRoster">;
+  readonly group: {
+    readonly port: Port;
+    readonly isRemoved: boolean;
+    ask(names: Iterable<string>, survey: number): void;
+    reportFor(question: { readonly id: number; readonly survey: number }): Report;
+  };
+};
+
+/** The questions of one call about one version of the roster. */
+type Survey = {
+  readonly number: number;
+  readonly roster: Roster;
+  readonly startUs: number;
+  readonly reports: Map<string, Report | "old">;
+};
+
+const REQUESTS_MAX = 64;
+
+export class Requests {
+  readonly #host: Host;
+  readonly #settings: Settings;
+  readonly #member: Requester;
+  /** The present survey of each open call. */
+  readonly #surveys: Set<Survey> = new Set();
+
+  constructor(host: Host, settings: Settings, member: Requester) {
+    this.#host = host;
+    this.#settings = settings;
+    this.#member = member;
+  }
+
+  onReport(report: Report): void {
+    for (const { number, reports } of this.#surveys) if (number === report.survey) reports.set(report.name, report);
+  }
+
+  onOldMember(name: string): void {
+    for (const { reports } of this.#surveys) reports.set(name, "old");
+  }
+
+  /** Resolves once this member has applied the whole change. */
+  async change(request: Request): Promise<void> {
+    demandName("name", request.name);
+    const { canChange, timeoutUs } = this.#settings;
+    const deadlineUs = this.#host.clock.monotonicUs() + timeoutUs;
+    if (!canChange) {
+      await this.#host.timers.sleep(0);
+      throw new ReplicaError("refused", "This member was started without the option canChange.");
+    }
+    // After this read, the member has applied every change that was decided before the call.
+    await this.#member.calls.read(() => null);
+    if (this.#surveys.size >= REQUESTS_MAX)
+      throw new ReplicaError("unavailable", `${REQUESTS_MAX} changes are waiting at this member.`);
+    try {
+      await this.#carryOut(request, deadlineUs);
+    } catch (error) {
+      // A member that removes itself may learn of the result only from the others.
+      const isOwnRemoval = request.kind === "remove" && request.name === this.#host.name;
+      if (!(error instanceof ReplicaError && isOwnRemoval && this.#member.group.isRemoved)) throw error;
+    }
+  }
+
+  async #carryOut(request: Request, deadlineUs: number): Promise<void> {
+    const { clock, timers } = this.#host;
+    const { machine, node, group } = this.#member;
+    const { raft, timeoutUs } = this.#settings;
+    const surveyUs = Math.min(raft.electionTimeoutUsMax, timeoutUs / 2);
+    let begunAt = 0;
+    const failure = (code: "refused" | "unavailable", reason: string): ReplicaError =>
+      begunAt === 0
+        ? new ReplicaError(code, `The group has not changed. ${reason}`)
+        : new ReplicaError("indeterminate", `The change has begun, and may still complete. ${reason}`);
+    let survey = this.#beginSurvey();
+    try {
+      for (; ; await timers.sleep(raft.heartbeatUs)) {
+        if (survey.roster !== machine.roster) {
+          this.#surveys.delete(survey);
+          survey = this.#beginSurvey();
+        }
+        const { roster, reports, startUs } = survey;
+        const configuration = node!.appliedConfiguration;
+        const isSurveyOver = clock.monotonicUs() - startUs >= surveyUs;
+        const decision = decide(request, { roster, configuration, reports, isSurveyOver, begunAt });
+        if (decision.kind === "done") return;
+        if (decision.kind === "refuse") throw failure("refused", decision.reason);
+        if (decision.kind === "under-way") begunAt ||= roster.nextId;
+        if (this.#member.obstacle !== null) throw failure("unavailable", this.#member.obstacle);
+        const leftUs = deadlineUs - clock.monotonicUs();
+        if (leftUs <= 0) throw failure("unavailable", "reason" in decision ? decision.reason : "The time is up.");
+        if (decision.kind === "propose") {
+          const isAccepted = await machine.submitRoster(decision.roster, leftUs).catch((error: ReplicaError) => {
+            if (error.code === "indeterminate") throw new ReplicaError(error.code, "The group may or may not change.");
+            throw failure("unavailable", error.message);
+          });
+          if (isAccepted) begunAt ||= roster.nextId;
+          continue;
+        }
+        const seats = presentSeats(roster, configuration);
+        group.ask(new Set([request.name, ...seats.map(({ name }) => name)]), survey.number);
+        if (roster.version === 0) for (const seat of seats) group.port.probeVersion(machine.id, seat);
+      }
+    } finally {
+      this.#surveys.delete(survey);
+    }
+  }
+
+  #beginSurvey(): Survey {
+    const { name, random, clock } = this.#host;
+    const { machine, group } = this.#member;
+    const number = random.uint32() || 1;
+    const reports: Survey["reports"] = new Map([[name, group.reportFor({ id: machine.id, survey: number })]]);
+    const survey = { number, roster: machine.roster, startUs: clock.monotonicUs(), reports };
+    this.#surveys.add(survey);
+    return survey;
+  }
+}
