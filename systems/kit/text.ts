@@ -113,13 +113,19 @@ export function readText(bytes: Uint8Array, start: number, end: number, what: st
 
 /** Null when the text is not all ASCII. */
 export function readAscii(bytes: Uint8Array, start: number, end: number): string | null {
-  for (let i = start; i < end; i++) if (bytes[i]! >= 0x80) return null;
+  if (!isAscii(bytes, start, end)) return null;
   if (end - start > SHORT_TEXT) return ASCII_DECODER.decode(bytes.subarray(start, end));
   let text = "";
   let i = start;
   for (; i + 4 <= end; i += 4) text += String.fromCharCode(bytes[i]!, bytes[i + 1]!, bytes[i + 2]!, bytes[i + 3]!);
   for (; i < end; i++) text += String.fromCharCode(bytes[i]!);
   return text;
+}
+
+/** V8 compiles this loop during a long text. If code followed it, every short text would then deoptimize there. */
+function isAscii(bytes: Uint8Array, start: number, end: number): boolean {
+  for (let i = start; i < end; i++) if (bytes[i]! >= 0x80) return false;
+  return true;
 }
 
 function sizeOfCodePoint(bytes: Uint8Array, at: number, end: number, what: string): number {

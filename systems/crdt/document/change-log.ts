@@ -16,24 +16,24 @@ export class ChangeLog {
     return this.#changes;
   }
 
-  add({ actor, sequence, bytes }: Encoded): void {
-    if (bytes.length > this.#bytesMax) return;
-    this.#changes.push({ actor, sequence, bytes });
-    this.#bytes += bytes.length;
+  add(change: Encoded): void {
+    if (change.bytes.length > this.#bytesMax) return;
+    this.#changes.push(change);
+    this.#bytes += change.bytes.length;
     while (this.#bytes > this.#bytesMax) this.#bytes -= this.#changes.shift()!.bytes.length;
   }
 
   /** Adds the updates that came with a snapshot of the version `theirs`. None of them may be in the log. */
   merge(news: readonly Encoded[], theirs: Clock): void {
-    // The updates that the sender lacks go last, or its log could push them out just before it asks for them.
-    const all = [...this.#changes.splice(0), ...news];
-    const lacked: Encoded[] = [];
+    const ours = this.#changes.splice(0);
+    const isKnown = ({ actor, sequence }: Encoded): boolean => theirs.has(actor, sequence);
     this.#bytes = 0;
-    for (const change of all) {
-      if (theirs.has(change.actor, change.sequence)) this.add(change);
-      else lacked.push(change);
-    }
-    for (const change of lacked) this.add(change);
+    // The updates that the sender lacks go last, or its log could push them out just before it asks for them.
+    const ordered = ours.filter(isKnown).concat(
+      news,
+      ours.filter((change) => !isKnown(change)),
+    );
+    for (const change of ordered) this.add(change);
   }
 
   /** The updates of `ours` that `theirs` lacks, or null if the log no longer has all of them. */

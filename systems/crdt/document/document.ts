@@ -12,7 +12,7 @@ import { assertWhole } from "../violation.ts";
 import { withAnyClock } from "./any-clock.ts";
 import { ChangeLog } from "./change-log.ts";
 import { type Editors, editorOf, lazyEditorsOf, type ReadOf } from "./editors.ts";
-import type { Change, Encoded, Snapshot } from "./format.ts";
+import type { Change, Save } from "./format.ts";
 import { changeOf, decodeChanges, decodeVersion, encodeChanges, encodeVersion } from "./format.ts";
 import { attachInternals, type Recorder } from "./internals.ts";
 import { type DocumentEvent, Listeners, type PatchEvent } from "./listeners.ts";
@@ -200,10 +200,10 @@ export class CrdtDocument<F extends RecordFields> {
    */
   receive(bytes: Uint8Array | ArrayBuffer, options?: ChangeOptions): boolean {
     if (this.#states.isUpdating) throw new TypeError("A document cannot receive changes inside an update.");
-    const [changes, snapshot] = decodeChanges(this.#schema, bytes);
+    const [changes, save] = decodeChanges(this.#schema, bytes);
     const { version } = this.#states.committed;
     const call = this.#begin(options?.origin, false);
-    if (snapshot !== undefined && !version.covers(snapshot.version)) this.#merge(snapshot, changes, call);
+    if (save !== undefined && !version.covers(save.version)) this.#merge(save, call);
     try {
       for (const change of changes) {
         if (isDeliverable(change, version)) this.#apply(change, call);
@@ -237,12 +237,12 @@ export class CrdtDocument<F extends RecordFields> {
 
   #commit(change: Change, { applied, watchers }: Call): void {
     this.#states.commit(change, watchers);
-    this.#log.add(change);
+    this.#log.add({ actor: change.actor, sequence: change.sequence, bytes: change.bytes });
     applied.push(change);
   }
 
-  #merge(theirs: Snapshot, log: readonly Encoded[], call: Call): void {
-    const news = log.filter(({ actor, sequence }) => !this.#states.committed.version.has(actor, sequence));
+  #merge(theirs: Save, call: Call): void {
+    const news = theirs.log.filter(({ actor, sequence }) => !this.#states.committed.version.has(actor, sequence));
     this.#states.merge(theirs, (before, after) => {
       const fields = this.#listeners.hasSubscribers ? Object.keys(before) : [];
       call.merged = fields.filter((at) => !equalStates(this.#type.fields[at]!, before[at], after[at]));

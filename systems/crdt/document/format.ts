@@ -13,6 +13,8 @@ export type Encoded = { readonly actor: string; readonly sequence: number; reado
 export type Change = Encoded & { readonly needs: Clock; readonly ops: readonly RecordOp[] };
 /** `heads` are the updates of `version` that no other one follows. */
 export type Snapshot = { readonly version: Clock; readonly heads: Clock; readonly state: RecordState };
+/** A snapshot with the latest of its updates. They have been validated, and are only passed on. */
+export type Save = Snapshot & { readonly log: Encoded[] };
 
 const FORMAT = 1;
 const KIND = { version: 0, changes: 1, snapshot: 2 } as const;
@@ -51,31 +53,37 @@ export function encodeChanges(schema: Schema, changes: readonly Encoded[], snaps
 }
 
 /** Converts what an earlier record has written to the present one. */
-export function decodeChanges(schema: Schema, bytes: Uint8Array | ArrayBuffer): [Change[], Snapshot?] {
+export function decodeChanges(schema: Schema, bytes: Uint8Array | ArrayBuffer): [Change[], Save | undefined] {
   const [reader, written] = open(schema, bytes);
   const kind = reader.byte();
-  if (kind === KIND.changes) return [readChanges(schema, written, reader)];
-  if (kind !== KIND.snapshot) reader.failBefore("expected the result of changesSince() or save().");
-  const [version, heads] = [Clock.read(reader), Clock.read(reader)];
-  const read = written.readState(reader);
-  const state = written === schema.type ? read : widen(schema.type, read);
-  return [readChanges(schema, written, reader), { version, heads, state }];
+  if (kind !== KIND.changes && kind !== KIND.snapshot)
+    reader.failBefore("expected the result of changesSince() or save().");
+  const save = kind === KIND.snapshot ? readSave(schema, written, reader) : undefined;
+  const changes: Change[] = [];
+  while (reader.remaining > 0) {
+    const change = readChange(schema, written, reader.blob("a change"));
+    const { actor, sequence } = change;
+    if (save?.version.has(actor, sequence)) save.log.push({ actor, sequence, bytes: change.bytes });
+    else changes.push(change);
+  }
+  return [changes, save];
 }
 
-function readChanges({ type }: Schema, written: RecordType, outer: ByteReader): Change[] {
-  const changes: Change[] = [];
-  while (outer.remaining > 0) {
-    const bytes = outer.blob("a change");
-    const reader = new ByteReader(bytes);
-    const ops: RecordOp[] = [];
-    const dot = readDot(reader);
-    const needs = Clock.read(reader);
-    while (reader.remaining > 0) ops.push(written.readOp(reader));
-    // An operation's bytes have the position of its field, which added fields shift.
-    if (written !== type) changes.push(changeOf(type, dot, needs, ops));
-    else changes.push({ actor: dot.actor, sequence: dot.counter, needs, ops, bytes });
-  }
-  return changes;
+function readSave({ type }: Schema, written: RecordType, reader: ByteReader): Save {
+  const [version, heads] = [Clock.read(reader), Clock.read(reader)];
+  const state = written.readState(reader);
+  return { version, heads, state: written === type ? state : widen(type, state), log: [] };
+}
+
+function readChange({ type }: Schema, written: RecordType, bytes: Uint8Array): Change {
+  const reader = new ByteReader(bytes);
+  const ops: RecordOp[] = [];
+  const dot = readDot(reader);
+  const needs = Clock.read(reader);
+  while (reader.remaining > 0) ops.push(written.readOp(reader));
+  // An operation's bytes have the position of its field, which added fields shift.
+  if (written !== type) return changeOf(type, dot, needs, ops);
+  return { actor: dot.actor, sequence: dot.counter, needs, ops, bytes };
 }
 
 function begin({ checksum }: Schema, kind: number): ByteWriter {

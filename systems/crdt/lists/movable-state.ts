@@ -87,9 +87,16 @@ export class MovableList<S> {
     const { visible } = this.#index!;
     if (item.leaf !== null) visible.remove(item);
     if (this.#isRemoved(id)) return;
-    const position = this.slots.positionOf(item.dot)!;
-    const left = visible.lastBefore((other) => this.slots.positionOf(other.dot)! < position);
-    visible.insertAfter(left, item);
+    visible.insertAfter(this.#itemBefore(this.slots.positionOf(item.dot)!), item);
+  }
+
+  /** The last present item before a slot. It usually has the preceding slot, which saves the search. */
+  #itemBefore(position: number): Item | null {
+    if (position === 0) return null;
+    const { items, visible } = this.#index!;
+    const near = items.get(this.slots.elementAt(position - 1)[0]!.id)!;
+    if (near.leaf !== null && this.slots.positionOf(near.dot) === position - 1) return near;
+    return visible.lastBefore((other) => this.slots.positionOf(other.dot)! < position);
   }
 
   /** Must be called after a merge into the slots or the table. */

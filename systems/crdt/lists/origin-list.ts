@@ -69,6 +69,12 @@ export class OriginList<C> {
     return this.kind.join(parts);
   }
 
+  /** Returns content that holds only the visible element at `position`, which must be in range. */
+  elementAt(position: number): C {
+    const { run, offset } = this.#tree.locate(position);
+    return this.kind.slice(run.content!, offset, offset + 1);
+  }
+
   /** Returns the number of runs, to which the list's memory use is proportional. */
   runCount(): number {
     let count = 0;

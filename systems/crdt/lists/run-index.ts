@@ -75,8 +75,13 @@ export class RunIndex<R extends IndexedRun> {
 
 function insertInto<T>(sorted: Sorted<T>, counter: number, item: T): void {
   const slot = slotOf(sorted, counter) + 1;
-  sorted.counters.splice(slot, 0, counter);
-  sorted.items.splice(slot, 0, item);
+  if (slot === sorted.items.length) {
+    sorted.counters.push(counter);
+    sorted.items.push(item);
+  } else {
+    sorted.counters.splice(slot, 0, counter);
+    sorted.items.splice(slot, 0, item);
+  }
 }
 
 function removeAt({ counters, items }: Sorted<unknown>, slot: number): void {

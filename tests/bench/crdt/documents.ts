@@ -21,6 +21,8 @@ type Work = () => BenchDocument;
 
 const TRACES = ["sveltecomponent", "seph-blog1", "friendsforever", "clownschool"];
 const ROUNDS = 3;
+/** A round of loads takes a few milliseconds, so one garbage collection can double it. */
+const LOAD_ROUNDS = 15;
 const EDITS = 5_000;
 const LOADS = 5;
 const CARDS = 1_000;
@@ -56,16 +58,19 @@ async function compareLoads(name: string, saves: readonly Uint8Array[]): Promise
     document.read();
     return document;
   };
-  const [ours, theirs] = await inTurns([seedbedDocument, yjsDocument].map(loadOf));
+  const [ours, theirs] = await inTurns([seedbedDocument, yjsDocument].map(loadOf), { rounds: LOAD_ROUNDS });
   const [size, theirSize] = saves.map(({ length }) => (length / 1e3).toFixed(0));
   const note = `${((median(ours!) / LOADS) * 1e3).toFixed(0)} ms; saved in ${size} kB, and in ${theirSize} kB by Yjs`;
   headline(`load: ${name}`, ratio(ours!, theirs!), note);
 }
 
 /** Returns the seconds of each library in each round. All must end with the same value. */
-async function inTurns(preparations: readonly (() => Work)[], isCompared = true): Promise<number[][]> {
+async function inTurns(
+  preparations: readonly (() => Work)[],
+  { rounds = ROUNDS, isCompared = true } = {},
+): Promise<number[][]> {
   const seconds = preparations.map((): number[] => []);
-  for (let round = 0; round <= ROUNDS; round++) {
+  for (let round = 0; round <= rounds; round++) {
     const values: unknown[] = [];
     for (const [i, prepare] of preparations.entries()) {
       const work = prepare();
@@ -146,8 +151,8 @@ async function compareSizes(): Promise<void> {
       () =>
         moveCards(saved, count),
   );
-  const [large, small] = await inTurns(typing, false);
-  const [largeMoves, smallMoves] = await inTurns(moving, false);
+  const [large, small] = await inTurns(typing, { isCompared: false });
+  const [largeMoves, smallMoves] = await inTurns(moving, { isCompared: false });
   const figures = `keystroke ${ratio(large!, small!)}, move ${ratio(largeMoves!, smallMoves!)}`;
   headline("one edit in 10,000 cards", figures, "relative to our own in 1,000 cards");
 }
