@@ -17,6 +17,8 @@ export type ClusterOptions = {
   readonly optionsOf?: (name: string, usual: MembershipOptions) => MembershipOptions;
   /** Runs in place of a node, if it returns true. */
   readonly instead?: (host: Host) => boolean;
+  /** Stands in for `startMembership`, for example that of another release. */
+  readonly start?: typeof startMembership;
   readonly onStart?: (host: Host, node: Membership) => void;
 };
 
@@ -80,12 +82,12 @@ export class Cluster {
   }
 
   async #start(host: Host): Promise<void> {
-    const { hasShortDay, optionsOf, instead, onStart } = this.#options;
+    const { hasShortDay, optionsOf, instead, start = startMembership, onStart } = this.#options;
     if (instead?.(host)) return;
     const usual = productionOptions(["n1"]);
     const day = hasShortDay && { trimAfterUs: DAY_US, trimEveryUs: DAY_US / 20, refreshUs: DAY_US / 8 };
     const options = { ...usual, gm: { ...usual.gm, ...day } };
-    const node = await startMembership(host, optionsOf?.(host.name, options) ?? options);
+    const node = await start(host, optionsOf?.(host.name, options) ?? options);
     this.nodes.set(host.name, node);
     onStart?.(host, node);
     const look = (): void => {

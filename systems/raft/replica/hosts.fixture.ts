@@ -6,7 +6,10 @@ import { type JoinOptions, type Replica, type ReplicaOptions, startReplica } fro
 
 type State = { total: number };
 export type Counter = Replica<State, number, number>;
-export type Options = Partial<ReplicaOptions<State, number, number> & JoinOptions<State, number, number>>;
+export type Options = Partial<ReplicaOptions<State, number, number> & JoinOptions<State, number, number>> & {
+  /** Stands in for `startReplica`, for example that of another release. */
+  readonly start?: typeof startReplica;
+};
 
 export const THREE: readonly string[] = ["n1", "n2", "n3"];
 export const COUNTER = {
@@ -26,8 +29,8 @@ export class Hosts {
     control.isSupervising = false;
     const program = async (host: Host): Promise<void> => {
       this.#hosts.set(host.name, host);
-      const options = { ...COUNTER, ...common, ...this.#options.get(host.name) };
-      this.counters.set(host.name, await startReplica(host, options as ReplicaOptions<State, number, number>));
+      const { start = startReplica, ...options } = { ...COUNTER, ...common, ...this.#options.get(host.name) };
+      this.counters.set(host.name, await start(host, options as ReplicaOptions<State, number, number>));
     };
     for (const name of [...THREE, "n4", "n5"]) control.addHost({ name, program });
   }
