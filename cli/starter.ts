@@ -1,6 +1,5 @@
 /** The files that `seedbed init` writes. */
 import * as fs from "node:fs";
-import * as path from "node:path";
 import { suggestion } from "../nemesis/issue.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 
@@ -58,52 +57,6 @@ export const registerScenario = keyValue({
   aimsFaults: true,
 });
 `;
-
-/** Where a starter lies. Both paths lead from the repository's root, with slashes, and are empty for the root. */
-export type Place = { readonly folder: string; readonly project: string };
-
-/** Without the option, pnpm fails for the build scripts of swc and esbuild, which Seedbed does not need. */
-const PNPM_INSTALL = "npx --yes pnpm install --config.strict-dep-builds=false";
-/** The files that show a project's package manager, each with its command. A runner may have only npm. */
-export const INSTALLS: readonly (readonly [file: string, command: string])[] = [
-  ["pnpm-lock.yaml", PNPM_INSTALL],
-  ["pnpm-workspace.yaml", PNPM_INSTALL],
-  ["package-lock.json", "npm ci"],
-  ["yarn.lock", "npx --yes corepack yarn install --frozen-lockfile"],
-  ["bun.lock", "npx --yes bun install --frozen-lockfile"],
-];
-/** For a project that has installed nothing yet. */
-export const ANY_INSTALL: string = `if [ -f package-lock.json ]; then npm ci; elif [ -f pnpm-lock.yaml ]; then ${PNPM_INSTALL}; else npm install; fi`;
-
-/** Seedbed comes from the project's package.json. It is never fetched by name: the registry has no such package. */
-export function workflowOf({ name, scenario }: Starter, { folder, project }: Place, install: string): string {
-  const within = (directory: string): string =>
-    directory === "" ? "" : `\n        working-directory: ${JSON.stringify(directory)}`;
-  const lock = path.posix.join(project, "package-lock.json").replaceAll("'", "''");
-  const lockPath = project === "" ? "" : `, cache-dependency-path: ${JSON.stringify(`${project}/package-lock.json`)}`;
-  return `name: seedbed
-on: [push, pull_request]
-permissions:
-  contents: read
-jobs:
-  campaign:
-    runs-on: ubuntu-latest
-    timeout-minutes: 20
-    steps:
-      - uses: actions/checkout@v7
-      - uses: actions/setup-node@v7
-        # Runs of unmodified Node programs replay only on the exact version, so keep this one equal to yours.
-        with: { node-version: ${process.versions.node}, package-manager-cache: false, cache: "\${{ hashFiles('${lock}') != '' && 'npm' || '' }}"${lockPath} }
-      # package.json must name seedbed: a tarball that is committed, or a git URL.
-      - run: ${install}${within(project)}
-      # Repros in corpus/${name}.jsonl run first. To add one: npx seedbed keep path/to/repro.json [--known "reason"]
-      # To compare costs, commit a baseline: npx seedbed campaign ${scenario} --base main --save-baseline ${name}.baseline.json
-      - run: npx --no-install seedbed campaign ${scenario} --seeds 200 --base "$GITHUB_SHA" --time-limit 10m --out seedbed-results $([ -f ${name}.baseline.json ] && echo --baseline ${name}.baseline.json)${within(folder)}
-      - uses: actions/upload-artifact@v7
-        if: failure()
-        with: { name: seedbed-results, path: ${folder === "" ? "seedbed-results" : JSON.stringify(`${folder}/seedbed-results`)} }
-`;
-}
 
 export type Starter = {
   /** The scenario's name, and its file. */

@@ -1,13 +1,14 @@
-/** How the user calls the tool: inside the repository through npm, in a project that has it through npx. */
+/** How the user calls the tool: inside the repository through npm, in a project that has it through its package manager. */
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { seedbedCommand } from "../runtime/package-manager.ts";
 import { shellPath } from "../runtime/shell.ts";
 
 export function toolCommand(): string {
   const [, program = ""] = process.argv;
   if (import.meta.url.endsWith(".ts") && program.endsWith("main.ts")) return "npm run -s seedbed --";
   if (path.basename(program) !== "seedbed" || process.env["npm_command"] === "exec" || isInstalledIn(process.cwd()))
-    return "npx seedbed";
+    return seedbedCommand();
   // It is installed elsewhere, and npx would ask the registry for a package of this name.
   return process.env["PATH"]?.split(path.delimiter).includes(path.dirname(program)) ? "seedbed" : shellPath(program);
 }

@@ -7,6 +7,7 @@ import * as path from "node:path";
 import { pathToFileURL } from "node:url";
 import { UsageError } from "./errors.ts";
 import { noteRead } from "./loader/read-files.mjs";
+import { installCommand } from "./package-manager.ts";
 import { optionalPackage } from "./package-table.ts";
 import { toolRoot } from "./version.ts";
 import { refusePlugAndPlay } from "./plug-and-play.ts";
@@ -159,10 +160,4 @@ function adviceFor(problems: readonly Problem[], needed: readonly string[]): str
 export function separateInstallAdvice(names: readonly string[]): string {
   const specs = names.map((name) => `${name}@${optionalPackage(name).install}`).join(" ");
   return `A separate directory leaves the project's own versions unchanged. Run: npm install --prefix ${PRIVATE_FOLDER} ${specs}`;
-}
-
-/** For the package manager of the project in the working directory. */
-export function installCommand(specs: readonly string[]): string {
-  const isPnpm = packageFolder(".pnpm", process.cwd()) !== null;
-  return `${isPnpm ? "pnpm add" : "npm install"} --save-dev ${specs.join(" ")}`;
 }

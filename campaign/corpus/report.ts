@@ -1,5 +1,6 @@
 /** Adds up what the entries of the corpus did in a campaign. */
 import { compareText } from "../../checkers/values.ts";
+import { seedbedCommand } from "../../runtime/package-manager.ts";
 import { shortId } from "./file.ts";
 import { type DeletedRule, deletedRulesOf } from "../failures/deleted-rules.ts";
 import { isKnown } from "../failures/kinds.ts";
@@ -139,7 +140,7 @@ function wasDeclared({ isDeclared, property, kinds = [] }: Repro): boolean {
 export function uncheckedEntries({ unchecked = [] }: CorpusReport): string[] {
   return unchecked.map(
     ({ id, scenario, property }) =>
-      `entry ${id} was kept for ${property}, which ${scenario} no longer checks. Restore that check, rename it in the entry too, or remove the entry: npx seedbed corpus remove ${id}`,
+      `entry ${id} was kept for ${property}, which ${scenario} no longer checks. Restore that check, rename it in the entry too, or remove the entry: ${seedbedCommand()} corpus remove ${id}`,
   );
 }
 
@@ -148,7 +149,7 @@ export function outdatedKnown({ gone, failed }: CorpusReport): string[] {
   const open = gone.filter(({ id }) => !failed.some((each) => each.id === id));
   return open.map(({ id, scenario, kinds }) =>
     kinds === undefined
-      ? `known entry ${id} of ${scenario} no longer reproduces. If its bug is fixed: npx seedbed corpus fixed ${id}`
+      ? `known entry ${id} of ${scenario} no longer reproduces. If its bug is fixed: ${seedbedCommand()} corpus fixed ${id}`
       : `known entry ${id} of ${scenario} has lost a kind, and must be kept again`,
   );
 }

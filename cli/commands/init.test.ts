@@ -47,9 +47,11 @@ test("the workflow installs what is locked, is bounded in time, may only read, a
   for (const part of [
     "npm ci",
     "cache: ",
-    "timeout-minutes: 20",
+    "timeout-minutes: 45",
     "--baseline register.baseline.json",
-    "--time-limit 10m",
+    // biome-ignore lint/suspicious/noTemplateCurlyInString: The shell expands it.
+    '--seeds unlimited --time-limit "${NIGHT_LIMIT:-5m}"',
+    "schedule: ",
     "contents: read",
     "corpus/register.jsonl",
   ])
@@ -134,12 +136,15 @@ test.each([
   printed(root);
   const workflow = parse(fs.readFileSync(path.join(root, ".github/workflows/seedbed.yml"), "utf8"));
   expect(workflow.jobs.campaign.steps[2]).toEqual({
-    run: `npx --yes ${manager} install --config.strict-dep-builds=false`,
+    run: `npm install --global ${manager} && pnpm install --config.strict-dep-builds=false`,
   });
 });
 
 test.each([
-  [["pnpm-workspace.yaml", "pnpm-lock.yaml"], { run: "npx --yes pnpm install --config.strict-dep-builds=false" }],
+  [
+    ["pnpm-workspace.yaml", "pnpm-lock.yaml"],
+    { run: "npm install --global pnpm && pnpm install --config.strict-dep-builds=false" },
+  ],
   [["yarn.lock"], { run: expect.stringContaining("yarn install") }],
   [["package-lock.json"], { run: "npm ci" }],
   [["yarn.lock", "app/package-lock.json"], { run: "npm ci", "working-directory": "app" }],
@@ -158,8 +163,13 @@ test.each([
   ["file:../s.tgz", "package-lock.json", "npm ci", "cannot reach file:../s.tgz"],
   ["git+file:///clone", "package-lock.json", "npm ci --allow-git=root", "cannot reach git+file:///clone"],
   ["github:owner/seedbed", "package-lock.json", "npm ci --allow-git=root", "wrote .gitignore\n\nTo test"],
-  ["file:s.tgz", "pnpm-lock.yaml", "npx --yes pnpm install --config.strict-dep-builds=false", "allowBuilds"],
-  ["./s.tgz", "yarn.lock", "npx --yes --package @yarnpkg/cli-dist@4 yarn install --immutable", "from s.tgz."],
+  [
+    "file:s.tgz",
+    "pnpm-lock.yaml",
+    "npm install --global pnpm && pnpm install --config.strict-dep-builds=false",
+    "allowBuilds",
+  ],
+  ["./s.tgz", "yarn.lock", "npm install --global @yarnpkg/cli-dist@4 && yarn install --immutable", "from s.tgz."],
 ])("with Seedbed from %s and %s, init says what the workflow needs", (seedbed, lock, run, note) => {
   const root = temporary();
   fs.mkdirSync(path.join(root, ".git"));

@@ -3,17 +3,11 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { makeFolder, writeWhole } from "../../campaign/store/store.ts";
-import {
-  ANY_INSTALL,
-  compilerSettings,
-  goStarterOf,
-  INSTALLS,
-  REGISTER,
-  type Starter,
-  starterOf,
-  workflowOf,
-} from "../starter.ts";
+import { compilerSettings, goStarterOf, REGISTER, type Starter, starterOf } from "../starter.ts";
 import { typeScriptStarterOf } from "../model-starter.ts";
+import { nearestWith, textIn } from "../project-files.ts";
+import { workflowFor } from "../starter-workflow.ts";
+import { seedbedCommand } from "../../runtime/package-manager.ts";
 import { shellIn } from "../../runtime/shell.ts";
 import { packageRoot } from "../../runtime/version.ts";
 import { makeTerminal, shortPath } from "../terminal.ts";
@@ -26,8 +20,6 @@ export type InitArguments = {
   readonly color?: boolean | undefined;
 };
 
-/** Also the short forms, such as `github:owner/name` and `owner/name`. */
-const GIT_URL = /^(?:git|bitbucket:|\w[\w-]*\/)|\.git(?:#|$)/;
 const NODE_TYPES = path.join("node_modules", "@types", "node");
 
 export function initCommand(args: InitArguments): number {
@@ -76,7 +68,7 @@ export function initCommand(args: InitArguments): number {
     );
   for (const note of workflow.notes) terminal.out(`${note}\n`);
   // The register has cheap runs, and with fewer a campaign would often name a rare setting as untested.
-  const next = `npx seedbed campaign ${starter.scenario} --seeds ${starter === REGISTER ? 200 : 50}`;
+  const next = `${seedbedCommand(folder)} campaign ${starter.scenario} --seeds ${starter === REGISTER ? 200 : 50}`;
   // The real folder of pnpm has the version in its name, so that path would not outlast an upgrade.
   const linked = path.resolve("node_modules", "seedbed");
   const skill = shortPath(path.join(fs.existsSync(linked) ? linked : packageRoot(), "skills", "seedbed", "SKILL.md"));
@@ -114,82 +106,4 @@ function ignoreStore(folder: string): boolean {
   const start = before === "" || before.endsWith("\n") ? before : `${before}\n`;
   writeWhole(file, `${start}${missing.join("\n")}\n`);
   return true;
-}
-
-/** GitHub reads workflows only at the root of the repository. The name is relative to `folder`. */
-function workflowFor(starter: Starter, folder: string): { name: string; text: string; notes: string[] } {
-  const root = nearestWith(".git", folder) ?? folder;
-  const fromRoot = (directory: string): string => path.relative(root, directory).split(path.sep).join("/");
-  // A package of a workspace is installed from the workspace's root, unless it has a lock file of its own.
-  const installIn = (directory: string): string | undefined =>
-    INSTALLS.find(([name]) => fs.existsSync(path.join(directory, name)))?.[1];
-  const projects = [nearestWith("package.json", folder), workspaceOf(folder)].flatMap((each) =>
-    each === null || fromRoot(each).startsWith("..") ? [] : each,
-  );
-  const project = projects.find(installIn) ?? projects.at(-1) ?? folder;
-  const place = { folder: fromRoot(folder), project: fromRoot(project) };
-  const words = ["seedbed", ...place.folder.split(/\W+/), starter === REGISTER ? "" : starter.name].filter(Boolean);
-  const file = path.join(root, ".github", "workflows", `${words.join("-")}.yml`);
-  const holder = projects.find(sourceIn) ?? project;
-  const install = withOwnVersion(installIn(project) ?? ANY_INSTALL, project);
-  // npm 12 refuses a git dependency by default. "root" would not cover that of a package in a workspace.
-  const allowGit = `$& --allow-git=${holder === project ? "root" : "all"}`;
-  const command = GIT_URL.test(sourceIn(holder)) ? install.replace(/\bnpm (?:ci|install)/g, allowGit) : install;
-  const notes = tarballNotes(holder, root);
-  if (
-    installIn(project)?.includes("pnpm") &&
-    !/@swc\/core["']?: *(?:true|false)/.test(textIn(project, "pnpm-workspace.yaml"))
-  )
-    notes.push(
-      'If pnpm install fails for ignored build scripts, add this to pnpm-workspace.yaml: allowBuilds: { "@swc/core": false, esbuild: false }',
-    );
-  return { name: path.relative(folder, file), text: workflowOf(starter, place, command), notes };
-}
-
-/** Where a package takes Seedbed from. Empty if it does not depend on it. */
-function sourceIn(folder: string): string {
-  return /[dD]ependencies"\s*:\s*\{[^}]*"seedbed"\s*:\s*"([^"]*)"/.exec(textIn(folder, "package.json"))?.[1] ?? "";
-}
-
-/** The workflow's runner has only the files of the repository. */
-function tarballNotes(holder: string, root: string): string[] {
-  const source = sourceIn(holder);
-  if (!/^(?:(?:git\+)?file:|\.|\/)/.test(source)) return [];
-  const file = source.replace(/^(?:git\+)?file:/, "");
-  const fromRoot = path.relative(root, path.resolve(holder, file));
-  if (path.isAbsolute(file) || fromRoot.startsWith(".."))
-    return [
-      `The workflow cannot reach ${source}. Copy Seedbed's tarball into the repository, install it by its relative path, and commit it.`,
-    ];
-  return [`The workflow installs Seedbed from ${fromRoot}. Commit it there, even if .gitignore lists it.`];
-}
-
-/** Without a version, npx fetches the newest package manager, which may refuse what the project's own installs. */
-function withOwnVersion(install: string, project: string): string {
-  // pnpm records its version at each installation, in the same form as the manifest's field.
-  const text = textIn(project, "package.json") + textIn(project, "node_modules/.modules.yaml");
-  const [, name, major] = /\bpackageManager"?\s*:\s*["']?(pnpm|bun|yarn)@(\d+)/.exec(text) ?? [];
-  // Without that field, corepack starts Yarn 1, which cannot read the lock file of a later one.
-  if (name !== "yarn" && install.includes("yarn") && textIn(project, "yarn.lock").includes("__metadata:"))
-    return "npx --yes --package @yarnpkg/cli-dist@4 yarn install --immutable";
-  return name === undefined ? install : install.replace(`--yes ${name} `, `--yes ${name}@${major} `);
-}
-
-/** Empty for a file that does not exist. */
-function textIn(folder: string, name: string): string {
-  const file = path.join(folder, name);
-  return fs.existsSync(file) ? fs.readFileSync(file, "utf8") : "";
-}
-
-function workspaceOf(folder: string): string | null {
-  const isDeclared = /"workspaces"\s*:/.test(textIn(folder, "package.json"));
-  if (isDeclared || fs.existsSync(path.join(folder, "pnpm-workspace.yaml"))) return folder;
-  return path.dirname(folder) === folder ? null : workspaceOf(path.dirname(folder));
-}
-
-/** The nearest directory, from `folder` upwards, that has this entry. */
-function nearestWith(name: string, folder: string): string | null {
-  if (fs.existsSync(path.join(folder, name))) return folder;
-  const parent = path.dirname(folder);
-  return parent === folder ? null : nearestWith(name, parent);
 }

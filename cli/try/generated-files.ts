@@ -4,6 +4,7 @@ import * as path from "node:path";
 import { crc32 } from "node:zlib";
 import { writeWhole } from "../../campaign/store/store.ts";
 import { UsageError } from "../../runtime/errors.ts";
+import { seedbedCommand } from "../../runtime/package-manager.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { MIB, readTextFile } from "../../runtime/text-file.ts";
 
@@ -15,7 +16,7 @@ export function demandUnedited(files: readonly string[]): void {
   const shown = (file: string): string => path.relative(process.cwd(), file);
   const edited = files.filter((file) => fs.existsSync(file) && !isUnedited(textOf(file))).map(shown);
   if (edited.length > 0) {
-    const run = `npx seedbed campaign ${shellPath(shown(files[0]!))}`;
+    const run = `${seedbedCommand()} campaign ${shellPath(shown(files[0]!))}`;
     const found = `${edited.join(" and ")} already ${edited.length === 1 ? "exists" : "exist"} with different content`;
     throw new UsageError(`${found}, and try never overwrites edits. Run \`${run}\`, or delete the generated files.`);
   }

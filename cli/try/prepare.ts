@@ -4,6 +4,7 @@ import { createRequire } from "node:module";
 import * as path from "node:path";
 import type { Looked, ProgramHost } from "../../services/probe/looked.ts";
 import { UsageError } from "../../runtime/errors.ts";
+import { installCommand } from "../../runtime/package-manager.ts";
 import { escapeControls } from "../../runtime/printable.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { pairs } from "../arguments.ts";
@@ -249,6 +250,6 @@ function generatedClient({ hosts, spoken }: Looked): string | null {
   const { entry, port } = hosts[name!] as ProgramHost;
   const folders = createRequire(entry).resolve.paths("ws") ?? [];
   if (first.speaks === "websocket" && !folders.some((folder) => fs.existsSync(path.join(folder, "ws"))))
-    throw new UsageError("The generated WebSocket client needs the ws package: npm install --save-dev ws");
+    throw new UsageError(`The generated WebSocket client needs the ws package: ${installCommand(["ws"])}`);
   return clientText(first.speaks === "websocket" ? "websocket" : "tcp", port!);
 }

@@ -7,6 +7,7 @@ import { corpusConcerns, corpusLine } from "../report/corpus.ts";
 import { kindTable } from "../report/kinds.ts";
 import { gapRemarks, type Remarked } from "../report/untested.ts";
 import { runTool, type ToolContext } from "./tool.ts";
+import { seedbedCommand } from "../../runtime/package-manager.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { runLabel, type Named } from "../../campaign/runs/run-name.ts";
 
@@ -35,7 +36,7 @@ export function warningsOf(document: CampaignDocument): string[] {
   const known = kindTable(document.failureKinds?.filter((each) => each.known !== undefined) ?? [], () => "");
   return [
     ...(document.corpus?.skipped === undefined ? [] : corpusLine(document)),
-    ...corpusConcerns(document, (words) => `npx seedbed ${words}`),
+    ...corpusConcerns(document, (words) => `${seedbedCommand()} ${words}`),
     ...document.scenarios.flatMap(({ warnings = [] }) => warnings),
     ...gapRemarks(document.scenarios),
     ...(known.length === 0 ? [] : [known.join("\n")]),
@@ -90,8 +91,8 @@ async function detailsOf(
   return [
     told,
     "",
-    `replay: npx seedbed replay ${shellPath(smallest)}`,
-    `report: npx seedbed report ${shellPath(smallest)} --open`,
+    `replay: ${seedbedCommand()} replay ${shellPath(smallest)}`,
+    `report: ${seedbedCommand()} report ${shellPath(smallest)} --open`,
   ];
 }
 
@@ -108,5 +109,5 @@ export function withinOneScreen(explanation: string, repro: string, linesMax: nu
       last.findIndex((line) => STEP.test(line)),
     ),
   );
-  return [...head, `  … all steps: npx seedbed explain ${shellPath(repro)}`, ...tail].join("\n");
+  return [...head, `  … all steps: ${seedbedCommand()} explain ${shellPath(repro)}`, ...tail].join("\n");
 }

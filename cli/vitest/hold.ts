@@ -7,6 +7,7 @@ import type { Scenario } from "../../run/scenario.ts";
 import { fileOf } from "../../run/scenario-file.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { vitest } from "./vitest.ts";
+import { seedbedCommand } from "../../runtime/package-manager.ts";
 import { printable } from "../../runtime/printable.ts";
 import { shellFlag, shellPath } from "../../runtime/shell.ts";
 
@@ -47,7 +48,7 @@ function describe(scenario: Scenario, input: RunInput, { verdict, properties }: 
   if (Object.keys(input).length === 1 && file !== null)
     lines.push(
       "",
-      `replay: npx seedbed replay ${shellPath(`${path.relative(process.cwd(), file)}#${scenario.name}`)} ${shellFlag("--seed", input.seed)}`,
+      `replay: ${seedbedCommand()} replay ${shellPath(`${path.relative(process.cwd(), file)}#${scenario.name}`)} ${shellFlag("--seed", input.seed)}`,
     );
   return printable(lines.join("\n"));
 }

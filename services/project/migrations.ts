@@ -2,6 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { UsageError } from "../../runtime/errors.ts";
+import { installCommand } from "../../runtime/package-manager.ts";
 import { type Launch, launchesOf, launchOf } from "./launches.ts";
 import { binOf, foldersIn, isFile, manifestOf, scriptsOf, textOf, workspacesOf } from "./manifest.ts";
 import type { Project } from "./project.ts";
@@ -143,9 +144,7 @@ function toolSteps(folder: string, files: readonly string[], verbOf: (tool: Tool
     if (call === undefined) continue;
     const entry = binOf(folder, tool.name);
     if (entry === null)
-      throw new UsageError(
-        `The migrations need ${tool.name}: npm install --save-dev ${tool.name}, or pass --setup FILE.`,
-      );
+      throw new UsageError(`The migrations need ${tool.name}: ${installCommand([tool.name])}, or pass --setup FILE.`);
     const source = (word: string): string => {
       const [, flag = "", name = ""] = /^(-[\w-]+=)?(.*\.[cm]?js)$/.exec(word) ?? [];
       const file = name === "" ? null : sourceOf(folder, name);

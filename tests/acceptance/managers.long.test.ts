@@ -15,13 +15,13 @@ const [TARBALLS, GIT_URLS] = readPage("docs/start/install.md").split("## From a 
 const TIMEOUT_MS = 1_800_000;
 
 /** An empty project, whose commands find this package manager first. */
-async function projectWith(manager: string, node: number): Promise<Project> {
+async function projectWith(manager: string, node: number, init = "npm init --yes"): Promise<Project> {
   const root = Project.create({}, nodeOf(node).execPath);
   onTestFinished(() => root.remove(), 120_000);
   await root.expect(`${NPM_INSTALL} ${manager} && rm package.json package-lock.json`);
   root.write({ ".yarnrc.yml": "enableTelemetry: false\n" });
   const project = root.at("demo");
-  await project.expect("npm init --yes && git init -q");
+  await project.expect(`${init} && git init -q`);
   return project;
 }
 
@@ -38,10 +38,12 @@ function commandIn(section: string, row: string): string {
 async function runWorkflow(project: Project): Promise<void> {
   await project.expect("git add -A && git checkout-index -a --prefix=../checkout/");
   const { steps } = parse(project.read(".github/workflows/seedbed.yml")).jobs.campaign;
-  const script = steps.flatMap(({ run }) => run?.replace("--seeds 200", "--seeds 12 --workers 1") ?? []).join(" && ");
-  expect(await project.at("../checkout").expect(`export CI=true GITHUB_SHA=6f2c19a0; ${cached(script)}`)).toContain(
-    "held: 12 runs",
-  );
+  const script = steps
+    .flatMap(({ run }) => run?.replace("--seeds unlimited", "--seeds 12 --workers 1") ?? [])
+    .join(" && ");
+  // The workflow installs its package manager globally.
+  const variables = 'CI=true GITHUB_SHA=6f2c19a0 npm_config_prefix="$PWD/../global" PATH="$PWD/../global/bin:$PATH"';
+  expect(await project.at("../checkout").expect(`export ${variables}; ${cached(script)}`)).toContain("held: 12 runs");
 }
 
 /** A repository with the files of this working tree, committed or not. */
@@ -58,25 +60,28 @@ async function commitWorkingTree(clone: Project): Promise<void> {
 }
 
 test.each([
-  ["npm@latest", 26, "npm"],
-  ["npm@11", 22, "npm"],
-  ["npm@10", 20, "npm"],
-  ["pnpm@latest", 24, "pnpm"],
-  ["@yarnpkg/cli-dist@4", 24, "Yarn"],
+  ["npm@latest", 26, "npm", "npx"],
+  ["npm@11", 22, "npm", "npx"],
+  ["npm@10", 20, "npm", "npx"],
+  ["pnpm@latest", 24, "pnpm", "pnpm exec"],
+  ["@yarnpkg/cli-dist@4", 24, "Yarn", "yarn"],
 ])(
   "the tarball with %s on Node %i: the guide's first page, init and its workflow",
-  async (manager, node, row) => {
-    const project = await projectWith(manager, node);
+  async (manager, node, row, runner) => {
+    // After `pnpm init`, npx refuses to run.
+    const project = await projectWith(manager, node, row === "pnpm" ? "pnpm init" : undefined);
     expect(GUIDE[0].text).toContain(commandIn(TARBALLS, "npm"));
     await project.expect(`cp ${tarball()} seedbed-1.tgz && ${cached(commandIn(TARBALLS, row))}`);
     for (const { text } of GUIDE.filter(({ info }) => info === "sh guide"))
       expect(
         await project.expect(
-          text.replace("--base", "--workers 1 --no-shrink --base"),
+          text.replace("npx", runner).replace("--base", "--workers 1 --no-shrink --base"),
           text.includes("# exit 1") ? 1 : 0,
         ),
       ).toMatch(/^(?:held|failed): \d+ runs/m);
-    expect(await project.expect("npx seedbed init")).toContain("installs Seedbed from seedbed-1.tgz");
+    const printed = await project.expect(`${runner} seedbed init`);
+    expect(printed).toContain("installs Seedbed from seedbed-1.tgz");
+    expect(printed).toContain(`Next: ${runner} seedbed campaign`);
     await runWorkflow(project);
   },
   TIMEOUT_MS,

@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- first-failures --against PACKAGE`: the processor time until a campaign with `--bail` fails, and that
- * of its default shrinking, against another installed package. README.md has the flags. Needs Linux.
+ * `npm run bench -- first-failures [--against PACKAGE]`: the processor time until a campaign with `--bail` fails, and
+ * that of its default shrinking, also against another installed package. README.md has the flags. Needs Linux.
  */
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -20,6 +20,8 @@ type Wish = { readonly base: string; readonly seconds: number; readonly shrinks:
 /** `seconds` is the limit if the bug was not found. */
 type Search = { isFound: boolean; seconds: number; runs: number; shrinkSeconds?: number; operations?: number };
 
+const STEPS_SECONDS = [3, 10, 30, 100];
+
 export async function benchFirstFailures(args: string[]): Promise<void> {
   const text = (value: string) => ({ type: "string", default: value }) as const;
   const options = {
@@ -30,7 +32,6 @@ export async function benchFirstFailures(args: string[]): Promise<void> {
     package: text(""),
   };
   const { values } = parseArgs({ args, options: { ...options, bug: { type: "string", multiple: true } } });
-  if (values.against === "") throw new UsageError("--against: expected the folder of an installed package.");
   const bugs = bugsByHash(values.base).filter(({ id }) => values.bug?.includes(id) ?? true);
   const stray = values.bug?.find((id) => !bugs.some((bug) => bug.id === id));
   if (stray !== undefined) throw new UsageError(`--bug: there is no bug ${stray}.`);
@@ -38,11 +39,12 @@ export async function benchFirstFailures(args: string[]): Promise<void> {
     integerOf("--seconds", values.seconds, 1),
     integerOf("--shrinkings", values.shrinkings, 0),
   ];
-  const projects = [projectWith(values.against), projectWith(values.package || builtPackage())];
+  const projects = [values.against, values.package || builtPackage()].filter(Boolean).map((each) => projectWith(each));
+  const sides = projects.length === 1 ? ["this"] : ["other", "this"];
 
-  console.log("| bug | other: seconds (runs) | this | other: shrinking (operations left) | this |");
+  const columns = ["seconds (runs)", "shrinking (operations left)"];
+  console.log(`| bug | ${columns.flatMap((column) => sides.map((side) => `${side}: ${column}`)).join(" | ")} |`);
   const rows: Search[][] = [];
-  const isShrunk = (row: Search[]): boolean => row.every(({ operations }) => operations !== undefined);
   for (const bug of bugs) {
     const wish = { base: values.base, seconds, shrinks: rows.filter(isShrunk).length < shrinkings };
     const row: Search[] = [];
@@ -54,6 +56,25 @@ export async function benchFirstFailures(args: string[]): Promise<void> {
     );
     console.log(`| ${[bug.id, ...found, ...shrunk].join(" | ")} |`);
   }
+  printGrowth(
+    rows.map((row) => row.at(-1)!),
+    seconds,
+  );
+  if (projects.length > 1) printComparison(rows);
+}
+
+function isShrunk(row: Search[]): boolean {
+  return row.every(({ operations }) => operations !== undefined);
+}
+
+function printGrowth(searches: readonly Search[], secondsMax: number): void {
+  const found = searches.filter(({ isFound }) => isFound);
+  for (const limit of [...STEPS_SECONDS.filter((step) => step < secondsMax), secondsMax])
+    console.log(`within ${limit} s: ${found.filter(({ seconds }) => seconds <= limit).length} of ${searches.length}`);
+  console.log(`within 200 runs: ${found.filter(({ runs }) => runs <= 200).length} of ${searches.length}`);
+}
+
+function printComparison(rows: Search[][]): void {
   const count = (all: Search[][], has: (it: Search) => boolean): string =>
     [1, 0].map((side) => all.filter((row) => has(row[side]!)).length).join(" against ");
   const logs = rows.filter((row) => row.every((it) => it.isFound)).map(([x, y]) => Math.log(y!.seconds / x!.seconds));
@@ -79,7 +100,12 @@ function bugsByHash(base: string): Bug[] {
 async function search({ folder, main }: Project, { id, file }: Bug, { base, seconds, shrinks }: Wish): Promise<Search> {
   const out = path.join(folder, "out");
   fs.rmSync(out, { recursive: true, force: true });
-  const flags = ["--seeds=2000", `--base=${base}`, "--workers=1", "--bail", "--run-timeout=10m", "--out", out];
+  const flags = [
+    ..."--seeds=unlimited --time-limit=24h --run-timeout=10m --workers=1 --bail".split(" "),
+    `--base=${base}`,
+    "--out",
+    out,
+  ];
   const command = [main, "campaign", file, ...flags, ...(shrinks ? [] : ["--no-shrink"])];
   const child = spawn(process.execPath, command, { cwd: folder, env: { ...process.env, BUG: id }, stdio: "ignore" });
   let [total, searched] = [0, 0];

@@ -79,7 +79,7 @@ test("the workflow for pull requests holds, and fails with an annotation once th
   const sound = fs.readFileSync(register, "utf8");
   fs.writeFileSync(register, sound.replace("values.entries()", "[]"));
   fs.rmSync(path.join(folder, "seedbed-results"), { recursive: true });
-  const failed = job(campaign!.replace("--seeds 200", "--seeds 200 --shrink-attempts 200"));
+  const failed = job(campaign!.replace("--out", "--shrink-attempts 200 --out"));
   fs.writeFileSync(register, sound);
   expect(failed.code, failed.log).toBe(1);
   expect(failed.log).toMatch(/^::error file=register\.scenario\.ts,line=6,title=register%3A linearizable/m);

@@ -3,13 +3,13 @@ import { optionalPackage } from "../../../runtime/package-table.ts";
 import {
   describeProblem,
   type InstalledPackage,
-  installCommand,
   installedAt,
   isSupported,
   PackageError,
   searchPath,
   separateInstallAdvice,
 } from "../../../runtime/packages.ts";
+import { installCommand } from "../../../runtime/package-manager.ts";
 
 export type DashboardPackages = { readonly ink: InstalledPackage; readonly react: InstalledPackage };
 
