@@ -206,7 +206,8 @@ export class SimulatedHost {
   #violate(property: string, details?: () => PlainData): void {
     const { world, name } = this.#parts;
     const event = { host: name, timeUs: world.nowUs, eventIndex: world.eventCount };
-    const shown = details?.() ?? null;
+    // A program without types may pass the values themselves.
+    const shown = (typeof details === "function" ? details() : details) ?? null;
     world.trace("property.violated", name, { property, details: shown });
     world.properties.violate({ property, ...event, details: shown });
   }

@@ -43,6 +43,12 @@ test.each([
   expect(await run(scripted("idle", hosts, script), { seed: "1" })).toMatchObject({ verdict });
 });
 
+test.each([[{ running: 7 }], [() => ({ running: 7 })]])("a failed assertion shows its details %s", async (details) => {
+  const script = (t) => t.on("n1", (host) => host.always(false, "within-limit", details));
+  const { properties } = await run(scripted("limit", hosts, script), { seed: "1" });
+  expect(properties.find(({ name }) => name === "within-limit").reason).toMatch(/running\W+7/);
+});
+
 const block = (t) => t.on("n1", () => new Promise(() => {}));
 
 test("a call may lose a race, also in a helper or a chain, and for longer than a step may take", () =>

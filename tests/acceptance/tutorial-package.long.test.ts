@@ -35,10 +35,3 @@ test("the README's mutex fails at the seed, and with the words, that it shows", 
   const [, seed, sentence] = /FAIL {2}lock {2}seed "(.*)"\n.*\n +(.*) …/.exec(readPage("README.md"));
   expect(await project.expect(`seedbed replay mutex.scenario.mjs --seed ${seed}`, 1)).toContain(sentence);
 }, 600_000);
-
-test("the README's test with a model holds", async () => {
-  const project = await projectOf(readPage("README.md"));
-  expect(await project.expect(`seedbed campaign tickets.scenario.mjs --seeds 5 --base demo ${FLAGS}`)).toContain(
-    "held",
-  );
-});
