@@ -7,7 +7,22 @@ import { readLines } from "./lines.ts";
 import { readOneValue } from "./nested-values.ts";
 
 const EVENT_TYPES: readonly EventType[] = ["invoke", "ok", "fail", "info"];
-const FIELDS = new Set(["index", "timeUs", "process", "type", "f", "key", "value", "result", "error"]);
+const ARRIVALS: readonly PlainJson[] = ["forwarded", "open-loop"];
+/** The type makes the reader accept each field that a run can write. */
+const FIELDS = new Set(
+  Object.keys({
+    index: true,
+    timeUs: true,
+    process: true,
+    type: true,
+    f: true,
+    key: true,
+    value: true,
+    result: true,
+    error: true,
+    arrival: true,
+  } satisfies Record<keyof HistoryEvent, true>),
+);
 
 /**
  * The newest version that can be read. A line may state its version in the field `format`. Version 1 is written without
@@ -64,8 +79,10 @@ function parseEvent(text: string, line: number, nextIndex: number): HistoryEvent
   for (const name of Object.keys(fields)) {
     if (!FIELDS.has(name)) throw new HistoryError(line, `only the fields ${[...FIELDS].join(", ")}`, show(name));
   }
-  const { key, value, result, error } = fields;
+  const { key, value, result, error, arrival } = fields;
   if (key !== undefined && typeof key !== "string") throw new HistoryError(line, "a string as key", show(key));
+  if (arrival !== undefined && !ARRIVALS.includes(arrival))
+    throw new HistoryError(line, `${ARRIVALS.join(" or ")} as arrival`, show(arrival));
   return {
     index: "index" in fields ? integer(fields, "index", line, 0) : nextIndex,
     timeUs: "timeUs" in fields ? integer(fields, "timeUs", line, -1) : -1,
@@ -76,6 +93,7 @@ function parseEvent(text: string, line: number, nextIndex: number): HistoryEvent
     value: value ?? null,
     ...(result === undefined ? {} : { result }),
     ...(error === undefined ? {} : { error }),
+    ...(arrival === undefined ? {} : { arrival: arrival as NonNullable<HistoryEvent["arrival"]> }),
   };
 }
 
