@@ -1,23 +1,14 @@
 /** Runs the input of a run again without its faults, to see whether they are the cause of what it showed. */
 import { CALLS_SUCCEED } from "../run/calls/accounting.ts";
-import type { RunInput, RunOutcome } from "../run/result.ts";
+import type { RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { NOTE } from "../run/verdict/denials.ts";
+import { withoutFaults } from "../run/without-faults.ts";
 import type { Execute } from "./undecided.ts";
 
 /** A scenario may depend on its own plan or on its upgrades, and an empty plan does not remove the faults of a script. */
 export function canRunWithoutFaults({ plan, faults, script }: Scenario): boolean {
   return plan === undefined && script === undefined && !faults.kinds.includes("upgrade");
-}
-
-/** It keeps the settings, some of which may require `healing: core`. */
-export function withEmptyPlan<Input extends RunInput>(input: Input): Input {
-  return { ...input, plan: { format: 1, faults: [] }, choices: [] };
-}
-
-/** No host stays down either. */
-export function withoutFaults(input: RunInput): RunInput {
-  return { ...withEmptyPlan(input), settings: { ...input.settings, healing: "all" } };
 }
 
 /**

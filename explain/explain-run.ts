@@ -17,7 +17,7 @@ import { withLibraryCalls } from "./story/library-calls.ts";
 import { withSources } from "./story/sources.ts";
 import { type Contrast, FAULTS_TOLD_MAX, storyOf } from "./story/story.ts";
 import { failedIn } from "./story/violation.ts";
-import { planWithout } from "../nemesis/execute/scripted.ts";
+import { withoutFaults } from "../run/without-faults.ts";
 import { unplannedIn } from "../run/unplanned-faults.ts";
 import { scriptCaveats, withScriptSteps } from "./story/script-steps.ts";
 import { failsLike } from "../run/script/records.ts";
@@ -147,7 +147,6 @@ async function failsWithoutFaults(
   if (unplannedIn(details).length > 0) return false;
   if (faults.length === 0 || faults.some((each) => each.isNeeded && each.without.failed === 0)) return false;
   const bounded = { ...as, eventsMax: details.result.events + CONTRAST_EVENTS_MAX };
-  const settings = { ...input.settings, healing: "all" };
-  const [result] = await laboratory.run(bounded, [{ ...input, settings, plan: planWithout(input.plan), choices: [] }]);
+  const [result] = await laboratory.run(bounded, [withoutFaults(input)]);
   return result !== undefined && failingLike(result, kindsOf(details)) !== null;
 }

@@ -12,7 +12,8 @@ import type { PoolResult } from "../workers/pool.ts";
 import type { FailureDetails } from "../workers/protocol.ts";
 import type { Records } from "../store/records.ts";
 import type { RunLine } from "../store/run-line.ts";
-import { canRunWithoutFaults, withEmptyPlan } from "../without-faults.ts";
+import { canRunWithoutFaults } from "../without-faults.ts";
+import { withoutFaults } from "../../run/without-faults.ts";
 
 /** For each scenario. */
 const REPEATED_MAX = 20;
@@ -79,7 +80,7 @@ export class ExcusedRuns {
     for (const each of runs) if (this.#hasRoom(each, chosen) && usedMs() < budgetMs) chosen.push(each);
     const tasks = chosen.map((ended) => {
       const { run, job, index } = ended.task;
-      const input = withEmptyPlan(ended.details!.result.input); // a failure has details
+      const input = withoutFaults(ended.details!.result.input, { keepsHealing: true }); // a failure has details
       return { index, run: { ...run, name: ended.line.seed, input }, job: { ...job, input }, at: runs.indexOf(ended) };
     });
     if (tasks.length > 0)

@@ -17,7 +17,8 @@ import { knownLoopOf } from "../../run/stuck/hangs.ts";
 import { compareSeeds } from "../runs/seed-order.ts";
 import type { Executor } from "../workers/executor.ts";
 import { referenceTo } from "../runs/run-name.ts";
-import { canRunWithoutFaults, withoutFaults } from "../without-faults.ts";
+import { canRunWithoutFaults } from "../without-faults.ts";
+import { withoutFaults } from "../../run/without-faults.ts";
 import { SERIAL_PAUSE_US } from "../../run/clients/one-at-a-time.ts";
 import { readyOperations } from "../../run/definition/optional-parts.ts";
 

@@ -5,6 +5,7 @@
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { Fault } from "../../nemesis/index.ts";
 import type { WholeInput } from "../../run/resolve.ts";
+import { withoutFaults } from "../../run/without-faults.ts";
 import { type Attempt, inTurn, type Pass, trying } from "./attempts.ts";
 import { type CalledOperation, calledIn, type Failing, failedUs, withFaults, workloadOf } from "./failing.ts";
 import { anchoredFaults } from "./plans.ts";
@@ -60,7 +61,9 @@ function anchored(input: WholeInput): WholeInput {
 }
 
 export const noFaults: Pass = trying("faults", ({ input }) =>
-  input.plan.faults.length === 0 ? [] : [withFaults(input, [])],
+  input.plan.faults.length === 0
+    ? []
+    : [withoutFaults(input, { keepsHealing: true, keepsChoices: true, keepsScript: true })],
 );
 
 /** The selections that take something away, each once. */

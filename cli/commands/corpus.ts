@@ -10,7 +10,7 @@ import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
 import { EXIT, UsageError } from "../../runtime/errors.ts";
 import { entryDocument, entryLines, keptLines } from "../report/corpus.ts";
 import { makeTerminal } from "../terminal.ts";
-import { withEmptyPlan } from "../../campaign/without-faults.ts";
+import { withoutFaults } from "../../run/without-faults.ts";
 
 type Colored = { readonly color?: boolean | undefined };
 export type CorpusArguments = Colored & { readonly repros: readonly string[]; readonly known?: string | undefined };
@@ -47,7 +47,8 @@ async function asKnown(repro: Repro, file: string, known: string): Promise<Repro
   const { kinds = [], scenario, digest } = repro;
   const isOpen = digest !== null && kinds.some((kind) => needsFaults(repro, kind));
   // A scenario that cannot be loaded gives no evidence. The output names the kinds that count as needing faults.
-  const shown = await kindsOf(file, isOpen ? inputsOf(repro).map(withEmptyPlan) : []).catch((error): string[] => {
+  const calm = inputsOf(repro).map((input) => withoutFaults(input, { keepsHealing: true, keepsScript: true }));
+  const shown = await kindsOf(file, isOpen ? calm : []).catch((error): string[] => {
     if (error instanceof UsageError) return [];
     throw error;
   });

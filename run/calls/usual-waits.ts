@@ -5,6 +5,7 @@
 import type { Settings } from "../settings.ts";
 import type { Simulate } from "../stuck/usual-loops.ts";
 import { chaosEndUs } from "../timeline.ts";
+import { withoutFaults } from "../without-faults.ts";
 
 export function ignoringUsualWaits(simulate: Simulate): Simulate {
   return async (scenario, input, options) => {
@@ -16,7 +17,7 @@ export function ignoringUsualWaits(simulate: Simulate): Simulate {
     const untilUs = chaosEndUs(resolved.settings as Settings) + 2 * timeoutUs;
     const unchecked = { untilUs, hasMonitors: false, goesOnAfterMonitors: true, isValidating: false };
     const waitsIn = async (operations: typeof workload, f: string): Promise<boolean> => {
-      const calm = { ...resolved, workload: operations, choices: [], plan: { format: 1, faults: [] } };
+      const calm = withoutFaults({ ...resolved, workload: operations }, { keepsHealing: true, keepsScript: true });
       return (await simulate({ ...scenario, checks: [] }, calm, unchecked)).calls?.hasWaited(f) === true;
     };
     const usualWaits: string[] = [];

@@ -4,6 +4,7 @@ import type { CallLog } from "../calls/call-log.ts";
 import type { RunInput, RunOutcome } from "../result.ts";
 import type { SimulationOptions } from "../run-options.ts";
 import type { Scenario } from "../scenario.ts";
+import { withoutFaults } from "../without-faults.ts";
 import { ENDLESS_LOOP_PROPERTY } from "./endless-loops.ts";
 
 /** `loops` are those of goroutines that still ran when the verdict was taken. */
@@ -22,7 +23,10 @@ export async function ignoreLoopsSeenWithoutFaults(
   const hasFailed = properties.some(({ name, verdict }) => name === ENDLESS_LOOP_PROPERTY && verdict === "invalid");
   if (!hasFailed || loops.length === 0) return outcome;
   const chaosUs = Math.max(Number(resolved.settings["chaosUs"]), ...loops.map(({ sinceUs }) => sinceUs));
-  const calm = { ...resolved, settings: { ...resolved.settings, chaosUs }, plan: { format: 1, faults: [] } };
+  const calm = withoutFaults(
+    { ...resolved, settings: { ...resolved.settings, chaosUs } },
+    { keepsHealing: true, keepsChoices: true, keepsScript: true },
+  );
   const unchecked = { hasMonitors: false, goesOnAfterMonitors: true, isValidating: false };
   const usual = await simulate({ ...scenario, checks: [] }, calm, unchecked);
   const usualLoops = usual.loops.map(({ place }) => place);
