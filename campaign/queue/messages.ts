@@ -1,11 +1,11 @@
 /** What a coordinator and its workers exchange through Redis. Each reader validates it before use. */
 import { z } from "zod";
-import { testedSchema } from "../store/stored-schemas.ts";
-import { aimedCoverageSchema, pairHitsSchema } from "../../nemesis/execute/aiming.ts";
+import { RESULT_FIELDS } from "../store/result-fields.ts";
+import { pairHitsSchema } from "../../nemesis/execute/aiming.ts";
 import { formatPath } from "../../nemesis/issue.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import type { Sources } from "../../runtime/sources.ts";
-import type { FromRunner, Job } from "../workers/protocol.ts";
+import type { FromRunner, Job, RunSummary } from "../workers/protocol.ts";
 
 /** What workers know of the campaign before they take anything. */
 export type Announcement = {
@@ -54,10 +54,8 @@ const RESULT_BYTES_MAX = 65_536;
 
 const count = z.number().nonnegative();
 const index = z.int().nonnegative();
-const counts = z.record(z.string(), z.number());
 const hashes = z.record(z.string(), z.string());
 const flag = z.boolean().optional();
-const verdict = z.enum(["valid", "invalid", "unknown"]);
 const version = z.string().regex(/^[\w.+-]{1,80}$/);
 const campaignId = z.string().regex(/^[0-9a-f]{12}$/);
 const digest = z
@@ -120,40 +118,17 @@ const chunk = z.strictObject({ jobs: z.array(job).min(1) });
 /** Every field that the coordinator reads or copies into results.jsonl. */
 const summary = z
   .looseObject({
-    scenario: z.string(),
-    seed: z.string(),
-    verdict: z.enum(["held", "failed", "unknown"]),
+    ...RESULT_FIELDS,
     digest,
-    events: count,
-    virtualUs: count,
-    properties: z.array(z.looseObject({ name: z.string(), verdict, reason: z.string(), monitor: z.boolean() })),
-    operations: z.strictObject({ ok: count, fail: count, info: count }),
-    faults: z.record(z.string(), z.looseObject({ injected: count, effective: count })),
     planned: count,
     unstruck: z.array(z.looseObject({ code: z.string() })),
-    marks: counts,
-    sometimes: z.record(z.string(), z.boolean()),
-    distances: counts.optional(),
-    states: z.array(z.tuple([count, count, count])).optional(),
-    aimed: aimedCoverageSchema.optional(),
-    counts,
-    costs: counts.optional(),
-    inputHash: count.optional(),
     profile: z.looseObject({}).optional(),
-    specification: z
-      .looseObject({
-        module: z.string(),
-        verdict,
-        steps: count,
-        matched: counts,
-        warnings: z.array(z.string()).optional(),
-      })
-      .optional(),
-    programs: hashes.optional(),
-    tested: testedSchema.optional(),
     failedOperations: z.array(z.looseObject({ f: z.string(), error: z.string().optional() })).optional(),
   })
-  .refine((run) => run.verdict !== "held" || run.properties.every((property) => property.verdict !== "invalid"));
+  .refine((run) => {
+    const { verdict, properties } = run as unknown as RunSummary;
+    return verdict !== "held" || properties.every((property) => property.verdict !== "invalid");
+  });
 
 const result = z.discriminatedUnion("type", [
   z.looseObject({ type: z.literal("done"), id: index, summary, wallMs: count, cpuMs: count }),

@@ -4,9 +4,10 @@ import type { RunInput } from "../../run/result.ts";
 import type { Task } from "../workers/executor.ts";
 import { FORMAT_VERSIONS } from "./formats.ts";
 import type { Killed, PoolResult } from "../workers/pool.ts";
-import type { FailureDetails } from "../workers/protocol.ts";
+import type { FailureDetails, RunSummary } from "../workers/protocol.ts";
 import { isKnown } from "../failures/kinds.ts";
 import { failureRepro, Provenance, type Repro } from "../failures/repro.ts";
+import { RESULT_FIELDS } from "./result-fields.ts";
 import type { RunLine } from "./run-line.ts";
 import { type RunName, runLabel } from "../runs/run-name.ts";
 import { nameOf, type PlannedRun } from "../runs/run-plan.ts";
@@ -35,37 +36,14 @@ export class Records {
   /** The line of a run that came to its end. `write` adds its repro. */
   lineOf({ run }: Task, { summary, wallMs, details }: Extract<PoolResult, { type: "done" }>): RunLine {
     if (summary.profile !== undefined) this.#store?.profiles.set(summary.scenario, summary.profile);
+    const fields = Object.keys(RESULT_FIELDS).map((name) => [name, summary[name as keyof RunSummary]]);
     return {
-      scenario: summary.scenario,
+      ...Object.fromEntries(fields.filter(([, value]) => value !== undefined)),
       seed: nameOf(run).seed,
-      verdict: summary.verdict,
-      digest: summary.digest,
-      events: summary.events,
-      virtualUs: summary.virtualUs,
       wallMs,
-      operations: summary.operations,
-      faults: summary.faults,
-      planned: summary.planned,
       unstruck: Object.fromEntries(countsOf(summary.unstruck.map(({ code }) => code))),
-      counts: summary.counts,
-      ...(summary.costs && { costs: summary.costs }),
-      ...(summary.inputHash !== undefined && { inputHash: summary.inputHash }),
-      sometimes: summary.sometimes,
-      ...(summary.distances === undefined ? {} : { distances: summary.distances }),
-      ...(summary.restarts === undefined ? {} : { restarts: summary.restarts }),
-      ...(summary.untested === undefined ? {} : { untested: summary.untested }),
-      ...(summary.failedWrites === undefined ? {} : { failedWrites: summary.failedWrites }),
-      ...(summary.happened === undefined ? {} : { happened: summary.happened }),
-      ...(summary.tested === undefined ? {} : { tested: summary.tested }),
-      ...(summary.notes === undefined ? {} : { notes: summary.notes }),
-      ...(summary.warnings === undefined ? {} : { warnings: summary.warnings }),
-      ...(summary.episodes === undefined ? {} : { episodes: summary.episodes }),
-      marks: summary.marks,
-      ...(summary.states === undefined ? {} : { states: summary.states }),
-      ...(summary.aimed === undefined ? {} : { aimed: summary.aimed }),
       properties: summary.properties.filter(({ verdict }) => verdict !== "valid"),
-      ...(summary.specification === undefined ? {} : { specification: summary.specification }),
-      ...(summary.programs === undefined ? {} : { node: process.versions.node, programs: summary.programs }),
+      ...(summary.programs && { node: process.versions.node }),
       ...originOf(run),
       repro: null,
       ...signatureOf(details),

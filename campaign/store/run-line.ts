@@ -11,12 +11,12 @@ import { demandDocument, parseJson } from "../../runtime/json-document.ts";
 import { demandVersion } from "./formats.ts";
 import { type RawLine, rawLines } from "./raw-lines.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
-import { type AimedCoverage, aimedCoverageSchema } from "../../nemesis/execute/aiming.ts";
+import type { AimedCoverage } from "../../nemesis/execute/aiming.ts";
 import type { EpisodeReport } from "../../run/episodes/episodes.ts";
 import type { FaultCounts, OperationCounts, PropertyResult, RunResult, RunVerdict } from "../../run/result.ts";
 import type { StateVisit } from "../../run/states.ts";
 import type { ValidationResult } from "../../run/specification/validation.ts";
-import { episodesSchema, testedSchema } from "./stored-schemas.ts";
+import { RESULT_FIELDS } from "./result-fields.ts";
 import { type Origin, originByName, runLabel, type RunName } from "../runs/run-name.ts";
 
 /** The result of one run: a line of results.jsonl. */
@@ -116,69 +116,12 @@ export type EntryResult = {
 const count = z.number().nonnegative();
 const counts = z.record(z.string(), z.number());
 
-/** Fields that other versions add are let through: they are added up by nobody. */
+/** The schema accepts fields that other versions add, and no summary counts them. */
 const lineSchema = z.looseObject({
-  scenario: z.string(),
-  seed: z.string().min(1),
-  verdict: z.enum(["held", "failed", "unknown"]),
-  digest: z.string().nullable(),
-  events: count,
-  virtualUs: count,
+  ...RESULT_FIELDS,
   wallMs: count,
-  operations: z.strictObject({ ok: count, fail: count, info: count }),
-  faults: z.record(z.string(), z.looseObject({ injected: count, effective: count })),
-  planned: count.optional(),
   unstruck: counts.optional(),
-  counts,
-  costs: counts.optional(),
-  inputHash: count.optional(),
-  sometimes: z.record(z.string(), z.boolean()),
-  distances: counts.optional(),
-  restarts: counts.optional(),
-  untested: z
-    .looseObject({
-      reasons: z.array(z.string()),
-      isStrict: z.boolean(),
-      errors: z.record(z.string(), z.string()).optional(),
-    })
-    .optional(),
-  failedWrites: count.optional(),
-  happened: z
-    .looseObject({
-      monitors: z.record(z.string(), z.boolean()).optional(),
-      channels: z.record(z.string(), z.boolean()).optional(),
-      notes: z.array(z.string()).optional(),
-      connectionBroke: z.boolean().optional(),
-      clientWasHit: z.boolean().optional(),
-      leftOut: z.array(z.string()).optional(),
-      limits: z.array(z.string()).optional(),
-      inapplicable: z.array(z.string()).optional(),
-    })
-    .optional(),
-  tested: testedSchema.optional(),
-  episodes: episodesSchema.optional(),
-  marks: counts,
-  states: z.array(z.tuple([count, count, count])).optional(),
-  aimed: aimedCoverageSchema.optional(),
-  properties: z.array(
-    z.looseObject({
-      name: z.string(),
-      verdict: z.enum(["valid", "invalid", "unknown"]),
-      reason: z.string(),
-      monitor: z.boolean(),
-    }),
-  ),
-  specification: z
-    .looseObject({
-      module: z.string(),
-      verdict: z.enum(["valid", "invalid", "unknown"]),
-      steps: count,
-      matched: counts,
-      warnings: z.array(z.string()).optional(),
-    })
-    .optional(),
   node: z.string().optional(),
-  programs: z.record(z.string(), z.string()).optional(),
   origin: z.string().optional(),
   isCorpus: z.boolean(),
   isAdded: z.literal(true).optional(),
@@ -194,8 +137,6 @@ const lineSchema = z.looseObject({
     .optional(),
   reason: z.string().optional(),
   settings: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()])).optional(),
-  notes: z.array(z.string()).optional(),
-  warnings: z.array(z.string()).optional(),
 });
 
 /** The key of a run within its campaign. */
