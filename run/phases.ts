@@ -110,10 +110,10 @@ async function heal(run: Run): Promise<void> {
   run.faultsEndUs = run.control.nowUs;
 }
 
-/** From edition "0.9" on, the open calls must end by themselves. A new call could repair what has stranded them. */
+/** With `awaitsOpenCalls`, the open calls must end by themselves. A new call could repair what has stranded them. */
 async function openCalls(run: Run): Promise<void> {
   const { calls, control } = run;
-  if (!calls.needsFacts) return;
+  if (!calls.requires("awaitsOpenCalls")) return;
   await endOperations(run);
   // The back-off of TCP is not the system's, so the deadline begins after it.
   const endUs = control.nowUs + RETRANSMISSION_US_MAX;

@@ -179,15 +179,6 @@ const CORRECTIONS = {
   },
 } as const;
 
-/**
- * The defaults that each `edition` of a workload's definition selects. A default that could fail a working test belongs
- * to the next edition. If it changes a run, it also needs a behaviour above, so that stored repros stay as they are.
- */
-export const EDITIONS = {
-  "0.8": { stress: true, hasProductionLimits: true },
-  "0.9": { stress: true, hasProductionLimits: true },
-} as const;
-
 type Corrections = typeof CORRECTIONS;
 type SettingName = keyof Corrections;
 

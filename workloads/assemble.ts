@@ -22,10 +22,11 @@ import {
   TIMEOUT_US,
   WITHIN_US,
 } from "./definition.ts";
-import { hasEdition09, unselected, withEdition, withFirstRuns } from "./edition.ts";
+import { editionOf, withEditionDefaults } from "./editions.ts";
+import { unselected, withFirstRuns } from "./first-runs.ts";
 import { faultsOf, isRedis, type Kills, providedHosts, testsOnlyClients } from "./faults.ts";
 import { allowingBacklog, type Loaded, loadSettings, runSizes, sizeSetting } from "./load.ts";
-import { type Logged, loggerOf } from "./logged-calls.ts";
+import { type CallLogOptions, loggerOf } from "./logged-calls.ts";
 import { viewOf } from "./offers.ts";
 import { type Contract, Participant } from "./participant.ts";
 import { register } from "./polling.ts";
@@ -52,7 +53,7 @@ const DURABLE_REDIS = { file: redisServer, argv: ["--appendonly", "yes", "--appe
 export type Parts<Functions> = Pick<Contract<Functions>, "workload" | "signatures" | "problemWith"> &
   Kills &
   Loaded &
-  Logged &
+  CallLogOptions &
   Stressed & {
     /** The schemas of the fields that only this workload has. */
     readonly fields: z.ZodRawShape;
@@ -67,7 +68,8 @@ export type Parts<Functions> = Pick<Contract<Functions>, "workload" | "signature
 
 export function assemble<Functions>(written: Definition<Functions>, parts: Parts<Functions>): Scenario {
   requireDefinition(parts.workload, written as Definition<never>, parts.fields);
-  const definition = withEdition(written);
+  const definition = withEditionDefaults(written);
+  const edition = editionOf(definition);
   const { server, servers = 1, participants = 3, latency, timeoutUs = TIMEOUT_US, withinUs = WITHIN_US } = definition;
   const { stress = false, hasSilentConnections, survivesMinorityDown: claim } = definition;
   const untyped = definition as Definition<never>;
@@ -75,7 +77,7 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
   const viewed = (host: Host, isParticipant: boolean): Host => {
     const { ignoresForeignState } = behavioursOn(host);
     if (!providedHosts(definition).includes(host.name))
-      reordersByDefault.set(host.boot, hasEdition09(definition, behavioursOn(host)));
+      reordersByDefault.set(host.boot, editionOf(definition, behavioursOn(host)).reordersFileCalls);
     return withView(host, viewOf(definition, parts, { isParticipant, ignoresForeignState }));
   };
   const isCluster = !hasServers(definition);
@@ -112,8 +114,8 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
   };
   const operations: Scenario["operations"] = (random, context) => {
     const planned = parts.scenario.operations(random, context);
-    const isVaried = hasEdition09(definition, behavioursOf(context.settings));
-    return isVaried ? withVariedLengths(random.fork("lengths"), planned) : planned;
+    const { variesLengths } = editionOf(definition, behavioursOf(context.settings));
+    return variesLengths ? withVariedLengths(random.fork("lengths"), planned) : planned;
   };
   return scenario({
     name: parts.workload.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`),
@@ -130,7 +132,7 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
       timing: "auto",
       storms: true,
       hasActions: definition.hasActions !== false,
-      ...(definition.edition && { hasShares: true }),
+      ...(edition.hasRunClasses && { hasShares: true }),
       intensityPerMille: 1_500,
     },
     network: ({ settings }) => ({
@@ -143,7 +145,7 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
       operationsMin: 1,
       ...parts.scenario.floors,
       writes: parts.writes,
-      ...(definition.edition && { allowsUndecided: true }),
+      ...(edition.allowsUndecided && { allowsUndecided: true }),
     },
     watch: (control, context, options) => {
       const replicas = claim === true ? context.nodes : claim || undefined;
@@ -156,8 +158,9 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
         ...statesConverge(stage, usesState, logger.ofHost.bind(null, control, context)),
       ];
       const log = callLogOf(control);
-      if (log !== undefined && hasEdition09(definition, behavioursOf(context.settings))) {
-        log.activity.watchTimers();
+      const { excusesNeedFacts, awaitsOpenCalls } = editionOf(definition, behavioursOf(context.settings));
+      if (excusesNeedFacts) log?.activity.watchTimers();
+      if (log !== undefined && awaitsOpenCalls) {
         const early = atRest(stage, []);
         const isWaiting = (): boolean => log.all.some(({ f, end }) => !end && definition.mayWait?.includes(f));
         log.atRest.push(...allowingBacklog(context, [{ ...early, applies: () => early.applies!() && !isWaiting() }]));
@@ -205,7 +208,7 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
       finalUsMax: withinUs,
       overtimeUs: overtimeFor(withinUs),
       ...(stress && parts.bulks && { runMsMax: BULK_RUN_MS }),
-      ...(definition.edition && { hasBriefFollowUp: true }),
+      ...(edition.hasRunClasses && { hasBriefFollowUp: true }),
       ...parts.scenario.limits,
       ...given.limits,
     },

@@ -8,8 +8,8 @@ import { LATENCIES, type LatencyPreset } from "../run/definition/latencies.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { UsageError } from "../runtime/errors.ts";
 import type { GuestOptions } from "../runtime/guests/boot.ts";
-import { EDITIONS } from "../sim/behaviours.ts";
 import type { Host } from "../sim/host.ts";
+import { EDITIONS } from "./editions.ts";
 
 export type Awaitable<T> = T | PromiseLike<T>;
 

@@ -16,7 +16,7 @@ import { type Participant, toJson } from "./participant.ts";
 import { type Poll, type Problem, polled } from "./polling.ts";
 import type { Token } from "./lock.ts";
 import { behavioursOn } from "../sim/behaviours.ts";
-import { hasEdition09 } from "./edition.ts";
+import { editionOf } from "./editions.ts";
 
 export type ElectionFunctions = {
   /** Whether this participant believes that it leads. It is polled. */
@@ -53,7 +53,7 @@ export function election(definition: ElectionDefinition): Scenario {
       optionalMonitors: ["fencing-tokens"],
       watch: (control, context, options) => {
         const watch = watchHolders(control, context, { ...definition, ...options, permits: 1, name: "one-leader" });
-        const ask = opinionOf.bind(null, hasEdition09(definition, behavioursOn(control.world)));
+        const ask = opinionOf.bind(null, editionOf(definition, behavioursOn(control.world)).checksLeaderToken);
         const poll = { name: "leader-elected", ask, problemWith };
         return { ...watch, silently: [polled({ control, context, definition }, poll)] };
       },

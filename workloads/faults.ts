@@ -6,6 +6,7 @@ import type { FaultPolicy } from "../run/definition/fault-policy.ts";
 import { keepsData, redisServer } from "../runtime/guests/emulators.ts";
 import { behavioursOf } from "../sim/behaviours.ts";
 import { type Definition, hasServers, namedKinds, namesDamage, type Server } from "./definition.ts";
+import { editionOf } from "./editions.ts";
 
 /** What a system survives that keeps nothing on disk. */
 const USUAL_KINDS: readonly FaultKind[] = [
@@ -59,10 +60,11 @@ export function faultsOf(definition: Faulted, kills: Kills): FaultPolicy {
 function reachOf(definition: Faulted, kills: Kills): FaultPolicy {
   const { servers, also, spared } = definition.faults ?? {};
   const participants = participantKindsOf(definition, kills.killsParticipants);
+  const { hasLateConditions } = editionOf(definition);
   const optional: { readonly [name in Condition]?: unknown } = {
     "silent-connections": definition.hasSilentConnections,
-    "late-messages": definition.edition,
-    "minority-failover": definition.edition && definition.survivesMinorityDown,
+    "late-messages": hasLateConditions,
+    "minority-failover": hasLateConditions && definition.survivesMinorityDown,
   };
   const conditions = CONDITIONS.filter((name) => !(name in optional) || optional[name]);
   if (!hasServers(definition)) return { kinds: participants, conditions, ...(spared && { spared }) };

@@ -1,8 +1,8 @@
-/** What `edition` changes in a workload. sim/behaviours.ts has the defaults of each edition. */
+/** The settings that a campaign's first runs get with an edition, and what a campaign lacks without them. */
 import { CALLS_SUCCEED } from "../run/calls/accounting.ts";
 import { COMMON_SETTINGS, type Setting, type SettingsSpec, type SettingValue } from "../run/settings.ts";
-import { type Behaviours, EDITIONS } from "../sim/behaviours.ts";
 import type { Definition } from "./definition.ts";
+import { editionOf, NEWEST_EDITION } from "./editions.ts";
 import type { RunSizes } from "./load.ts";
 import type { LeftOut } from "./stress.ts";
 import { PER_MILLION_IN_PERCENT, SHARES } from "../run/fitted/shares.ts";
@@ -25,25 +25,13 @@ const firstRuns = ({ small, medium, full }: RunSizes): FirstRuns => ({
   hasOneWriter: { 7: false },
 });
 
-/** The definition with its edition's value in each field that it leaves open. */
-export function withEdition<T extends Pick<Definition<never>, "edition">>(definition: T): T {
-  if (definition.edition === undefined) return definition;
-  const given = Object.entries(definition).filter(([, value]) => value !== undefined);
-  return { ...definition, ...EDITIONS[definition.edition], ...Object.fromEntries(given) };
-}
-
-/** Whether a run has what "0.9" adds. A repro of 0.8.0 keeps its run when its test moves to that edition. */
-export function hasEdition09({ edition }: Pick<Definition<never>, "edition">, behaviours: Behaviours): boolean {
-  return edition === "0.9" && behaviours.hasEdition09;
-}
-
 /** The workload's settings, with the edition's values for the first runs of a campaign. */
 export function withFirstRuns(
-  { edition }: Pick<Definition<never>, "edition">,
+  definition: Pick<Definition<never>, "edition">,
   sizes: RunSizes,
   settings: SettingsSpec,
 ): SettingsSpec {
-  if (edition === undefined) return settings;
+  if (!editionOf(definition).hasRunClasses) return settings;
   const truePerMillion = (100 - SHARES.withoutFaults) * PER_MILLION_IN_PERCENT;
   const all = Object.entries<Setting>({ hasFaults: { ...COMMON_SETTINGS.hasFaults, truePerMillion }, ...settings });
   const values = firstRuns(sizes);
@@ -52,7 +40,9 @@ export function withFirstRuns(
 }
 
 /** What a campaign reports as untested: the defaults that the test lacks, and those that none of its seeds drew. */
-export function unselected({ edition, stress }: Definition<never>, ofStress: LeftOut): LeftOut {
+export function unselected(definition: Definition<never>, ofStress: LeftOut): LeftOut {
+  const { stress } = definition;
+  const { checksCalls } = editionOf(definition);
   const calm = "errors and hangs without faults";
   const drawn = ofStress.flatMap(({ what, unless }) =>
     stress && unless !== undefined ? { what: `${what} (more seeds, or --set ${unless}=true)`, unless } : [],
@@ -63,9 +53,8 @@ export function unselected({ edition, stress }: Definition<never>, ofStress: Lef
   return [
     ...drawn,
     ...listed(stress === false ? unstressed : [], "stress: true"),
-    ...listed(edition === undefined ? [...(stress === undefined ? unstressed : []), calm] : [], 'edition: "0.9"'),
-    ...(edition === undefined
-      ? []
-      : [{ what: `${calm} (more seeds, or --set hasFaults=false)`, unless: CALLS_SUCCEED }]),
+    ...(checksCalls
+      ? [{ what: `${calm} (more seeds, or --set hasFaults=false)`, unless: CALLS_SUCCEED }]
+      : listed([...(stress === undefined ? unstressed : []), calm], `edition: "${NEWEST_EDITION}"`)),
   ];
 }

@@ -8,6 +8,7 @@ import { chaosEndUs, WORKLOAD_START_US } from "../run/timeline.ts";
 import type { Random } from "../sim/random.ts";
 import type { Definition } from "./definition.ts";
 import type { Step } from "./stress.ts";
+import { editionOf } from "./editions.ts";
 
 export type Loaded = {
   /** About how many calls a participant makes in a run of the usual size, at the lowest load. */
@@ -34,10 +35,11 @@ const SMALL = { calls: 12, medium: 4, sizeMax: 40 };
 type Sized = Pick<Definition<never>, "calls" | "edition">;
 
 /** The sizes of a test's runs. They are all the same unless it has an edition, and leaves `calls` open. */
-export function runSizes({ calls, edition }: Sized, { usualCalls }: Loaded): RunSizes {
+export function runSizes(definition: Sized, { usualCalls }: Loaded): RunSizes {
+  const { calls } = definition;
   const sizeFor = (count: number): number => Math.ceil((USUAL_SIZE * count) / usualCalls);
   const full = sizeFor(calls ?? usualCalls);
-  if (calls !== undefined || edition === undefined) return { small: full, medium: full, full };
+  if (calls !== undefined || !editionOf(definition).hasRunClasses) return { small: full, medium: full, full };
   const bounded = (count: number): number => Math.min(SMALL.sizeMax, sizeFor(count));
   return { small: bounded(SMALL.calls), medium: bounded(SMALL.medium * SMALL.calls), full };
 }

@@ -11,9 +11,9 @@ import { type Definition, TIMEOUT_US } from "./definition.ts";
 import { type Contract, describe } from "./participant.ts";
 import type { Step } from "./stress.ts";
 import { behavioursOf } from "../sim/behaviours.ts";
-import { hasEdition09 } from "./edition.ts";
+import { editionOf } from "./editions.ts";
 
-export type Logged = {
+export type CallLogOptions = {
   /** For each function that writes, an operation that calls it after the final reads. `id` is unique among these. */
   readonly lastWrites: { readonly [name: string]: (id: number) => Step };
   /** The functions that need not return, and for which the workload says what an error means. */
@@ -22,7 +22,7 @@ export type Logged = {
   readonly conflicts?: readonly RegExp[];
 };
 
-type Named = Pick<Contract<never>, "workload" | "signatures">;
+type FunctionNames = Pick<Contract<never>, "workload" | "signatures">;
 type Logger = {
   /** To be called at each boot. `invoke` carries out an operation outside the history. */
   ofParticipant(host: Host, context: ScenarioContext, invoke: (step: Step) => Promise<unknown>): View;
@@ -47,7 +47,7 @@ type Policy = {
 export const TIMEOUT: RegExp = /time[d -]*out|deadline.exceeded|\bin time\b|\bwithin \d/i;
 const ABORTED_TRANSACTION =
   /\b(40001|40P01)\b|could not serialize|serialization (failure|error)|deadlock.(detected|found)|write.?conflict|transaction.*(abort|conflict|roll(ed)?.?back)|abort.*transaction/i;
-/** From edition "0.9" on. It lacks the words that a database also has for a transaction that failed by a mistake. */
+/** For `excusesNeedFacts`. The pattern lacks the words that a database also has for a transaction that failed by a mistake. */
 const CONFLICT =
   /\b(40001|40P01|SQLITE_BUSY\w*)\b|could not serialize|serialization (failure|error)|deadlock.(detected|found)|write.?conflict|transaction.*conflict|conflict.*transaction|database is locked/i;
 
@@ -55,8 +55,8 @@ const CAUSES_MAX = 3;
 const FRAMES_MAX = 2;
 
 /** Throws UsageError for an unknown name in `mayWait`. */
-export function loggerOf(definition: Definition<never>, parts: Logged & Named): Logger {
-  const { edition, expectedErrors = [], mayWait = [], timeoutUs = TIMEOUT_US } = definition;
+export function loggerOf(definition: Definition<never>, parts: CallLogOptions & FunctionNames): Logger {
+  const { expectedErrors = [], mayWait = [], timeoutUs = TIMEOUT_US } = definition;
   const { workload, signatures, lastWrites, waiting = [], conflicts = [] } = parts;
   const names = [...new Set([...Object.keys(signatures).map((name) => name.replaceAll("?", "")), "state", "atRest"])];
   const stray = mayWait.find((name) => !names.includes(name));
@@ -65,8 +65,7 @@ export function loggerOf(definition: Definition<never>, parts: Logged & Named): 
     throw new UsageError(`${workload}(): mayWait: no function ${quoted(stray)}. ${next}`);
   }
   const rulesOf = ({ settings }: ScenarioContext): CallRules => ({
-    isStrict: edition !== undefined,
-    needsFacts: hasEdition09(definition, behavioursOf(settings)),
+    ...editionOf(definition, behavioursOf(settings)),
     timeoutUs,
     mayWait: [...waiting, ...mayWait],
   });
@@ -74,7 +73,7 @@ export function loggerOf(definition: Definition<never>, parts: Logged & Named): 
     names,
     exempt: [...waiting, "atRest"],
     expectedErrors,
-    conflicts: [rulesOf(context).needsFacts ? CONFLICT : ABORTED_TRANSACTION, ...conflicts],
+    conflicts: [rulesOf(context).excusesNeedFacts ? CONFLICT : ABORTED_TRANSACTION, ...conflicts],
     isCrowded: ["hasBursts", "isOpenLoop", "hasBulk"].some((name) => context.settings[name] === true),
     excusesByFacts: behavioursOf(context.settings).excusesByFacts,
   });
@@ -83,7 +82,7 @@ export function loggerOf(definition: Definition<never>, parts: Logged & Named): 
       const log = callLogOf(host.boot);
       if (log === undefined) return (functions) => functions;
       const writes = Object.entries(lastWrites).map(([f, stepOf]) => [f, (id: number) => invoke(stepOf(id))] as const);
-      const boot = log.enrol(host.name, {
+      const boot = log.register(host.name, {
         rules: rulesOf(context),
         participants: context.clients,
         writes: new Map(writes),
@@ -95,7 +94,7 @@ export function loggerOf(definition: Definition<never>, parts: Logged & Named): 
       if (log === undefined) return (functions) => functions;
       const known = log.boots.find(({ host }) => host === name);
       const boot =
-        known ?? log.enrol(name, { rules: rulesOf(context), participants: context.clients, writes: new Map() });
+        known ?? log.register(name, { rules: rulesOf(context), participants: context.clients, writes: new Map() });
       return viewOf(log, boot, policyOf(context));
     },
   };
@@ -103,7 +102,7 @@ export function loggerOf(definition: Definition<never>, parts: Logged & Named): 
 
 function logError(log: CallLog, policy: Policy, call: LoggedCall, error: unknown): void {
   const { f, boot } = call;
-  const { needsFacts, mayWait } = boot.rules;
+  const { excusesNeedFacts, mayWait } = boot.rules;
   const chain = chainOf(error);
   const [text = "", ...causes] = chain.map(withCode);
   const classes = policy.excusesByFacts ? chain.flatMap(withClass) : [];
@@ -113,22 +112,21 @@ function logError(log: CallLog, policy: Policy, call: LoggedCall, error: unknown
   const matches = (it: string | RegExp): boolean =>
     [...ofFunction, ...texts].some((each) => (typeof it === "string" ? each.includes(it) : each.search(it) >= 0));
   const says = (words: RegExp): boolean => !isMistake(text) && words.test(texts.join());
-  // Each rule gives the benefit of the doubt: a wait excuses with `needsFacts`, and otherwise it accuses a last write.
-  const hasWaited = needsFacts ? log.activity.hasWaited(call) : !policy.excusesByFacts || !log.activity.isPrompt(call);
-  call.hasGivenUp = hasWaited && says(TIMEOUT);
-  if (needsFacts) log.judged.add(describe(error));
-  if (policy.expectedErrors.some(matches)) {
-    log.expected.add(describe(error));
-    log.end(call, "ended");
-    return;
-  }
-  log.end(call, call.hasGivenUp ? "timed-out" : "threw");
-  boot.lastErrors.set(f, text);
-  if (policy.exempt.includes(f) || (policy.excusesByFacts && call.hasGivenUp && mayWait.includes(f))) return;
-  const blamesLoad = policy.isCrowded && (needsFacts ? call.hasGivenUp : says(TIMEOUT));
+  // Each rule gives the benefit of the doubt: a wait excuses with `excusesNeedFacts`, and otherwise it accuses a last write.
+  const hasWaited = excusesNeedFacts
+    ? log.activity.hasWaited(call)
+    : !policy.excusesByFacts || !log.activity.isPrompt(call);
+  call.hasTimedOut = hasWaited && says(TIMEOUT);
+  const isExpected = policy.expectedErrors.some(matches);
+  if (excusesNeedFacts) log.thrownTexts.add(describe(error));
+  if (isExpected) log.expected.add(describe(error));
+  else boot.lastErrors.set(f, text);
+  log.end(call, isExpected ? "ended" : call.hasTimedOut ? "timed-out" : "threw");
+  const isAllowed = policy.exempt.includes(f) || (policy.excusesByFacts && call.hasTimedOut && mayWait.includes(f));
+  const blamesLoad = policy.isCrowded && (excusesNeedFacts ? call.hasTimedOut : says(TIMEOUT));
   const claim = policy.conflicts.some(says) ? "conflict" : blamesLoad ? "load" : null;
-  if (claim === null || needsFacts)
-    log.threw(call, text, claim, () => [...framesOf(error), ...causes.map((it) => `cause: ${it}`)]);
+  const readDetails = (): string[] => [...framesOf(error), ...causes.map((it) => `cause: ${it}`)];
+  log.threw(call, { text, isExpected, isAllowed, claim }, readDetails);
 }
 
 function viewOf(log: CallLog, boot: Boot, policy: Policy): View {

@@ -8,7 +8,7 @@ import { assemble, byEach, stepsOf } from "./assemble.ts";
 import type { Awaitable, Definition, Refused } from "./definition.ts";
 import { eventualKeys } from "./eventual-keys.ts";
 import { hasVolleys, spreadWithReserve } from "./load.ts";
-import type { Logged } from "./logged-calls.ts";
+import type { CallLogOptions } from "./logged-calls.ts";
 import { outcomeOf, toJson } from "./participant.ts";
 import type { Step } from "./stress.ts";
 
@@ -28,7 +28,7 @@ const ONE_WRITER = {
   about: "without volleys, only the first participant writes",
 } as const;
 
-const LAST_WRITES: Logged["lastWrites"] = {
+const LAST_WRITES: CallLogOptions["lastWrites"] = {
   write: (id) => ({ f: "write", key: KEYS[id % KEYS.length]!, value: `again${id}` }),
   cas: (id) => ({ f: "cas", key: "last", value: ["last1", `again${id}`] }),
 };

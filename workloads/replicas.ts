@@ -9,7 +9,7 @@ import { behavioursOf } from "../sim/behaviours.ts";
 import { assemble, stepsOf } from "./assemble.ts";
 import { type Entry, type Ledger, ledgerOf, problemWith, type Records, type Report } from "./convergence.ts";
 import type { Awaitable, Definition } from "./definition.ts";
-import { withEdition } from "./edition.ts";
+import { editionOf, withEditionDefaults } from "./editions.ts";
 import { spread } from "./load.ts";
 import { storedUntilUs } from "./loss-bound.ts";
 import { offerUpdate, updateListeners } from "./lost-updates.ts";
@@ -122,7 +122,7 @@ export function replicas(definition: ReplicasDefinition): Scenario {
     // Load is for reaching the compactions of a store. Many libraries merge the whole document in each edit, which takes
     // quadratic time that no count of events shows.
     loadMax: survivesCrashes ? 16 : 2,
-    invoker: (participant, context) => invoker(participant, context, withEdition(definition).stress === true),
+    invoker: (participant, context) => invoker(participant, context, withEditionDefaults(definition).stress === true),
     scenario: {
       title: "replicas converge, and no acknowledged edit is lost or doubled",
       settings: { latencyUs: LATENCIES.internet, ...(hasItemUpdates && { updatesItems: UPDATES_ITEMS }) },
@@ -159,7 +159,7 @@ export function replicas(definition: ReplicasDefinition): Scenario {
           },
         };
         listenTo(control, listeners, context.clients);
-        if (definition.edition !== undefined) listenTo(control, updateListeners(ledger), context.clients);
+        if (editionOf(definition).findsLostUpdates) listenTo(control, updateListeners(ledger), context.clients);
         const ask = reportOf.bind(null, {
           hasRecords: context.settings["updatesItems"] === true,
           hasState: definition.hasState,

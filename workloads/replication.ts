@@ -17,6 +17,7 @@ import { jsonOfState } from "./offers.ts";
 import { type Answer, describe } from "./participant.ts";
 import { type Problem, polled, type Stage, unreadable } from "./polling.ts";
 import { isOutage } from "../run/verdict/text-kinds.ts";
+import { editionOf } from "./editions.ts";
 
 const MAY_NEED_ARGUMENTS =
   "state() is not compared, because it may need arguments: set hasState to true to compare it, or else to false";
@@ -51,7 +52,9 @@ export function statesConverge(
   const blanks = new Map<string, null | undefined>();
   // Such a `state` may be a call of the tested API. Only its answers can show that it lacks an argument.
   const mayBeForeign = (host: string): boolean =>
-    ignoresForwardedState && definition.edition === undefined && handlesAt(host).some((it) => it.isStateForwarded);
+    ignoresForwardedState &&
+    !editionOf(definition).comparesForwardedState &&
+    handlesAt(host).some((it) => it.isStateForwarded);
   const errors = new Map<string, string>();
   const askHost = async (host: string): Promise<Answer<PlainJson>> => {
     errors.delete(host);

@@ -7,10 +7,10 @@ import type { Run } from "../run.ts";
 import type { Eventually } from "../scenario.ts";
 import { milliseconds } from "../stuck/stuck.ts";
 import type { Course } from "../verdict/denials.ts";
-import type { LoggedCall } from "./call-log.ts";
+import { beganBeforeEndOf, type LoggedCall } from "./call-log.ts";
 import { WRITES_ANSWER } from "./last-writes.ts";
 import { mayBeLost } from "./lost-calls.ts";
-import { beganBeforeEndOf, throwsOf } from "./throws.ts";
+import { unexcusedErrors } from "./excuses.ts";
 import { isMistake } from "../verdict/text-kinds.ts";
 import { acceptsGap } from "../definition/floors.ts";
 import { readyOperations } from "../definition/optional-parts.ts";
@@ -24,21 +24,21 @@ const BREAKING_KINDS: readonly string[] = ["reset", "kill", "stop", "power-loss"
 const CALLS_SHOWN = 3;
 const ARGUMENT_LENGTH_MAX = 30;
 
-function isAccounted({ calls, context }: Run): boolean {
-  const isStrict = calls.boots.some(({ rules }) => rules.isStrict);
-  return isStrict && calls.isCalm && behavioursOf(context.settings).accountsForCalls;
+/** Whether the run has had no fault, and its edition then demands that every call returns without an error. */
+function blamesEveryCall({ calls, context }: Run): boolean {
+  return calls.requires("checksCalls") && calls.isCalm && behavioursOf(context.settings).accountsForCalls;
 }
 
 /**
- * Each call that is open now must return: in a run without faults, and with `needsFacts` unless it may have been lost.
- * Only the latter applies right after healing.
+ * The condition that each call which is open now returns. With `awaitsOpenCalls`, it covers every call that cannot have
+ * been lost. In the last phase of a run without faults, it covers every call.
  */
 export function callsReturn(run: Run, phase: "healed" | "last"): Eventually {
   const { calls, control, limits } = run;
-  const isCalm = phase === "last" && isAccounted(run);
+  const isCalm = phase === "last" && blamesEveryCall(run);
   const hasNoExcuse = ({ boot: { rules }, startUs }: LoggedCall): boolean =>
-    isCalm && rules.isStrict && startUs + rules.timeoutUs <= calls.calmUntilUs;
-  const awaited = calls.open().filter((call) => hasNoExcuse(call) || call.boot.rules.needsFacts);
+    isCalm && rules.checksCalls && startUs + rules.timeoutUs <= calls.calmUntilUs;
+  const awaited = calls.open().filter((call) => hasNoExcuse(call) || call.boot.rules.awaitsOpenCalls);
   const left = (): LoggedCall[] => {
     const { boots } = calls;
     const open = awaited.filter((call) => call.end === undefined && (hasNoExcuse(call) || boots.includes(call.boot)));
@@ -50,7 +50,7 @@ export function callsReturn(run: Run, phase: "healed" | "last"): Eventually {
     name: CALLS_RETURN,
     withinUs,
     withinUsMax: BACKLOG_DEADLINES * withinUs,
-    applies: () => isCalm || calls.needsFacts,
+    applies: () => isCalm || calls.requires("awaitsOpenCalls"),
     pending: () => {
       const [oldest, ...others] = left();
       if (oldest === undefined) return null;
@@ -83,12 +83,12 @@ export function strandingNotes({ calls, eventually, nemesis }: Run): string[] {
 export function callsSucceed(run: Run): Verdict[] {
   const { calls, context, hasMonitors } = run;
   const { accountsForCalls, countsEarlyErrors } = behavioursOf(context.settings);
-  if (!hasMonitors || !accountsForCalls || !(isAccounted(run) || countsEarlyErrors)) return [];
-  const throws = throwsOf(run).filter(({ call }) => call.boot.rules.isStrict);
+  if (!hasMonitors || !accountsForCalls || !(blamesEveryCall(run) || countsEarlyErrors)) return [];
+  const throws = unexcusedErrors(run).filter(({ call }) => call.boot.rules.checksCalls);
   const [first, ...others] = throws;
   if (first === undefined)
-    return isAccounted(run) ? [unjudgedError(run) ?? validVerdict(CALLS_SUCCEED, calls.endedCount)] : [];
-  const { call, lines, times, claim } = first;
+    return blamesEveryCall(run) ? [errorOutsideCalls(run) ?? validVerdict(CALLS_SUCCEED, calls.endedCount)] : [];
+  const { call, text, details, times, claim } = first;
   const { timeUs, number } = call.end!; // it has thrown
   const overlapping = calls.all.filter(
     (it) =>
@@ -96,15 +96,15 @@ export function callsSucceed(run: Run): Verdict[] {
   );
   const closing = [
     ...(times === 1 ? [] : [`It threw ${times} times.`]),
-    ...(isMistake(lines[0]!) ? [] : ["If this error is correct, list a part of its text in expectedErrors."]),
+    ...(isMistake(text) ? [] : ["If this error is correct, list a part of its text in expectedErrors."]),
   ];
   const all = [
-    `${describeCall(call)} threw without any fault: ${lines[0]}`,
-    ...lines.slice(1),
+    `${describeCall(call)} threw without any fault: ${text}`,
+    ...details,
     ...(claim === "load" ? ["Load does not explain it: for most of its wait, no other call was being served."] : []),
     ...(claim === "conflict" ? ["No other work overlapped it, so it had nothing to conflict with."] : []),
     ...(overlapping.length === 0 ? [] : [`It overlapped ${describeCalls(overlapping)}.`]),
-    ...others.slice(0, CALLS_SHOWN).map((each) => `${describeCall(each.call)} threw too: ${each.lines[0]}`),
+    ...others.slice(0, CALLS_SHOWN).map((each) => `${describeCall(each.call)} threw too: ${each.text}`),
     ...(closing.length === 0 ? [] : [closing.join(" ")]),
   ];
   const mismatch = { about: [call.boot.host], kinds: throws.map(({ kind }) => kind) };
@@ -113,17 +113,20 @@ export function callsSucceed(run: Run): Verdict[] {
 }
 
 /** An operation can also throw outside of the participant's functions, as when a result cannot be read. */
-function unjudgedError({ calls, scenario, workload }: Run): Verdict | undefined {
-  if (!calls.needsFacts || readyOperations(scenario) === undefined) return undefined;
+function errorOutsideCalls({ calls, scenario, workload }: Run): Verdict | undefined {
+  if (!calls.requires("excusesNeedFacts") || readyOperations(scenario) === undefined) return undefined;
   const found = workload.fates.find(
     ({ isThrown, error = "", endUs, operation }) =>
-      isThrown && endUs < calls.calmUntilUs && !calls.hasJudged(error) && !acceptsGap(scenario, "errors", operation.f),
+      isThrown &&
+      endUs < calls.calmUntilUs &&
+      !calls.wasThrownByCall(error) &&
+      !acceptsGap(scenario, "errors", operation.f),
   );
   const reason = `"${found?.operation.f}" threw without any fault, but not in a call, so check its result: ${found?.error}`;
   return found && unknownVerdict(CALLS_SUCCEED, calls.endedCount, reason);
 }
 
-/** For each property of the log, the refusals during each call that it blames if it has failed. */
+/** For each property of the log: the refusals during each call that the property blames if it has failed. */
 export function refusalsInBlamedCalls(run: Run): Course["refusalsInBlamed"] {
   const { calls } = run;
   const failedWrites = calls.unanswered.flatMap(
@@ -132,14 +135,14 @@ export function refusalsInBlamedCalls(run: Run): Course["refusalsInBlamed"] {
   const openWrites = calls.open().filter(({ f }) => calls.unanswered.includes(f));
   const during = (blamed: readonly LoggedCall[]): string[][] => blamed.map((call) => calls.refusalsDuring(call));
   return {
-    [CALLS_SUCCEED]: throwsOf(run).map(({ refusals }) => refusals),
+    [CALLS_SUCCEED]: unexcusedErrors(run).map(({ refusals }) => refusals),
     [CALLS_RETURN]: during(calls.overdue()),
-    [WRITES_ANSWER]: during(calls.needsFacts ? [...openWrites, ...failedWrites] : openWrites),
+    [WRITES_ANSWER]: during(calls.requires("errorIsNoResponse") ? [...openWrites, ...failedWrites] : openWrites),
   };
 }
 
 /** For the account: the calls that were still open at the end, by function. `error` describes the oldest. */
-export function openCallsOf({ calls }: Run): Pick<Tested, "openCalls" | "openCallsWithFaults"> {
+export function overdueCallRows({ calls }: Run): Pick<Tested, "openCalls" | "openCallsWithFaults"> {
   const overdue = calls.overdue();
   const rows = [...new Set(overdue.map(({ f }) => f))].map((f) => {
     const own = overdue.filter((call) => call.f === f);
@@ -151,20 +154,20 @@ export function openCallsOf({ calls }: Run): Pick<Tested, "openCalls" | "openCal
   return isCalm ? { openCalls: rows } : { openCallsWithFaults: rows };
 }
 
-/** Empty if there is none. It may be called in the midst of an event. */
+/** Describes the open calls in one line, which is empty if there is none. Safe in the midst of an event. */
 export function describeOpenCalls({ calls, workload }: Run): string {
   const text =
     calls.boots.length > 0 ? describeCalls(calls.open()) : workload.waiting(true).slice(0, CALLS_SHOWN).join(", ");
   return text.replace(/\s+/g, " ");
 }
 
-/** "take(3) of c1 at 12.5 ms, … and 4 more" */
+/** Returns a text such as "take(3) of c1 at 12.5 ms, … and 4 more" */
 function describeCalls(calls: readonly LoggedCall[]): string {
   const more = calls.length > CALLS_SHOWN ? ` and ${calls.length - CALLS_SHOWN} more` : "";
   return calls.slice(0, CALLS_SHOWN).map(describeCall).join(", ") + more;
 }
 
-/** It shows no object, because to read one could run code of the program. */
+/** The text shows no argument that is an object, because to read one could run code of the program. */
 function describeCall({ f, args, boot, startUs }: LoggedCall): string {
   const shown = args.map((each) => {
     const text = Object(each) === each ? "…" : typeof each === "string" ? JSON.stringify(each) : String(each);

@@ -9,9 +9,9 @@ const TIMER_US_MIN = 200;
 
 export class Activity {
   readonly #run: Run;
-  /** By function. */
+  /** The duration of the quickest success of each function. */
   readonly #quickestUs: Map<string, number> = new Map();
-  /** The oldest first. */
+  /** The open calls that must return, the oldest first. */
   readonly #open: Set<LoggedCall> = new Set();
   /** When a program did something that no open call can have caused. */
   readonly #backgroundUs: number[] = [];
@@ -23,7 +23,7 @@ export class Activity {
     this.#run = run;
   }
 
-  /** `hasWaited` and `hasBackgroundWork` need it. To be called before the first event. */
+  /** Starts to follow the timers, for `hasWaited` and `hasBackgroundWork`. To be called before the first event. */
   watchTimers(): void {
     const { world } = this.#run.control;
     world.watchTimer = (delayUs, callback) => {
@@ -39,7 +39,7 @@ export class Activity {
   }
 
   began(call: LoggedCall): void {
-    if (!call.boot.rules.needsFacts || call.boot.rules.mayWait.includes(call.f)) return;
+    if (!call.boot.rules.excusesNeedFacts || call.boot.rules.mayWait.includes(call.f)) return;
     if (this.#open.size === 0 && this.#sentBytes() > this.#sentAtRest) this.#backgroundUs.push(call.startUs);
     this.#open.add(call);
   }

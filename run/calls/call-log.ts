@@ -9,12 +9,20 @@ import type { Run } from "../run.ts";
 import type { Eventually } from "../scenario.ts";
 import { Activity } from "./activity.ts";
 
+/** The checks of calls that an edition selects (workloads/editions.ts). */
+export type CallChecks = {
+  /** A call that throws or never returns fails a run without faults. */
+  readonly checksCalls: boolean;
+  /** The words of an error do not excuse it, unless the run has the load or the overlap that they claim. */
+  readonly excusesNeedFacts: boolean;
+  /** After healing, the open calls must end before any new call begins. */
+  readonly awaitsOpenCalls: boolean;
+  /** A last write that throws an unexpected error has had no response. */
+  readonly errorIsNoResponse: boolean;
+};
+
 /** What a ready workload demands of the calls of its participants. */
-export type CallRules = {
-  /** Whether a call that throws or never returns fails a run without faults. */
-  readonly isStrict: boolean;
-  /** From edition "0.9" on: words alone excuse no error, and calls must also end well once the faults are over. */
-  readonly needsFacts: boolean;
+export type CallRules = CallChecks & {
   readonly timeoutUs: number;
   /** The functions that need not return. */
   readonly mayWait: readonly string[];
@@ -36,11 +44,11 @@ export type Boot = Caller & {
   readonly answeredUs: Map<string, number>;
   /** When a call last ended with an error that does not count as a response. */
   failedUs: number;
-  /** The functions that have returned, or thrown an expected error. The others may still wait for a dependency. */
+  /** The functions that have returned, or thrown an expected error. Any other function may still wait for a dependency. */
   readonly started: Set<string>;
   /** For each function, its latest error that the test does not expect. */
   readonly lastErrors: Map<string, string>;
-  /** Whether it has had a success. */
+  /** Whether any call of this boot has succeeded. */
   isServing: boolean;
 };
 
@@ -49,14 +57,14 @@ export type LoggedCall = {
   readonly args: readonly unknown[];
   readonly boot: Boot;
   readonly startUs: number;
-  /** Whether every participant had had a success when it began. */
+  /** Whether every participant had had a success when the call began. */
   readonly isWarm: boolean;
-  /** Whether its function was not yet among those that its boot has `started`. */
+  /** Whether the call's function was not yet in its boot's `started`. */
   readonly isEarly: boolean;
-  /** How many calls had ended when it began. This orders the calls of one moment. */
+  /** How many calls had ended when this one began. This orders the calls of one moment. */
   readonly endedBefore: number;
-  /** Whether it has waited and thrown a timeout, even one that the test expects. */
-  hasGivenUp?: boolean;
+  /** Whether the call has waited and thrown a timeout, even one that the test expects. */
+  hasTimedOut?: boolean;
   /** `number` counts the ends of a run from 0. */
   end?: { readonly how: Ending; readonly timeUs: number; readonly number: number };
 };
@@ -67,15 +75,31 @@ export type LoggedCall = {
  */
 export type Ending = "succeeded" | "refused" | "timed-out" | "threw" | "ended";
 
-/** An unexpected error before any fault. throws.ts decides whether its call is to blame. */
-export type LoggedError = {
-  readonly call: LoggedCall;
-  /** They begin with the error itself. */
-  readonly lines: readonly string[];
-  /** The excuse that its words ask for. */
+/** What a workload knows about an error from the error itself and from the test's definition. */
+export type ErrorFacts = {
+  /** The first line of the error, with its code. */
+  readonly text: string;
+  /** The test lists the error in `expectedErrors`. */
+  readonly isExpected: boolean;
+  /** The workload gives its own meaning to the error, or the function may wait and has timed out. */
+  readonly isAllowed: boolean;
+  /** The cause that the error points to. The run must confirm it. */
   readonly claim: "load" | "conflict" | null;
-  /** Whether it came about as soon as a reply does. */
+};
+
+/** An error of a call, with the state of the run when it was thrown. excuses.ts decides whether the call is to blame. */
+export type LoggedError = ErrorFacts & {
+  readonly call: LoggedCall;
+  /** The error's stack frames and causes. Empty for an expected error, and after the first fault. */
+  readonly details: readonly string[];
+  /** The error came about as soon as a reply does. */
   readonly isPrompt: boolean;
+  /** The caller's process had ended. Seedbed unwinds the stack of such a guest with an error. */
+  readonly isAfterExit: boolean;
+  readonly isAfterFault: boolean;
+  /** The error came after `CallLog.calmUntilUs`. */
+  readonly isAfterOutage: boolean;
+  readonly isAfterBuggify: boolean;
   /** The add-ons and APIs that Seedbed has refused during the call. */
   readonly refusals: readonly string[];
 };
@@ -90,13 +114,12 @@ export function callLogOf(owner: Host["boot"] | Control): CallLog | undefined {
 export class CallLog {
   /** The functions that have succeeded. */
   readonly succeeded: Set<string> = new Set();
-  /** In the order in which they began. */
+  /** The calls, in the order in which they began. */
   readonly all: LoggedCall[] = [];
+  /** Every error that a call has thrown. */
   readonly errors: LoggedError[] = [];
-  /** With `needsFacts`: the unexpected errors since the first fault. */
-  readonly errorsAfterFaults: { readonly call: LoggedCall; readonly error: string }[] = [];
-  /** The texts of all errors that calls with `needsFacts` threw. */
-  readonly judged: Set<string> = new Set();
+  /** With `excusesNeedFacts`: the texts of those errors, as an operation reports them. */
+  readonly thrownTexts: Set<string> = new Set();
   readonly activity: Activity;
   /** What must come true after healing if no call is open, before any new operation. */
   readonly atRest: Eventually[] = [];
@@ -104,14 +127,14 @@ export class CallLog {
   readonly expected: Set<string> = new Set();
   /** The writes that had no response at the deadline for the last writes. */
   unanswered: readonly string[] = [];
-  /** When a host was first stopped on purpose, or crashed in a test that tolerates that. It excuses later calls. */
+  /** When a host was first stopped on purpose, or crashed in a test that tolerates that. */
   calmUntilUs: number = Number.POSITIVE_INFINITY;
   endedCount = 0;
   readonly #run: Run;
   readonly #boots: Map<string, Boot> = new Map();
   readonly #slow: Set<string> = new Set();
-  /** By function and error, because a stack trace is slow to read. */
-  readonly #lines: Map<string, readonly string[]> = new Map();
+  /** The details of each error, by its function and text. */
+  readonly #details: Map<string, readonly string[]> = new Map();
   #hasFaults = false;
 
   constructor(run: Run) {
@@ -132,7 +155,7 @@ export class CallLog {
     logs.set(host.boot, this);
   }
 
-  enrol(host: string, caller: Caller): Boot {
+  register(host: string, caller: Caller): Boot {
     const boot: Boot = {
       ...caller,
       host,
@@ -147,13 +170,14 @@ export class CallLog {
     return boot;
   }
 
-  /** Those that are running. */
+  /** The boots that are running. */
   get boots(): Boot[] {
     return [...this.#boots.values()];
   }
 
-  get needsFacts(): boolean {
-    return this.boots.some(({ rules }) => rules.needsFacts);
+  /** Whether the edition of any running participant has this check. */
+  requires(check: keyof CallChecks): boolean {
+    return this.boots.some(({ rules }) => rules[check]);
   }
 
   /** Whether the run has had no fault and no action so far. */
@@ -178,7 +202,7 @@ export class CallLog {
     call.end = { how, timeUs: this.#run.control.nowUs, number: this.endedCount++ };
     boot.open.delete(call);
     this.activity.ended(call);
-    if (how === "timed-out" || (how === "threw" && boot.rules.needsFacts)) boot.failedUs = call.end.timeUs;
+    if (how === "timed-out" || (how === "threw" && boot.rules.errorIsNoResponse)) boot.failedUs = call.end.timeUs;
     else boot.answeredUs.set(f, Math.max(startUs, boot.answeredUs.get(f) ?? 0));
     if (how !== "timed-out" && how !== "threw") boot.started.add(f);
     if (how === "timed-out" || this.#isOld(call)) this.#slow.add(f);
@@ -187,30 +211,31 @@ export class CallLog {
     boot.isServing ||= how === "succeeded" || (how === "refused" && this.succeeded.size > 0);
   }
 
-  /** For an error that the test does not expect. `details` is called only for the first one with its text. */
-  threw(call: LoggedCall, error: string, claim: LoggedError["claim"], details: () => readonly string[]): void {
-    const { nowUs: timeUs, world } = this.#run.control;
-    // A guest's `process.exit` unwinds its stack with an error.
-    if (this.#boots.get(call.boot.host) !== call.boot) return;
-    if (call.boot.rules.needsFacts && claim === null && !this.isCalm) this.errorsAfterFaults.push({ call, error });
-    const mayBeJudged = call.isWarm || (call.isEarly && call.boot.rules.needsFacts);
-    if (!mayBeJudged || !this.isCalm || timeUs >= this.calmUntilUs || hasBuggified(world)) return;
-    const key = `${call.f} ${error}`;
-    const lines = this.#lines.get(key) ?? [error, ...details()];
-    this.#lines.set(key, lines);
+  /** Logs the error of a call. `readDetails` is slow, and is called only for the first error with its text. */
+  threw(call: LoggedCall, facts: ErrorFacts, readDetails: () => readonly string[]): void {
+    const { nowUs, world } = this.#run.control;
+    const key = `${call.f} ${facts.text}`;
+    const isAfterFault = !this.isCalm;
+    const isAfterExit = this.#boots.get(call.boot.host) !== call.boot;
+    const mayBeShown = !facts.isExpected && !isAfterFault && !isAfterExit;
+    if (mayBeShown && !this.#details.has(key)) this.#details.set(key, readDetails());
     this.errors.push({
+      ...facts,
       call,
-      lines,
-      claim,
+      details: mayBeShown ? this.#details.get(key)! : [],
       isPrompt: this.activity.isPrompt(call),
+      isAfterExit,
+      isAfterFault,
+      isAfterOutage: nowUs >= this.calmUntilUs,
+      isAfterBuggify: hasBuggified(world),
       refusals: this.refusalsDuring(call),
     });
   }
 
-  /** An operation may put the name of its step before the error, and cut it short. */
-  hasJudged(error: string): boolean {
+  /** Whether the error of an operation is that of a call. An operation may put its step before it, and cut it short. */
+  wasThrownByCall(error: string): boolean {
     const text = error.replace(/^\w+\(\): /, "");
-    return this.judged.has(text) || [...this.judged].some((each) => each.startsWith(text));
+    return this.thrownTexts.has(text) || [...this.thrownTexts].some((each) => each.startsWith(text));
   }
 
   /** What Seedbed has refused to any program since the call began. */
@@ -238,4 +263,14 @@ export class CallLog {
   #isOld({ startUs, boot }: LoggedCall): boolean {
     return this.#run.control.nowUs - startUs > boot.rules.timeoutUs;
   }
+}
+
+/** When a call ended, or Infinity while it is open. */
+export function endUsOf({ end }: LoggedCall): number {
+  return end?.timeUs ?? Infinity;
+}
+
+/** Whether `call` began before `other` had ended. */
+export function beganBeforeEndOf(call: LoggedCall, other: LoggedCall): boolean {
+  return call.endedBefore <= (other.end?.number ?? Infinity);
 }

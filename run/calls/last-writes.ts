@@ -1,13 +1,14 @@
 /**
  * After the final reads, each participant calls each kind of write that has succeeded in the run, and must get a
- * response. That finds a deadlock which spares the other functions. With `needsFacts`, an unexpected error is no
- * response, which finds a client that never reconnects. These calls are not in the history.
+ * response. That finds a deadlock which spares the other functions. With `errorIsNoResponse`, it also
+ * finds a client that never reconnects. These calls are not in the history.
  */
 import { behavioursOf } from "../../sim/behaviours.ts";
 import { retryPauseUs, simulatedClients } from "../clients/client-stage.ts";
 import type { Run } from "../run.ts";
 import type { Eventually } from "../scenario.ts";
 import type { Boot, LoggedCall } from "./call-log.ts";
+import { decideErrors, type ExcuseName } from "./excuses.ts";
 
 export const WRITES_ANSWER = "writes-answer";
 
@@ -23,7 +24,9 @@ type Turn = {
   awaited: string | null;
 };
 
-/** Together they take a small part of the deadline. */
+/** These excuses are about a state that should pass, so the function can still be expected to start. */
+const PASSING_EXCUSES: readonly ExcuseName[] = ["start", "conflict", "load"];
+/** The skipped attempts and their pauses take a small part of the deadline. */
 const SKIPS_MAX = 5;
 const SKIP_PAUSE = { usMax: 1_000_000, share: 1 / 30 };
 
@@ -76,8 +79,11 @@ class LastWrites {
     this.#run = run;
     this.#startUs = control.nowUs;
     this.#endUs = control.nowUs + limits.livenessUsMax;
-    const errors = behavioursOf(context.settings).excusesByFacts && calls.isCalm ? calls.errors : [];
-    this.#early = errors.flatMap(({ call }) => (call.isEarly && call.isWarm && call.boot.rules.isStrict ? call : []));
+    const errors = behavioursOf(context.settings).excusesByFacts && calls.isCalm ? decideErrors(run) : [];
+    const passing = errors.filter(({ excuse }) => excuse === null || PASSING_EXCUSES.includes(excuse));
+    this.#early = passing.flatMap(({ call }) =>
+      call.isEarly && call.isWarm && call.boot.rules.checksCalls ? call : [],
+    );
   }
 
   owedBy(boot: Boot): string[] {
@@ -85,7 +91,7 @@ class LastWrites {
   }
 
   keepsThrowing(boot: Boot, f: string): boolean {
-    return boot.rules.needsFacts && this.#attemptsOf(boot, f).findLast(({ end }) => end)?.end?.how === "threw";
+    return boot.rules.errorIsNoResponse && this.#attemptsOf(boot, f).findLast(({ end }) => end)?.end?.how === "threw";
   }
 
   #attemptsOf(boot: Boot, f: string): LoggedCall[] {
@@ -96,7 +102,9 @@ class LastWrites {
   #hasWaited(boot: Boot, f: string): boolean {
     const { control, limits } = this.#run;
     const sinceUs = control.nowUs - Math.min(boot.rules.timeoutUs, limits.livenessUsMax / 4);
-    return this.#attemptsOf(boot, f).some(({ hasGivenUp, end, startUs }) => hasGivenUp || (!end && startUs <= sinceUs));
+    return this.#attemptsOf(boot, f).some(
+      ({ hasTimedOut, end, startUs }) => hasTimedOut || (!end && startUs <= sinceUs),
+    );
   }
 
   /** One call may hang on a connection that a fault has broken, so a write is repeated, with growing pauses. */
@@ -125,9 +133,9 @@ class LastWrites {
     // The operation may have had nothing to call the function with. If that has been throwing, it gets more chances.
     const isSkipped = !calls.all.slice(earlier).some((call) => call.boot === boot && call.f === f);
     turn.skips = isSkipped ? turn.skips + 1 : 0;
-    const isInDoubt = isSkipped && boot.rules.needsFacts && boot.lastErrors.has(f) && turn.skips <= SKIPS_MAX;
+    const isInDoubt = isSkipped && boot.rules.errorIsNoResponse && boot.lastErrors.has(f) && turn.skips <= SKIPS_MAX;
     if (boot.failedUs <= sinceUs && !isInDoubt) turn.done.add(f);
-    else if (boot.rules.needsFacts) {
+    else if (boot.rules.errorIsNoResponse) {
       // Each dead connection of a pool may cost one error, so these attempts follow each other closely.
       const pauseUs = isSkipped
         ? Math.min(SKIP_PAUSE.usMax, SKIP_PAUSE.share * limits.livenessUsMax)
@@ -139,14 +147,15 @@ class LastWrites {
 
   #isOwed(boot: Boot, f: string): boolean {
     const { calls, control, options } = this.#run;
-    const { isStrict, needsFacts, mayWait } = boot.rules;
+    const { checksCalls, errorIsNoResponse, mayWait } = boot.rules;
     // A write that has only thrown so far gets this long to start. If it never does, it fails `calls-succeed`.
     if (!boot.started.has(f) && this.#early.some((call) => call.boot === boot && call.f === f))
       return control.nowUs < this.#endUs;
     // Without an edition, a function may wait if it does so without faults (usual-waits.ts).
-    const waitsAnyway = !isStrict && (calls.isCalm || options.usualWaits?.includes(f) === true);
-    const isUsed = calls.succeeded.has(f) || (needsFacts && boot.lastErrors.has(f));
-    if (mayWait.includes(f) && (!needsFacts || !boot.lastErrors.has(f) || this.#hasWaited(boot, f))) return false;
+    const waitsAnyway = !checksCalls && (calls.isCalm || options.usualWaits?.includes(f) === true);
+    const isUsed = calls.succeeded.has(f) || (errorIsNoResponse && boot.lastErrors.has(f));
+    if (mayWait.includes(f) && (!errorIsNoResponse || !boot.lastErrors.has(f) || this.#hasWaited(boot, f)))
+      return false;
     if (!isUsed || waitsAnyway || control.host(boot.host).disk.hasLastingHarm) return false;
     return this.#turns.get(boot)?.done.has(f) !== true && (boot.answeredUs.get(f) ?? 0) <= this.#startUs;
   }

@@ -3,7 +3,7 @@ import type { Control } from "../../sim/control.ts";
 import { HALF_OPEN_US_MIN } from "../verdict/connections.ts";
 
 /**
- * Whether that may have happened to a call that has been open since this time. A loss anywhere counts, because a call
+ * Whether a call that has been open since this time may have been lost. A loss anywhere counts, because a call
  * may pass through several hosts, or wait for a lock that the victim holds.
  */
 export function mayBeLost({ network, hosts, nowUs }: Control, startUs: number): boolean {

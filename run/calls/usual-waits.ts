@@ -11,7 +11,7 @@ export function ignoringUsualWaits(simulate: Simulate): Simulate {
   return async (scenario, input, options) => {
     const first = await simulate(scenario, input, options);
     const { boots = [], unanswered = [] } = first.calls ?? {};
-    const lenient = boots.filter(({ rules }) => !rules.isStrict);
+    const lenient = boots.filter(({ rules }) => !rules.checksCalls);
     const { workload = [], ...resolved } = first.outcome.result.input;
     const timeoutUs = Math.max(0, ...lenient.map(({ rules }) => rules.timeoutUs));
     const untilUs = chaosEndUs(resolved.settings as Settings) + 2 * timeoutUs;
@@ -22,7 +22,7 @@ export function ignoringUsualWaits(simulate: Simulate): Simulate {
     };
     const usualWaits: string[] = [];
     for (const f of unanswered.filter((name) => lenient.some(({ writes }) => writes.has(name)))) {
-      // Among the other operations, it may be chance that it never has to wait. A composition prefixes its name.
+      // Among the other operations, the write may never wait by chance. A composition prefixes its name.
       const own = workload.filter((operation) => operation.f === f || operation.f.endsWith(`/${f}`));
       // One participant makes these calls in turn, because to wait for each other would be only contention.
       const alone = own.map((each) => ({ ...each, process: own[0]!.process, isShared: false, isConcurrent: false }));

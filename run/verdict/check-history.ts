@@ -11,7 +11,7 @@ export type Checkable = {
   readonly watch: Watch;
   readonly insight?: unknown;
   readonly limits: Pick<Limits, "checkerStepsMax">;
-  /** The only property that is asked for; null for all of them. */
+  /** The only property that is asked for; null for all properties. */
   readonly soughtProperty: string | null;
   /** The run has final operations, and ended before all had completed. */
   readonly lacksFinal?: boolean;

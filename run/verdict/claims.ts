@@ -1,4 +1,4 @@
-/** What the code under test claimed itself, with `always` and `agree`, and its uncaught errors. Clients see neither. */
+/** The verdicts on the system's own assertions (`always` and `agree`) and on its uncaught errors. */
 import type { Mismatch } from "../../checkers/differences.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { bootKey, uncaughtOrigins } from "../../runtime/event-hooks.ts";

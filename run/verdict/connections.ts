@@ -1,14 +1,14 @@
-/** Notes on the connections of a run that did not hold: those that are half open, and those that never worked. */
+/** Notes on the connections of a run that did not hold: half-open connections, and ports that never replied. */
 import type { Control } from "../../sim/control.ts";
 import type { Unanswered } from "../../sim/net/contacts.ts";
 
-/** As the `unless` of a scenario's `leftOut`, it stands for the runs that have the note of `halfOpenNotes`. */
+/** As the `unless` of a scenario's `leftOut`, this name stands for the runs that have the note of `halfOpenNotes`. */
 export const HALF_OPEN = "half-open";
 
-/** Begins each of `unansweredNotes`. */
+/** The first words of each of the `unansweredNotes`. */
 export const UNANSWERED = "no operation succeeded, and ";
 
-/** Before that, a reset may still be on its way. */
+/** A connection counts as half open after this time. Until then, a reset may still be on its way. */
 export const HALF_OPEN_US_MIN = 1_000_000;
 const SHOWN_MAX = 2;
 
@@ -27,7 +27,7 @@ export function halfOpenNotes({ network, nowUs }: Control): string[] {
   ];
 }
 
-/** For a run in which no operation has succeeded. */
+/** Names the ports that never replied, for a run in which no operation has succeeded. */
 export function unansweredNotes({ network }: Control): string[] {
   const all = network.unansweredPorts().sort((x, y) => Number(x.state === "asked") - Number(y.state === "asked"));
   // Each participant has its own localhost, and makes the same mistake.

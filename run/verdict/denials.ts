@@ -11,14 +11,14 @@ import { WORKLOAD_START_US } from "../timeline.ts";
 /** The property of a run in which a program ended because it cannot be simulated. */
 export const UNSUPPORTED_PROPERTY = "unsupported";
 
-/** Begins each line that is added to the reason of a run that did not hold. */
+/** The prefix of each line that is added to the reason of a run that did not hold. */
 export const NOTE = "note: ";
 
 /** The properties that fail if a system makes no progress. */
 const PROGRESS: readonly string[] = ["liveness", "final-reads", CRASH_LOOP_PROPERTY];
 const SHOWN_MAX = 3;
 
-/** One sentence for each of the first refusals, and one for all names. */
+/** Returns one sentence for each of the first refusals, and one for all names that did not resolve. */
 export function denialNotes({ denials }: Properties): string[] {
   const distinct = (kind: string): string[] => [
     ...new Set([...denials.values()].filter((denial) => denial.kind === kind).map(({ what }) => what)),

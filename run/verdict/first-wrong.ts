@@ -17,13 +17,13 @@ const STEPS_MAX = 5_000_000;
 export type FirstWrong = {
   /** The index of the entry with which the history became wrong: up to the one before, it lacks this violation. */
   readonly entry: number;
-  /** What the check says of the history up to there. */
+  /** The check's evidence for the prefix that ends with that entry. */
   readonly evidence: Evidence;
 };
 
 /**
- * Asks the check that failed first about the beginnings of the history. Null when no check of the history failed, or
- * when it threw at a part of one.
+ * Runs the check that failed first on prefixes of the history. Returns null if no check of the history failed, or if
+ * the check threw for a prefix.
  */
 export function firstWrong(
   scenario: Scenario,
@@ -46,7 +46,7 @@ export function firstWrong(
       ({ index, timeUs }) => index === found.entry && timeUs <= chaosEndUs(context.settings),
     );
     const needsFinal = scenario.checks?.find(({ name }) => name === check.name)?.needsFinal === true;
-    // Such a check takes the last reads of a beginning for the final ones, and may blame a read that was allowed.
+    // Such a check takes the last reads of a prefix for the final ones, and may blame a read that was allowed.
     if (needsFinal && isEarly) return endOfProof(history, whole.evidence);
     // The steps must end at an operation that the description of the failure names.
     const isNamed = history.some((event) => event.index === found.entry && endsAnyOf(whole.evidence, event));
@@ -81,7 +81,7 @@ function bisect(history: readonly HistoryEvent[], whole: Evidence, judge: (lengt
   return { entry: history[wrong - 1]!.index, evidence };
 }
 
-/** A beginning may have another violation than the reported one, or fail only because the rest is missing. */
+/** A prefix may have another violation than the reported one, or fail only because the rest is missing. */
 function isSameViolation(part: Evidence, whole: Evidence): boolean {
   if (whole.proof.length === 0) return part.lines[0] === whole.lines[0];
   return part.proof.some(({ call }) => whole.proof.some((each) => each.call === call));

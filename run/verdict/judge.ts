@@ -1,6 +1,6 @@
 /**
- * From what a run left to its verdict: every property with its own, the worst of them for the run, and the numbers of
- * its floors.
+ * Decides the verdict of a run. Each property gets its own verdict, and the worst one is the run's. It also counts what
+ * the floors need.
  */
 import { isDeparture, thin, type Verdict, withDefaults } from "../../checkers/verdict.ts";
 import { noWriteReason, writesOf } from "../../checkers/writes.ts";
@@ -23,7 +23,7 @@ import type { Stuck } from "../stuck/stuck.ts";
 import { catching, type RunError } from "./run-error.ts";
 import { type RunValidation, SPECIFICATION_PROPERTY } from "../specification/validation.ts";
 
-/** Unknown when a plan that was given struck with none of its faults: the run says nothing about it. */
+/** The property that is unknown if no fault of a given plan was injected. */
 export const PLAN_PROPERTY = "plan-struck";
 
 export type Judgement = {
@@ -39,7 +39,7 @@ type Evidence = Checkable & {
   readonly checked?: Checked | undefined;
   readonly properties: Properties;
   readonly liveness: Verdict | null;
-  /** What `eventually` came to, each by its name. */
+  /** The verdict of each condition that had a deadline. */
   readonly eventually: readonly Verdict[];
   /** What a live run found after its faults had ended. */
   readonly recovery?: readonly Verdict[];
@@ -47,7 +47,7 @@ type Evidence = Checkable & {
   readonly windows: readonly FaultWindow[];
   readonly validation: RunValidation | null;
   readonly isSpecificationAlone: boolean;
-  /** What ended the run: then nothing was seen to its end, and no check is asked. */
+  /** The error that ended the run. The history is then incomplete, and no check runs. */
   readonly runError: RunError | null;
   /** Why the given plan injected no fault, or null. */
   readonly idlePlan: string | null;
@@ -55,15 +55,15 @@ type Evidence = Checkable & {
   readonly untested?: readonly Verdict[];
   /** A single run needs a successful write. A campaign requires one of all its runs together. */
   readonly mustWrite?: boolean;
-  /** The only property that counts where nothing fails; null for all of them. */
+  /** The only property that counts where nothing fails; null for all properties. */
   readonly soleProperty: string | null;
   /** What clients threw, for a run that is too thin. */
   readonly thrown: readonly Thrown[];
-  /** What else may explain a run that does not hold. */
+  /** Further notes that may explain a run that does not hold. */
   readonly notes?: readonly string[];
-  /** About programs that cannot restart, and about loops that never wait. */
+  /** The findings about programs that cannot restart, and about loops that never wait. */
   readonly stuck?: readonly Stuck[];
-  /** Absent in a live run. */
+  /** What the clients and programs did. Absent in a live run. */
   readonly course?: Course;
   /** Why one of Seedbed's servers could not serve the run. No other property is checked then. */
   readonly undecided?: Undecided | undefined;
@@ -72,7 +72,7 @@ type Evidence = Checkable & {
 export function judge(evidence: Evidence): Judgement {
   const { history, watch, context } = evidence;
   const runErrors: RunError[] = evidence.runError === null ? [] : [evidence.runError];
-  const named: NamedVerdict[] = evidence.isSpecificationAlone ? [] : allButSpecification(evidence, runErrors);
+  const named: NamedVerdict[] = evidence.isSpecificationAlone ? [] : collectVerdicts(evidence, runErrors);
   if (evidence.validation !== null && evidence.runError === null)
     named.push({ name: SPECIFICATION_PROPERTY, verdict: evidence.validation.verdict(), monitor: true });
   const measured = measure(history, evidence.windows, context.clients.length);
@@ -80,8 +80,8 @@ export function judge(evidence: Evidence): Judgement {
   const counts = { ...measured, ...own };
   const reached = evidence.runError === null ? catching(runErrors, () => watch.sometimes?.(endOf(evidence))) : {};
   const sometimes = { ...Object.fromEntries(evidence.properties.sometimes), ...reached };
-  // First, as the cause of what else has failed.
-  named.unshift(...runErrors.map(verdictOfError), ...stuckIn(evidence, "invalid"));
+  // These verdicts come first, because they cause the other failures.
+  named.unshift(...runErrors.map(verdictOfError), ...stuckVerdicts(evidence, "invalid"));
   named.sort((x, y) => departureUs(x) - departureUs(y));
   const { soleProperty } = evidence;
   const failed = named.flatMap(({ name, verdict }) => (verdict.kind === "invalid" ? name : []));
@@ -91,21 +91,22 @@ export function judge(evidence: Evidence): Judgement {
   if (undecided !== undefined) {
     const { property: name, cause, remedy } = undecided;
     const verdict = unknownVerdict(name, history.length, `${cause}\n${remedy}`);
-    return { ...judgedBy([{ name, verdict, monitor: false }]), counts, sometimes };
+    return { ...combineVerdicts([{ name, verdict, monitor: false }]), counts, sometimes };
   }
-  if (soleProperty !== null && !hasFailed) return { ...judgedBy([soleNamed(named, soleProperty)]), counts, sometimes };
+  if (soleProperty !== null && !hasFailed)
+    return { ...combineVerdicts([soleVerdict(named, soleProperty)]), counts, sometimes };
   const little = evidence.isSpecificationAlone ? null : tooLittle(evidence, named, counts["completed"]!);
   if (!hasFailed) {
-    // First, as the root of what the checks could not say.
+    // These verdicts come first, because they explain why the checks are unknown.
     named.unshift(
-      ...stuckIn(evidence, "unknown"),
+      ...stuckVerdicts(evidence, "unknown"),
       ...(little === null ? [] : [little]),
-      ...whatIsVacuous(evidence, named),
+      ...vacuityVerdicts(evidence, named),
     );
   }
   const stuckNotes = (evidence.stuck ?? []).flatMap((each) => [...each.notes, ...(each.refusals ?? [])]);
   const notes = [...denialNotes(evidence.properties), ...stuckNotes, ...(evidence.notes ?? [])];
-  return { ...withNotes(judgedBy(named), notes), counts, sometimes };
+  return { ...withNotes(combineVerdicts(named), notes), counts, sometimes };
 }
 
 /** Departures from the design come after all other verdicts, and the earliest one first. */
@@ -117,11 +118,11 @@ function refusalBehind({ properties, course }: Evidence, failed: readonly string
   return endedByRefusal(properties) ?? (course && stalledByRefusal(properties, course, failed));
 }
 
-function stuckIn({ stuck = [] }: Evidence, kind: Verdict["kind"]): NamedVerdict[] {
-  return stuck.flatMap(({ verdict }) => (verdict?.kind === kind ? ofEnd(verdict, false) : []));
+function stuckVerdicts({ stuck = [] }: Evidence, kind: Verdict["kind"]): NamedVerdict[] {
+  return stuck.flatMap(({ verdict }) => (verdict?.kind === kind ? endVerdict(verdict, false) : []));
 }
 
-/** Adds them to the reason of the deciding property, and not to its evidence, which signatures are made of. */
+/** Adds the notes to the reason of the deciding property. Its evidence stays, because signatures are made of that. */
 function withNotes<T extends Pick<Judgement, "verdict" | "properties">>(judged: T, notes: readonly string[]): T {
   const deciding = judged.properties.find(
     ({ verdict }) => verdict === (judged.verdict === "failed" ? "invalid" : "unknown"),
@@ -136,7 +137,7 @@ function endOf({ history, windows }: Evidence): RunEnd {
   return { history: [...history], faultWindows: windows };
 }
 
-function judgedBy(named: readonly NamedVerdict[]): Omit<Judgement, "counts" | "sometimes"> {
+function combineVerdicts(named: readonly NamedVerdict[]): Omit<Judgement, "counts" | "sometimes"> {
   assertInvariant(named.length > 0, "no run is judged without a property");
   return {
     verdict: worst(named),
@@ -151,8 +152,8 @@ function judgedBy(named: readonly NamedVerdict[]): Omit<Judgement, "counts" | "s
   };
 }
 
-/** What is only listed when it is violated (a claim of the system, an uncaught error) held when it is not there. */
-function soleNamed(named: readonly NamedVerdict[], name: string): NamedVerdict {
+/** An assertion or an uncaught error is listed only if it fails, so a property that is absent has held. */
+function soleVerdict(named: readonly NamedVerdict[], name: string): NamedVerdict {
   return named.find((each) => each.name === name) ?? { name, verdict: validVerdict(name, 0), monitor: true };
 }
 
@@ -162,8 +163,8 @@ function verdictOfError({ property, lines, place }: RunError): NamedVerdict {
   return { name: property, verdict, monitor: false };
 }
 
-/** What makes a pass vacuous: no property at all, no successful write, a plan without effect, or an unused extension. */
-function whatIsVacuous(evidence: Evidence, named: readonly NamedVerdict[]): NamedVerdict[] {
+/** The reasons why a pass is vacuous: no property at all, no successful write, a plan without effect, or an unused extension. */
+function vacuityVerdicts(evidence: Evidence, named: readonly NamedVerdict[]): NamedVerdict[] {
   const { idlePlan, history, scenario, mustWrite, thrown } = evidence;
   const unwritten = mustWrite === true ? noWriteReason(writesOf(history, scenario.floors?.writes)) : null;
   const unknown = (name: string, reason: string): NamedVerdict => ({
@@ -181,7 +182,7 @@ function whatIsVacuous(evidence: Evidence, named: readonly NamedVerdict[]): Name
   ];
 }
 
-/** Without a workload, the floor also counts what the monitors judged, and each condition that came true. */
+/** Without a workload, the floor also counts what the monitors checked, and each condition that came true. */
 function tooLittle(evidence: Evidence, named: readonly NamedVerdict[], completed: number): NamedVerdict | null {
   const { scenario } = evidence;
   // A system that does nothing has no leak either.
@@ -210,7 +211,7 @@ function firstThrown([first]: readonly Thrown[]): string {
   return `; invoke threw ${first.times === 1 ? "once" : `${first.times} times`} ${first.error}`;
 }
 
-function allButSpecification(evidence: Evidence, runErrors: RunError[]): NamedVerdict[] {
+function collectVerdicts(evidence: Evidence, runErrors: RunError[]): NamedVerdict[] {
   const { scenario, watch, runError } = evidence;
   const named: NamedVerdict[] = [];
   const checked = runError === null ? (evidence.checked ?? checkHistory(evidence)) : null;
@@ -219,21 +220,21 @@ function allButSpecification(evidence: Evidence, runErrors: RunError[]): NamedVe
     runErrors.push(...checked.runErrors);
     for (const monitor of watch.monitors ?? []) {
       const verdict = catching(runErrors, () => monitor.verdict(endOf(evidence)));
-      if (verdict !== null) named.push(ofEnd(verdict, true, monitor.name));
+      if (verdict !== null) named.push(endVerdict(verdict, true, monitor.name));
     }
   }
   named.push(...claims(evidence.properties, scenario));
-  if (evidence.liveness !== null) named.push(ofEnd(evidence.liveness, false));
-  for (const verdict of evidence.recovery ?? []) named.push(ofEnd(verdict, false));
-  for (const verdict of evidence.eventually) named.push(ofEnd(verdict, true));
-  for (const { name, reason } of evidence.bounds) named.push(ofEnd(invalidVerdict(name, 0, [reason]), false));
+  if (evidence.liveness !== null) named.push(endVerdict(evidence.liveness, false));
+  for (const verdict of evidence.recovery ?? []) named.push(endVerdict(verdict, false));
+  for (const verdict of evidence.eventually) named.push(endVerdict(verdict, true));
+  for (const { name, reason } of evidence.bounds) named.push(endVerdict(invalidVerdict(name, 0, [reason]), false));
   for (const name of checked?.skipped ?? [])
     named.push({ name, verdict: unknownVerdict(name, 0, "the final operations did not complete"), monitor: false });
   return named;
 }
 
-/** What is found only at the end of a run, and names no moment, is something that never happened. */
-function ofEnd(verdict: Verdict, monitor: boolean, name: string = verdict.checker): NamedVerdict {
+/** A violation that is found at the end of a run and names no moment is one of liveness. */
+function endVerdict(verdict: Verdict, monitor: boolean, name: string = verdict.checker): NamedVerdict {
   const evidence = verdict.kind === "invalid" ? verdict.evidence : undefined;
   const moment = evidence?.timeUs ?? evidence?.entry ?? evidence?.proof[0];
   return { name, verdict: moment === undefined ? withDefaults(verdict, { sort: "liveness" }) : verdict, monitor };

@@ -1,4 +1,4 @@
-/** Turns what a simulated run has left into its outcome: judge.ts decides the verdict, and the rest is copied. */
+/** Builds the outcome of a simulated run: judge.ts decides the verdict, and the rest is copied. */
 import type { Undecided } from "../../runtime/undecided.ts";
 import { callsSucceed, refusalsInBlamedCalls, strandingNotes } from "../calls/accounting.ts";
 import { missingActions } from "../actions/actions.ts";
@@ -24,9 +24,9 @@ import { behavioursOf } from "../../sim/behaviours.ts";
 import { failingStartNotes } from "../stuck/failing-starts.ts";
 import { type Checkable, checkHistory } from "./check-history.ts";
 import { watchForHangs } from "../stuck/hangs.ts";
-import { hasDoubtfulErrors } from "../calls/throws.ts";
+import { hasDoubtfulErrors } from "../calls/excuses.ts";
 
-/** Taken once, since a history with late answers is copied at each access. */
+/** The state of a run at its end. It is read once, because a history with late answers is copied at each access. */
 type Ending = {
   readonly stuck: readonly Stuck[];
   readonly history: RunOutcome["history"];

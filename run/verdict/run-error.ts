@@ -1,6 +1,6 @@
 /**
- * An error that ends a run, and the property that fails for it. This is the one place that tells the user's errors from
- * Seedbed's: an error of the scenario or of its system fails that run only, and any other is a bug in Seedbed.
+ * An error that ends a run, and the property that fails for it. This is the one place that separates the user's errors
+ * from Seedbed's: an error of the scenario or of its system fails that run only, and any other is a bug in Seedbed.
  */
 import { ScenarioError } from "../definition/scenario-error.ts";
 import { SpecificationError } from "../specification/specification-files.ts";
@@ -10,7 +10,7 @@ import { DefinitionError } from "../../runtime/errors.ts";
 import { PackageError } from "../../runtime/packages.ts";
 import type { ENDLESS_LOOP_PROPERTY } from "../stuck/endless-loops.ts";
 
-/** A function of the scenario threw, or returned what nobody can use. */
+/** A function of the scenario threw, or returned an invalid value. */
 export const SCENARIO_PROPERTY = "scenario-error";
 /** The code of a host left the simulation: real time or I/O came back into it, or the engine's stack was exhausted. */
 export const SYSTEM_PROPERTY = "system-error";
@@ -20,11 +20,11 @@ export type RunError = {
   readonly lines: readonly string[];
   /** The function of a loop that never ends. */
   readonly place?: string;
-  /** False: the digest at this point says nothing, because what happened was not decided by the seed alone. */
+  /** Whether the seed alone decided the error. If it did not, the run has no digest. */
   readonly isOfSeed: boolean;
 };
 
-/** Null for an error that is neither the scenario's nor its system's. */
+/** Returns null for an error that is neither the scenario's nor its system's. */
 export function runErrorOf(error: unknown): RunError | null {
   if (error instanceof SpecificationError) return null;
   // A missing package is wrong with the project, not with this seed.
@@ -57,7 +57,7 @@ function describe({ part, what, cause }: ScenarioError): string[] {
     : [line];
 }
 
-/** Calls a function of the scenario. If it throws, the error is noted and the other properties are still judged. */
+/** Calls a function of the scenario. If it throws, the error is noted and the other properties are still checked. */
 export function catching<T>(runErrors: RunError[], ask: () => T): T | null {
   try {
     return ask();

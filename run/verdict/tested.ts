@@ -2,7 +2,7 @@
 import { countsOf } from "../../checkers/values.ts";
 import { writesOf, writeTest } from "../../checkers/writes.ts";
 import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
-import { CALLS_SUCCEED, openCallsOf } from "../calls/accounting.ts";
+import { CALLS_SUCCEED, overdueCallRows } from "../calls/accounting.ts";
 import type { CallFate } from "../clients/call-fates.ts";
 import { lacksOf, isGiven } from "../definition/optional-parts.ts";
 import { LEAK_PROPERTY } from "../leaks.ts";
@@ -22,7 +22,7 @@ import type { HistoryEvent } from "../../checkers/history.ts";
 import { AGREE } from "../../sim/agreement.ts";
 import type { Exit } from "../../sim/control.ts";
 import { ACTION_ROW, actionFates, hasAnyAction } from "../actions/actions.ts";
-import { throwsOf } from "../calls/throws.ts";
+import { unexcusedErrors } from "../calls/excuses.ts";
 
 type Facts = Judgement & {
   readonly history: readonly HistoryEvent[];
@@ -33,7 +33,7 @@ type RunAccount = Pick<RunResult, "tested" | "untested" | "happened" | "restarts
 
 /** The reason of an exit that is neither a restart nor part of a loop. */
 export const SETUP_DONE = "a setup step has finished";
-/** The same for a program that an episode ends between two synchronous statements. */
+/** The reason of the exit of a program that an episode ends between two synchronous statements. */
 export const EPISODE_KILL = "an episode kills it";
 
 /** The channels on which a ready workload reports to itself. A user can do nothing about a silent one. */
@@ -44,7 +44,7 @@ const DAMAGED = "kept restarting after lasting damage to its disk";
 const LOOP_EXITS = 3;
 /** An exit this soon after a fault may still be its consequence. */
 const AFTERMATH_US = 2_000_000;
-/** A workload may put an id into each name, or into each error. */
+/** The rows are bounded, because a workload may put an id into each name or error. */
 const NAMES_MAX = 100;
 const OTHER_NAMES = "(other operations)";
 const ERRORS_MAX = 10;
@@ -55,7 +55,8 @@ export function accountOf(run: Run, facts: Facts): RunAccount {
   const exits = run.control.exits.filter(({ reason }) => reason !== SETUP_DONE && reason !== EPISODE_KILL);
   const isHeld = facts.verdict === "held" && (run.options.soleProperty ?? null) === null;
   const writes = isHeld ? writesOf(facts.history, floors?.writes) : null;
-  const happened = script?.search === false ? {} : { ...watched(run, facts), ...faulted(run), ...omitted(run, facts) };
+  const happened =
+    script?.search === false ? {} : { ...monitorActivity(run, facts), ...faultReach(run), ...leftOutParts(run, facts) };
   return {
     ...(writes?.hasSucceeded === false && { failedWrites: writes.invoked }),
     ...(exits.length > 0 && { restarts: Object.fromEntries(countsOf(exits.map(({ host }) => host))) }),
@@ -90,21 +91,23 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
   // With `healing: core`, nodes go down after the chaos phase even in a run without faults.
   const isCalm = ({ endUs }: CallFate): boolean =>
     windows.length + run.input.choices.length === 0 &&
-    (calls.isCalm || !calls.needsFacts) &&
+    (calls.isCalm || !calls.requires("excusesNeedFacts")) &&
     (context.settings.healing === "all" || context.nodes.length < 3 || endUs < (run.faultsEndUs ?? Infinity));
   const actions = actionFates(run);
   const thrown = [...workload.fates, ...actions].filter(({ isThrown }) => isThrown);
   // An operation may put the name of its step before the error.
-  const isNews = ({ error }: Tested["errors"][number]): boolean =>
+  const isUnexpected = ({ error }: Tested["errors"][number]): boolean =>
     ![...calls.expected].some((it) => error.endsWith(it));
-  const provoked = errorsOf(thrown.filter((call) => !isCalm(call) && !isOutage(call.error ?? ""))).filter(isNews);
-  const isJudged = (call: CallFate): boolean => isCalm(call) && calls.hasJudged(call.error ?? "");
-  const unprovoked = errorsOf(thrown.filter((call) => isCalm(call) && !isJudged(call))).filter(isNews);
+  const provoked = countErrors(thrown.filter((call) => !isCalm(call) && !isOutage(call.error ?? ""))).filter(
+    isUnexpected,
+  );
+  const isOfCall = (call: CallFate): boolean => isCalm(call) && calls.wasThrownByCall(call.error ?? "");
+  const unprovoked = countErrors(thrown.filter((call) => isCalm(call) && !isOfCall(call))).filter(isUnexpected);
   const isNamed = verdicts.some(({ name, verdict }) => name === CALLS_SUCCEED && verdict.kind === "invalid");
   // The log also has the calls that belong to no operation, and those before a run's first fault.
-  const logged = throwsOf(run).map(({ call: { f }, lines: [error = ""], times }) => ({ f, error, times }));
-  const excusedCalls = isNamed ? [] : thrown.filter(isJudged);
-  const doubtful = errorsOf(excusedCalls.filter(({ error = "" }) => !isOutage(error))).filter(isNews);
+  const logged = unexcusedErrors(run).map(({ call: { f }, text, times }) => ({ f, error: text, times }));
+  const excusedCalls = isNamed ? [] : thrown.filter(isOfCall);
+  const doubtful = countErrors(excusedCalls.filter(({ error = "" }) => !isOutage(error))).filter(isUnexpected);
   const excused = Object.fromEntries(Object.entries(counts).filter(([name]) => name.startsWith("excused")));
   const writes = own.filter(({ isOk, operation }) => isOk && isWrite(operation)).length;
   const outlasted = Object.entries(counts).filter(([name]) => name.startsWith("outlasted "));
@@ -130,12 +133,12 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
     thinRuns: Number(isThin),
     errors: isNamed ? [] : (unprovoked.length > 0 ? unprovoked : logged).slice(0, ERRORS_MAX),
     ...(doubtful.length > 0 && { errorsWithExcuse: doubtful.slice(0, ERRORS_MAX) }),
-    ...openCallsOf(run),
+    ...overdueCallRows(run),
     ...(provoked.length > 0 && { errorsWithFaults: provoked.toReversed().slice(0, ERRORS_MAX) }),
   };
 }
 
-/** Errors of one operation are counted by their kind. */
+/** The key under which errors are counted: the operation and the kind of the error. */
 export function errorKey({ f, error }: Tested["errors"][number]): string {
   return `${f} ${errorKind(error, [])}`;
 }
@@ -160,15 +163,15 @@ function operationRows(
     const thrown = calls.filter(({ isThrown }) => isThrown);
     const succeeded = calls.filter(({ isOk }) => isOk).length;
     const duringFaults = calls.filter((call) => windows.some((window) => overlap(window, call))).length;
-    const [first] = succeeded > 0 && hasWritten ? [] : errorsOf(thrown.length > 0 ? thrown : calls);
+    const [first] = succeeded > 0 && hasWritten ? [] : countErrors(thrown.length > 0 ? thrown : calls);
     const row = { planned: count, invoked: calls.length, succeeded, duringFaults, threw: thrown.length };
     return [f, first === undefined ? row : { ...row, error: first.error }];
   });
   return Object.fromEntries(rows);
 }
 
-/** The most frequent first. */
-function errorsOf(calls: readonly CallFate[]): Tested["errors"] {
+/** Counts the errors of these operations by kind, the most frequent first. */
+function countErrors(calls: readonly CallFate[]): Tested["errors"] {
   const found = new Map<string, { f: string; error: string; times: number }>();
   for (const { operation, error } of calls) {
     if (error === undefined) continue;
@@ -234,7 +237,7 @@ function testedLittle({ scenario, context }: Run, facts: Facts, loops: ReadonlyM
   return reasons.length === 0 ? {} : { untested: { reasons, isStrict: floors?.mustTest === true, ...errors } };
 }
 
-function omitted({ scenario, control, context, keptDown, watch }: Run, { verdicts, counts }: Facts): Happened {
+function leftOutParts({ scenario, control, context, keptDown, watch }: Run, { verdicts, counts }: Facts): Happened {
   const leftOut: NonNullable<Run["scenario"]["leftOut"]> = [
     ...(scenario.leftOut ?? lacksOf(scenario)),
     ...[...control.world.properties.leftOut].map((what) => ({ what })),
@@ -258,7 +261,7 @@ function omitted({ scenario, control, context, keptDown, watch }: Run, { verdict
   };
 }
 
-function watched({ scenario, control, watch, topics }: Run, { verdicts }: Facts): Happened {
+function monitorActivity({ scenario, control, watch, topics }: Run, { verdicts }: Facts): Happened {
   // A run of episodes reports its own gaps.
   if (acceptsGap(scenario, "monitors") || watch.episodes !== undefined) return {};
   const required = (watch.monitors ?? []).flatMap(({ name }) => (acceptsGap(scenario, "monitors", name) ? [] : name));
@@ -277,7 +280,7 @@ function watched({ scenario, control, watch, topics }: Run, { verdicts }: Facts)
   };
 }
 
-function faulted({ scenario, control, context: { clients } }: Run): Happened {
+function faultReach({ scenario, control, context: { clients } }: Run): Happened {
   const injected = injectedFaults(control);
   const { connectionsOpened, connectionsBroken } = control.network;
   const hasConnections = injected.length > 0 ? connectionsOpened > 0 : connectionsBroken > 0;

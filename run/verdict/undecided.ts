@@ -1,4 +1,4 @@
-/** Follows what the servers of a run say that they cannot do. */
+/** Makes a run unknown if one of Seedbed's servers reports that it cannot serve it. */
 import { injectedFaults } from "../../nemesis/execute/injected.ts";
 import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
 import { POSTGRES, UNDECIDED, type Undecided, WITHOUT_DISK } from "../../runtime/undecided.ts";

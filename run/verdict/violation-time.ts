@@ -1,4 +1,4 @@
-/** When a run went wrong, if it went on afterwards because its monitor judges only at the end. */
+/** When a run went wrong, if it went on afterwards because its monitor checks only at the end. */
 import type { RunOutcome } from "../result.ts";
 
 /** The time in the evidence of the first property that failed; null if it has none. */

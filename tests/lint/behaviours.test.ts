@@ -40,3 +40,8 @@ test("some code asks for each behaviour, and the manual lists each setting", () 
   expect(BEHAVIOURS.filter((name) => !OTHERS.some(([, text]) => text.includes(name)))).toEqual([]);
   expect(SETTINGS.filter((name) => !readPage("docs/reference/store.md").includes(`\`${name}\``))).toEqual([]);
 });
+
+test("only the record of editions reads a definition's edition", () => {
+  const reading = OTHERS.filter(([, text]) => /\.edition\b|[{,] edition(,| }| =)/.test(text));
+  expect(reading.map(([file]) => file)).toEqual(["workloads/editions.ts"]);
+});

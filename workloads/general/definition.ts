@@ -12,6 +12,7 @@ import type { Check } from "../../run/scenario.ts";
 import { UsageError } from "../../runtime/errors.ts";
 import type { Random } from "../../sim/random.ts";
 import { type Definition, requireDefinition } from "../definition.ts";
+import { editionOf, NEWEST_EDITION } from "../editions.ts";
 
 /** The second argument of a generator. */
 export type GeneratorContext<Functions = UntypedFunctions> = {
@@ -110,8 +111,10 @@ export function requireWorkload(definition: WorkloadDefinition): void {
     if (name === "start" || name === "atRest")
       complain(`"${name}" is reserved in a participant. Rename the operation.`);
   }
-  if (model === undefined && assert === undefined && checks.length === 0 && definition.edition === undefined)
-    complain('nothing would be checked. Give it a model, assert or checks, or edition: "0.9" to check only its calls.');
+  if (model === undefined && assert === undefined && checks.length === 0 && !editionOf(definition).checksCalls)
+    complain(
+      `nothing would be checked. Give it a model, assert or checks, or edition: "${NEWEST_EDITION}" to check only its calls.`,
+    );
   const problem = model === undefined ? null : problemWithModel(model, names);
   if (problem !== null) complain(`model: ${problem}`);
 }

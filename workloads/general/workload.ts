@@ -12,6 +12,7 @@ import { drawValue } from "./arguments.ts";
 import { asserting } from "./assertion.ts";
 import { Calls, renew } from "./calls.ts";
 import { FIELDS, type Generators, requireWorkload, type WorkloadDefinition } from "./definition.ts";
+import { editionOf } from "../editions.ts";
 
 const WEIGHTS = [1, 1, 2, 4];
 /** For each participant. */
@@ -25,8 +26,11 @@ const share = (truePerMillion: number, about: string): Setting => ({
   about,
 });
 /** To refute a history takes time that is exponential in its unanswered writes. Without small runs, these have few. */
-const shortness = ({ edition, calls }: WorkloadDefinition): Setting =>
-  share(edition === undefined && calls === undefined ? 150_000 : 0, "the run has few calls, whatever its size");
+const shortness = (definition: WorkloadDefinition): Setting =>
+  share(
+    !editionOf(definition).hasRunClasses && definition.calls === undefined ? 150_000 : 0,
+    "the run has few calls, whatever its size",
+  );
 const PROBES = share(400_000, "a write is sent only after a read has succeeded, so that few get no answer");
 
 /**
