@@ -14,6 +14,7 @@ import { confirmWithCorrections } from "./costs/earlier-release.ts";
 import type { Collector } from "./coverage/collector.ts";
 import type { Selection } from "./coverage/selection.ts";
 import { execute } from "../run/execute.ts";
+import { drawsFromProfile, needsProfile } from "../run/fitted/draws.ts";
 import { learnedProfile } from "../run/fitted/learn.ts";
 import type { FailureDetails, Forgotten, FromRunner, Job, ToRunner } from "./workers/protocol.ts";
 import type { RunOutcome } from "../run/result.ts";
@@ -31,6 +32,9 @@ const queue: Job[] = [];
 const loaded = forgettable(new Map<string, Scenario>());
 /** The scenarios whose profile was sent. */
 const profiled = forgettable(new Set<Scenario>());
+/** The scenarios of which a run has ended here. */
+const warmed = forgettable(new Set<Scenario>());
+let isCold = false;
 let isRunning = false;
 let isStopping = false;
 let isForgetting = false;
@@ -52,7 +56,8 @@ const SIGN_MS = 200;
 /** When the present run last sent each sign. A short run sends none about time. */
 let signedMs: { [Each in Sign]?: number } = {};
 onSign((sign) => {
-  if (performance.now() - (signedMs[sign] ?? 0) < SIGN_MS) return;
+  if (sign === "warm" ? !isCold : performance.now() - (signedMs[sign] ?? 0) < SIGN_MS) return;
+  isCold &&= sign !== "warm";
   signedMs[sign] = performance.now();
   send({ type: sign, openCalls: progress.openCalls() });
 });
@@ -83,7 +88,9 @@ async function runJob(job: Job): Promise<void> {
     const scenario = await scenarioOf(job);
     const isOfEpisodes = runsEpisodes(scenario, job.input.seed);
     const startClock = (): void =>
-      send({ type: "start", id: job.id, runMsMax: scenario.limits?.runMsMax, isOfEpisodes });
+      send({ type: "start", id: job.id, runMsMax: scenario.limits?.runMsMax, isOfEpisodes, isCold });
+    const mustLearn = needsProfile(scenario) && drawsFromProfile(job.input) && learnedProfile(scenario) === undefined;
+    isCold = mustLearn || !warmed.has(scenario);
     // Loading the scenario does not count against the run's time limit.
     startClock();
     Object.assign(longEvents, { abandonedMs: 0, longestMs: 0 });
@@ -94,6 +101,8 @@ async function runJob(job: Job): Promise<void> {
     const cpu = process.cpuUsage();
     const { id: _id, scenario: _ref, input, ...options } = job;
     const first = await execute(scenario, input, options);
+    warmed.add(scenario);
+    isCold = false;
     const needsFullCheck = job.isCheckedBriefly === true && hasUndecidedCheck(scenario, first);
     // A failure is reported at once. That includes a hang, after which this process must be replaced.
     if (needsFullCheck && first.result.verdict !== "failed") return send({ type: "postponed", id: job.id });
@@ -159,8 +168,8 @@ async function scenarioOf(job: Job): Promise<Scenario> {
 }
 
 function details(outcome: RunOutcome): FailureDetails {
-  const { result, history, verdicts, faultWindows, fates } = outcome;
-  return { result, history, verdicts, faultWindows, fates, trace: outcome.trace.map(formatTraceRecord) };
+  const { result, history, verdicts, faultWindows, fates, packages } = outcome;
+  return { result, history, verdicts, faultWindows, fates, packages, trace: outcome.trace.map(formatTraceRecord) };
 }
 
 send({ type: "ready" });

@@ -6,6 +6,7 @@ import { withNodeEngine } from "../runtime/engine.ts";
 import { installGuards } from "../runtime/guards.ts";
 import { noteSettings } from "../runtime/progress.ts";
 import { hashText } from "../sim/hash.ts";
+import { confirmingDeclinedWrites } from "./calls/declined-writes.ts";
 import { ignoringUsualWaits } from "./calls/usual-waits.ts";
 import { guestUse } from "../runtime/guest-use.ts";
 import { Traffic } from "./costs/traffic.ts";
@@ -49,9 +50,10 @@ export async function execute(scenario: Scenario, input: RunInput, options: RunO
   // The guards are installed once for each run, because that takes milliseconds.
   const removeGuards = installGuards();
   try {
-    // This is one call of `simulate`, unless a violation of the specification, a loop or a hang has to be confirmed.
+    // This is one call of `simulate`, unless a violation of the specification, a loop or a stall has to be confirmed.
+    const confirmed = confirmingAtEvenPace(ignoringUsualWaits(confirmingDeclinedWrites(simulate)));
     return await batchedThenExact(scenario, options, (mayBatch) =>
-      ignoreLoopsSeenWithoutFaults(confirmingAtEvenPace(ignoringUsualWaits(simulate)), scenario, input, {
+      ignoreLoopsSeenWithoutFaults(confirmed, scenario, input, {
         ...options,
         mayBatch,
       }),
@@ -87,7 +89,7 @@ async function simulate(given: Scenario, input: RunInput, options: SimulationOpt
   // Only traces and the costs of guests need the decoders of protocols.
   const decoders = options.isTracing || guestUse.isLoaded ? await import("../servers/traffic.ts") : null;
   const describeWrite = options.isTracing ? decoders?.trafficDecoder() : undefined;
-  const traffic = new Traffic(behavioursOf(parts.settings), decoders?.requestReaderOf);
+  const traffic = new Traffic(behavioursOf(parts.settings), decoders);
   const provided = { extensions: extensionsOf(scenario), validate, describeWrite, aim: input.aim, warnings };
 
   return withNodeEngine(engineOptionsOf(options), async (engine) => {

@@ -1,9 +1,11 @@
 /** The phases of a simulated run, in their order. A run that has failed, or has reached a limit, skips the rest. */
 import { compare } from "../checkers/differences.ts";
 import type { Verdict } from "../checkers/verdict.ts";
+import { noteWarm } from "../runtime/progress.ts";
 import { behavioursOf } from "../sim/behaviours.ts";
 import { assertInvariant } from "../sim/invariant.ts";
 import { callsReturn } from "./calls/accounting.ts";
+import { declinedWrites } from "./calls/declined-writes.ts";
 import { writesAnswer } from "./calls/last-writes.ts";
 import { mayBeLost } from "./calls/lost-calls.ts";
 import { validVerdict, violatedVerdict } from "./checks.ts";
@@ -29,6 +31,8 @@ const RETRANSMISSION_US_MAX = 130_000_000;
 export async function goThroughPhases(run: Run): Promise<void> {
   // The hosts boot.
   if (!(await run.runUntil(WORKLOAD_START_US))) return;
+  // The runs that learn the timing are stopped early, so this one comes after them.
+  if (run.untilUs === Number.POSITIVE_INFINITY) noteWarm();
   for (const { prelude } of run.extensions) await prelude?.(run);
   if (!run.goesOn) return;
   const scripted = run.workload.fates.map(({ operation }) => operation);
@@ -265,7 +269,12 @@ async function complete(run: Run, planned: readonly PlannedOperation[], bound: B
   const isLiveness = bound.name === "liveness";
   const startUs = control.nowUs - (bound.silentUs ?? 0);
   const backsOff = behavioursOf(context.settings).backsOffRetries;
+  const beginUs = control.nowUs;
   const verdict = await completeAll({ control, workload, nodes: context.nodes, backsOff, runUntil }, operations, bound);
+  if (isLiveness && verdict?.kind === "invalid" && !run.options.blamesDeclinedWrites) {
+    run.calls.declined = declinedWrites(run, beginUs);
+    if (run.calls.declined.length > 0) return endOperations(run);
+  }
   if (verdict?.kind === "invalid" || isLiveness) run.liveness = verdict;
   if (verdict?.kind !== "invalid") return;
   const pending = (): string | null => (workload.isIdle ? null : (workload.waiting()[0] ?? ""));

@@ -102,6 +102,14 @@ export function isFromUserCode(error: unknown): error is Error {
   return error instanceof Error && framesOf(error).some(isOfUser);
 }
 
+/** Whether the user's own code has called the function that is running. */
+export function isCalledByUser(callee: (...args: never[]) => unknown): boolean {
+  const holder = { stack: "" };
+  Error.captureStackTrace(holder, callee);
+  const frame = frameAt(holder.stack.split("\n")[1] ?? "");
+  return frame !== null && isOfUser(frame);
+}
+
 function isOfUser({ file }: Frame): boolean {
   return !file.startsWith(TOOL + path.sep) && !file.includes(`${path.sep}node_modules${path.sep}`);
 }

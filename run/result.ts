@@ -2,6 +2,7 @@
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import type { AimedCoverage, PairHits, Plan, Strategy, Unstruck } from "../nemesis/index.ts";
+import type { LoadedPackage } from "../runtime/guest-use.ts";
 import type { EpisodeReport } from "./episodes/episodes.ts";
 import type { PlannedOperation } from "./scenario.ts";
 import type { SettingValue } from "./settings.ts";
@@ -155,6 +156,14 @@ export type Tested = {
   readonly openCallsWithFaults?: Tested["errors"];
 };
 
+/** Something in a run that a user can act on, and that is no verdict. cli/report/remarks.ts words each kind. */
+export type Remark = {
+  readonly kind: "untested-liveness" | "busy-timer" | "at-rest" | "uncaught-error";
+  /** The functions, the timer, the message or the host that the remark is about. */
+  readonly subject: string;
+  readonly remedy: string;
+};
+
 export type RunResult = {
   readonly scenario: string;
   readonly seed: string;
@@ -196,6 +205,8 @@ export type RunResult = {
   readonly missingActions?: readonly string[];
   /** In a run that held: each loop that never waited. */
   readonly notes?: readonly string[];
+  /** What a user of a ready workload can act on, besides the verdict; absent if there is nothing. */
+  readonly remarks?: readonly Remark[];
   /** Only for a run of episodes: what it covered and found. */
   readonly episodes?: EpisodeReport;
   readonly marks: { readonly [name: string]: number };
@@ -236,6 +247,8 @@ export type RunOutcome = {
   readonly inputHash?: number;
   /** A call threw an error that may not need the faults before it. A campaign then repeats the run without them. */
   readonly hasDoubtfulErrors?: true;
+  /** The code that guests have loaded, by package. The name "." stands for their own files. */
+  readonly packages?: { readonly [name: string]: LoadedPackage };
 };
 
 /** Exported as `RunResult`: the result of a run, or one that a program builds. */
@@ -265,6 +278,8 @@ export type FaultWindow = {
   readonly hosts?: readonly string[];
   /** The setting `healing: core` kept these hosts down. Only a failed run lists that, and no count includes it. */
   readonly isKeptDown?: true;
+  /** The fault had no effect. Only a failed run says so. */
+  readonly isIdle?: true;
   readonly startUs: number;
   readonly endUs: number;
 };

@@ -58,6 +58,8 @@ export type SimulationOptions = RunOptions & {
   readonly usualLoops?: readonly string[];
   /** See stuck/even-pace.ts. */
   readonly hasEvenPace?: boolean;
+  /** See calls/declined-writes.ts. */
+  readonly blamesDeclinedWrites?: boolean;
   /** See calls/usual-waits.ts. */
   readonly usualWaits?: readonly string[];
 };

@@ -76,6 +76,8 @@ export type Client = {
   invoke(operation: PlannedOperation): Promise<Outcome>;
   /** Set by `workload`, and called right before `invoke`. The history has its result in place of the planned `value`. */
   argumentOf?(operation: PlannedOperation): PlainJson;
+  /** Set by `workload`: the operation with which to repeat one that must succeed, and has ended with this error. */
+  nextAttempt?(operation: PlannedOperation, error: string | null): PlannedOperation;
   /** Set by workloads: who gets refused work, with which new `value`, and how many calls may be open at once. */
   readonly load?: { peers: readonly string[]; renew: ((value: PlainJson) => PlainJson) | undefined; callsMax: number };
 };

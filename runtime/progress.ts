@@ -3,9 +3,9 @@ import { runAs } from "./guards.ts";
 
 /**
  * "progress": the run is bounded by limits of its own, so its time limit counts from here. "time": virtual time has
- * advanced.
+ * advanced. "warm": the programs are loaded and the timing is learned, so the run's own limit begins.
  */
-export type Sign = "progress" | "time";
+export type Sign = "progress" | "time" | "warm";
 
 export type RunSettings = { readonly [name: string]: number | boolean | string };
 
@@ -37,6 +37,10 @@ export function noteSettings(seed: string, settings: RunSettings): void {
 
 export function noteProgress(): void {
   give("progress");
+}
+
+export function noteWarm(): void {
+  give("warm");
 }
 
 export function noteTime(nowUs: number): void {

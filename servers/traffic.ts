@@ -3,7 +3,17 @@ import { messageText, plainText } from "../runtime/message-text.ts";
 import type { Address } from "../sim/host.ts";
 import type { DescribeWrite } from "../sim/kernel.ts";
 import { DECODERS } from "./decoders.ts";
-import { type Message, oneLine, type Parser, type Protocol, Reader, readable, type Scripts } from "./kit/reader.ts";
+import {
+  type Message,
+  oneLine,
+  type Parser,
+  type Protocol,
+  Reader,
+  type Request,
+  type Response,
+  readable,
+  type Scripts,
+} from "./kit/reader.ts";
 import { isHandshake } from "./kit/tls.ts";
 import { grpc, PREFACE } from "./messages/grpc.ts";
 import { upgradable } from "./messages/websocket.ts";
@@ -103,6 +113,31 @@ export function requestReaderOf({ countsAllTraffic }: Behaviours): RequestReader
     const { name, reader } = decoding;
     if (reader.isBroken && countsAllTraffic) return null;
     return reader.read(bytes).flatMap(({ text }) => [name, `${name} ${verbOf(text)}`]);
+  };
+}
+
+/** Takes each write of one connection, and returns whether the server's last reply so far has reported a conflict. */
+export type ConflictReader = (bytes: Buffer, isOfClient: boolean) => boolean;
+
+/** What a client sends to tidy up after a conflict, before it throws. */
+const CLEAN_UP = /^(ROLLBACK|ABORT|UNWATCH|DISCARD|RELEASE)|\babortTransaction\b/i;
+
+export function conflictReader(): ConflictReader {
+  let writesLeft = WRITES_SNIFFED;
+  let readers: { readonly requests: Reader<Request>; readonly responses: Reader<Response> } | undefined;
+  const unanswered: Request[] = [];
+  let isConflict = false;
+  return (bytes, isOfClient) => {
+    if (isHandshake(bytes)) return isConflict;
+    const protocol = readers === undefined && isOfClient && writesLeft-- > 0 ? protocolOf(bytes) : null;
+    if (protocol) readers = { requests: new Reader(protocol.request), responses: new Reader(protocol.response) };
+    if (readers === undefined) return false;
+    if (isOfClient) unanswered.push(...readers.requests.read(bytes).filter((each) => !each.isUnacknowledged));
+    else
+      for (const { error, isContended, isPushed } of readers.responses.read(bytes))
+        if (!isPushed && !CLEAN_UP.test(unanswered.shift()?.text ?? ""))
+          isConflict = error === "conflict" || isContended === true;
+    return isConflict;
   };
 }
 

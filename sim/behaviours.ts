@@ -175,6 +175,12 @@ const CORRECTIONS = {
       hasTurnover: "In some runs of membership and the balancer, nodes leave, are forgotten and have tags.",
       // CRDT documents.
       editsBoards: "Each node of `crdt-document` also edits a board, with moves, patches, cursors and undo.",
+      // Guests.
+      followsThreadPool: "Started file calls take effect at an exit, and the pool's size is read when Node reads it.",
+      // Workloads.
+      classifiesByFacts: "A call's own timer shows a timeout, and a server's last reply shows a conflict.",
+      triesOtherWrites: "After healing, an expected error leads to the other writes, and to reruns without faults.",
+      hasEdition010: 'The edition "0.10" has its own checks and draws. Otherwise it runs as "0.9" does.',
     },
   },
 } as const;

@@ -37,6 +37,7 @@ export type Refusal = {
   readonly cause: string;
   /** What the program can do instead. */
   readonly advice: string;
+  readonly isOfAddOn?: boolean;
   /** The program is ending by this error, or by one that it has caused. */
   readonly isUncaught?: boolean;
 };
@@ -77,6 +78,15 @@ export type HostGlobals = {
   readonly redisSeed?: string | null;
   /** Reports the duration of a timer that a guest keeps in its own lists. It does not change the simulation. */
   readonly reportTimer?: (delayUs: number) => void;
+  /** Reports the timers of a guest that are about to fire. `list` is called only if the run follows them. */
+  readonly reportDueTimers?: (list: () => readonly DueTimer[]) => void;
   /** Registers the function that lists the durations of those timers while they are pending. */
   readonly listTimersWith?: (delaysUs: () => readonly number[]) => void;
+};
+
+/** A timer that a guest keeps in its own lists. `ageUs` is the time since it was set, or up to 1 ms more. */
+export type DueTimer = {
+  readonly ageUs: number;
+  readonly delayMs: number;
+  readonly callback: { readonly name: string };
 };

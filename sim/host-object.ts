@@ -130,6 +130,7 @@ export class SimulatedHost {
         if (this.#enter()) world.mark(mark);
       },
       always: (condition, property, details) => {
+        world.properties.hasAssertions ||= property !== "guest-runs";
         if (!condition && this.#enter()) this.#violate(property, details);
       },
       agree: (key, value) => {
@@ -271,9 +272,8 @@ export class SimulatedHost {
       note: (word) => this.#world.note(word),
       hasHost: this.#parts.hasHost,
       reportTimer: (delayUs) => this.#world.onTimer?.(this.#parts.name, delayUs, true),
-      listTimersWith: (delaysUs) => {
-        this.#guestDelaysUs = delaysUs;
-      },
+      reportDueTimers: (list) => this.#world.onDueTimers?.(list()),
+      listTimersWith: (delaysUs) => void (this.#guestDelaysUs = delaysUs),
       leaveOut: (what) => void this.#world.properties.leftOut.add(what),
       deny: (kind, what, refusal) => {
         const { properties, eventCount: eventIndex, nowUs: lastUs } = this.#world;

@@ -56,6 +56,8 @@ export class Properties {
   readonly denials: Map<string, Denial> = new Map();
   /** What the limits of Seedbed and its servers keep this run from testing. */
   readonly leftOut: Set<string> = new Set();
+  /** Whether a program has called `always` for a property of its own. */
+  hasAssertions = false;
   /** Called at each recorded violation; the run may want to stop. */
   onViolation: () => void = () => {};
   /** Called at each recorded uncaught error. */

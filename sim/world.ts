@@ -11,7 +11,7 @@
 import { Causes } from "./causes.ts";
 import type { Observer, Topic } from "./channel.ts";
 import { Digest } from "./digest.ts";
-import type { Engine, HostGlobals } from "./engine.ts";
+import type { DueTimer, Engine, HostGlobals } from "./engine.ts";
 import { EventQueue, type QueuedEvent } from "./event-queue.ts";
 import { FateLog } from "./fates.ts";
 import { avalanche, type Hash64, hashText, keyed, scale } from "./hash.ts";
@@ -148,6 +148,8 @@ export class World implements Kernel {
   onTimer: ((host: string, delayUs: number, isGuest: boolean) => void) | null = null;
   /** May wrap the callback of each new timer, to see when it fires. It must not change the simulation. */
   watchTimer: (<T>(delayUs: number, callback: () => T) => () => T) | null = null;
+  /** Set by the owner of the run: called before timers of the running guest fire. */
+  onDueTimers: ((timers: readonly DueTimer[]) => void) | null = null;
   /** Set by the owner of the run: learns which event schedules which. It must not touch the simulation. */
   follower: {
     journaled(step: unknown): void;

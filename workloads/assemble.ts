@@ -27,6 +27,7 @@ import { unselected, withFirstRuns } from "./first-runs.ts";
 import { faultsOf, isRedis, type Kills, providedHosts, testsOnlyClients } from "./faults.ts";
 import { allowingBacklog, type Loaded, loadSettings, runSizes, sizeSetting } from "./load.ts";
 import { type CallLogOptions, loggerOf } from "./logged-calls.ts";
+import { onDemandParts, type StartRule } from "./on-demand.ts";
 import { viewOf } from "./offers.ts";
 import { type Contract, Participant } from "./participant.ts";
 import { register } from "./polling.ts";
@@ -53,6 +54,7 @@ const DURABLE_REDIS = { file: redisServer, argv: ["--appendonly", "yes", "--appe
 export type Parts<Functions> = Pick<Contract<Functions>, "workload" | "signatures" | "problemWith"> &
   Kills &
   Loaded &
+  StartRule &
   CallLogOptions &
   Stressed & {
     /** The schemas of the fields that only this workload has. */
@@ -96,12 +98,14 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
   const given = passedOn(definition);
   const sizes = runSizes(definition, parts);
   const logger = loggerOf(untyped, parts);
+  const onDemand = onDemandParts(untyped, parts);
   const client: Scenario["client"] = (host, context) => {
     const neighbors = { peers: others(context.clients, host.name), servers: isCluster ? [] : context.nodes };
     const behaviours = behavioursOf(context.settings);
     const participant = new Participant(viewed(host, true), neighbors, {
       ...contract,
       hasLateAnswers: behaviours.checksLateAnswers,
+      startsOnDemand: "startsOnDemand" in onDemand.settings && context.settings["startsOnDemand"] === true,
       attempts: attemptsOf(context),
       logged: logger.ofParticipant(host, context, (step) => own.invoke({ process: 0, afterUs: 0, ...step })),
     });
@@ -159,7 +163,7 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
       ];
       const log = callLogOf(control);
       const { excusesNeedFacts, awaitsOpenCalls } = editionOf(definition, behavioursOf(context.settings));
-      if (excusesNeedFacts) log?.activity.watchTimers();
+      if (excusesNeedFacts) log?.activity.watch();
       if (log !== undefined && awaitsOpenCalls) {
         const early = atRest(stage, []);
         const isWaiting = (): boolean => log.all.some(({ f, end }) => !end && definition.mayWait?.includes(f));
@@ -172,6 +176,7 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
     leftOut: [
       ...unreplicated(untyped, parts.writes.length > 0 && !(usesState && isCluster), "state?" in parts.signatures),
       ...unselected(untyped, stressParts(parts, [server, ...Object.values(servers)].some(keepsData))),
+      ...onDemand.leftOut,
       ...(definition.hasActions === true ? [NO_ACTIONS] : []),
       ...(hasSilentConnections ? [] : [SILENT]),
       ...(parts.scenario.leftOut ?? []),
@@ -198,6 +203,7 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
         runSize: sizeSetting(sizes),
         ...loadSettings(definition, parts, isLibrary),
         ...(stress && stressSettings(definition, parts, sizes)),
+        ...onDemand.settings,
         ...parts.scenario.settings,
         ...(latency && { latencyUs: LATENCIES[latency] }),
       }),

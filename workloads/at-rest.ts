@@ -1,15 +1,29 @@
 /** The optional `atRest()` of any participant: what is still wrong once all is quiet, such as a leaked connection. */
 import type { PlainJson } from "../checkers/history.ts";
+import { callLogOf } from "../run/calls/call-log.ts";
 import type { Eventually } from "../run/scenario.ts";
 import type { Startable } from "./definition.ts";
 import { describe } from "./participant.ts";
 import { type Problem, participantsOf, polled, type Stage } from "./polling.ts";
 
 const TEXT_MAX = 200;
+const MESSAGES_MAX = 20;
 
 /** It waits for the `others`, since their questions are work for the participants. */
 export function atRest(stage: Stage, others: readonly Eventually[]): Eventually {
-  const condition = polled<Startable>(stage, { name: "at-rest", ask: (each) => each.read(ask), problemWith });
+  const log = callLogOf(stage.control);
+  const condition = polled<Startable>(stage, {
+    name: "at-rest",
+    ask: (each) => each.read(ask),
+    problemWith: (answers) => {
+      if (log !== undefined)
+        log.restProblems = [...new Set([...answers.values()].flat().filter(Boolean).map(firstLine))].slice(
+          0,
+          MESSAGES_MAX,
+        );
+      return problemWith(answers);
+    },
+  });
   let isQuiet = false;
   return {
     ...condition,
@@ -32,8 +46,15 @@ async function ask(functions: Startable): Promise<unknown> {
 function problemWith(answers: ReadonlyMap<string, PlainJson>): Problem | null {
   for (const [host, answer] of answers) {
     if (!answer || (Array.isArray(answer) && answer.length === 0)) continue;
-    const said = (typeof answer === "string" ? answer : JSON.stringify(answer)).split("\n")[0]!.slice(0, TEXT_MAX);
-    return { text: `atRest() of ${host} says: ${said}`, about: [host], kinds: ["something is wrong at rest"] };
+    return {
+      text: `atRest() of ${host} says: ${firstLine(answer)}`,
+      about: [host],
+      kinds: ["something is wrong at rest"],
+    };
   }
   return null;
+}
+
+function firstLine(answer: PlainJson): string {
+  return (typeof answer === "string" ? answer : JSON.stringify(answer)).split("\n")[0]!.slice(0, TEXT_MAX);
 }

@@ -92,9 +92,9 @@ export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[numbe
    * Selects the defaults that this release recommends. Set it in every new test. With "0.8", `stress` and
    * `hasProductionLimits` default to true, a call that throws or never returns fails a run without faults, and most
    * runs are small. "0.9" also requires calls to end and writes to work again after faults, reorders file calls, and
-   * varies the length of values.
+   * varies the length of values. "0.10" also calls a library in the tick in which it was created.
    */
-  readonly edition?: "0.8" | "0.9";
+  readonly edition?: "0.8" | "0.9" | "0.10";
   /**
    * About how many calls each participant makes in every run. The chaos phase is scaled alike, and no run draws a load
    * or a bulk. Default: the workload's usual number, and with an `edition` also fewer.

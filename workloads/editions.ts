@@ -26,6 +26,8 @@ export type Edition = CallChecks & {
   readonly reordersFileCalls: boolean;
   /** Generated values have different lengths. */
   readonly variesLengths: boolean;
+  /** In some runs, a participant is loaded only when its first call arrives. */
+  readonly startsOnDemand: boolean;
 };
 
 const NO_EDITION: Edition = {
@@ -43,6 +45,8 @@ const NO_EDITION: Edition = {
   checksLeaderToken: false,
   reordersFileCalls: false,
   variesLengths: false,
+  blamesEarlyMistakes: false,
+  startsOnDemand: false,
 };
 
 const EDITION_08: Edition = {
@@ -67,8 +71,19 @@ const EDITION_09: Edition = {
   variesLengths: true,
 };
 
+const EDITION_010: Edition = {
+  ...EDITION_09,
+  requires: "hasEdition010",
+  blamesEarlyMistakes: true,
+  startsOnDemand: true,
+};
+
 /** The oldest is first. */
-export const EDITIONS: { readonly [name: string]: Edition } = { "0.8": EDITION_08, "0.9": EDITION_09 };
+export const EDITIONS: { readonly [name: string]: Edition } = {
+  "0.8": EDITION_08,
+  "0.9": EDITION_09,
+  "0.10": EDITION_010,
+};
 
 export const NEWEST_EDITION: string = Object.keys(EDITIONS).at(-1)!;
 

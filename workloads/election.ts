@@ -40,6 +40,7 @@ export function election(definition: ElectionDefinition): Scenario {
     lastWrites: {},
     killsParticipants: true,
     isSerial: true,
+    runsWithoutCalls: true,
     usualCalls: READS,
     invoker: (participant) => {
       participant.host.spawn("election", () => follow(participant, tickUsOf(definition.overlapUs)));

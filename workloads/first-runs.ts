@@ -23,6 +23,7 @@ const firstRuns = ({ small, medium, full }: RunSizes): FirstRuns => ({
   hasVolleys: { 2: true },
   hasBulk: { ...Array<boolean>(10).fill(false), 12: false },
   hasOneWriter: { 7: false },
+  startsOnDemand: { 0: false, 1: true, 2: false, 7: true, 17: true },
 });
 
 /** The workload's settings, with the edition's values for the first runs of a campaign. */

@@ -1,9 +1,10 @@
 /** Enters each call of a participant's functions in the run's log, and decides which errors the test expects. */
+import { inspect } from "node:util";
 import { isThenable, suggestion } from "../nemesis/issue.ts";
 import { type Boot, type CallLog, type CallRules, callLogOf, type LoggedCall } from "../run/calls/call-log.ts";
 import { callsOf } from "../run/place.ts";
 import type { ScenarioContext } from "../run/scenario.ts";
-import { isMistake } from "../run/verdict/text-kinds.ts";
+import { isMistake, isProgrammingError } from "../run/verdict/text-kinds.ts";
 import { quoted, UsageError } from "../runtime/errors.ts";
 import type { Control } from "../sim/control.ts";
 import type { Host } from "../sim/host.ts";
@@ -41,6 +42,7 @@ type Policy = {
   /** Whether one participant makes several calls at once. */
   readonly isCrowded: boolean;
   readonly excusesByFacts: boolean;
+  readonly classifiesByFacts: boolean;
 };
 
 /** Programs and their libraries have no common code for these errors, so their words say which excuse they claim. */
@@ -53,6 +55,10 @@ const CONFLICT =
 
 const CAUSES_MAX = 3;
 const FRAMES_MAX = 2;
+/** Other lines of a failure show these fields of an error. */
+const SHOWN_FIELDS = ["name", "message", "code", "stack", "cause", "errors"];
+const FIELDS_LENGTH_MAX = 140;
+const INSPECTED = { depth: 1, customInspect: false, breakLength: Infinity, maxArrayLength: 3 };
 
 /** Throws UsageError for an unknown name in `mayWait`. */
 export function loggerOf(definition: Definition<never>, parts: CallLogOptions & FunctionNames): Logger {
@@ -76,6 +82,7 @@ export function loggerOf(definition: Definition<never>, parts: CallLogOptions & 
     conflicts: [rulesOf(context).excusesNeedFacts ? CONFLICT : ABORTED_TRANSACTION, ...conflicts],
     isCrowded: ["hasBursts", "isOpenLoop", "hasBulk"].some((name) => context.settings[name] === true),
     excusesByFacts: behavioursOf(context.settings).excusesByFacts,
+    classifiesByFacts: rulesOf(context).excusesNeedFacts && behavioursOf(context.settings).classifiesByFacts,
   });
   return {
     ofParticipant(host, context, invoke) {
@@ -116,16 +123,23 @@ function logError(log: CallLog, policy: Policy, call: LoggedCall, error: unknown
   const hasWaited = excusesNeedFacts
     ? log.activity.hasWaited(call)
     : !policy.excusesByFacts || !log.activity.isPrompt(call);
-  call.hasTimedOut = hasWaited && says(TIMEOUT);
+  const namesTimeout = hasWaited && says(TIMEOUT);
+  const hasFacts = policy.classifiesByFacts && ![text, ...causes].some(isProgrammingError);
+  const isAborted = hasFacts && !namesTimeout && log.activity.isEndedByOwnTimer(call);
+  call.hasTimedOut = namesTimeout || isAborted;
   const isExpected = policy.expectedErrors.some(matches);
   if (excusesNeedFacts) log.thrownTexts.add(describe(error));
+  if (isAborted) log.timeouts.add(describe(error));
   if (isExpected) log.expected.add(describe(error));
   else boot.lastErrors.set(f, text);
-  log.end(call, isExpected ? "ended" : call.hasTimedOut ? "timed-out" : "threw");
+  // The ending decides the kind of a failure, which known entries store, so it depends on the words alone.
+  log.end(call, isExpected ? "ended" : namesTimeout ? "timed-out" : "threw");
   const isAllowed = policy.exempt.includes(f) || (policy.excusesByFacts && call.hasTimedOut && mayWait.includes(f));
   const blamesLoad = policy.isCrowded && (excusesNeedFacts ? call.hasTimedOut : says(TIMEOUT));
-  const claim = policy.conflicts.some(says) ? "conflict" : blamesLoad ? "load" : null;
-  const readDetails = (): string[] => [...framesOf(error), ...causes.map((it) => `cause: ${it}`)];
+  const mayHaveConflict = hasFacts && !isExpected && !isAllowed && !namesTimeout && log.isCalm;
+  const isConflict = policy.conflicts.some(says) || (mayHaveConflict && log.activity.hasMetConflict(call));
+  const claim = isConflict ? "conflict" : blamesLoad ? "load" : null;
+  const readDetails = (): string[] => [...fieldsOf(error), ...framesOf(error), ...causes.map((it) => `cause: ${it}`)];
   log.threw(call, { text, isExpected, isAllowed, claim }, readDetails);
 }
 
@@ -177,6 +191,20 @@ function withClass(error: unknown): string[] {
   const { name, message } = Object(error);
   const own = Object(error).constructor?.name;
   return typeof message === "string" && own && own !== name ? [describe({ name: own, message })] : [];
+}
+
+/** A line with the other data of a thrown object, such as a server's text. It calls no getter of the program. */
+function fieldsOf(error: unknown): string[] {
+  if (typeof error !== "object" || error === null) return [];
+  const fields = Object.keys(error).flatMap((name) => {
+    const value = Object.getOwnPropertyDescriptor(error, name)?.value;
+    const isData = value !== undefined && typeof value !== "function";
+    return isData && !SHOWN_FIELDS.includes(name) ? `${name}: ${inspect(value, INSPECTED)}` : [];
+  });
+  const text = fields.join(", ").replace(/\s+/g, " ");
+  return text === ""
+    ? []
+    : [`fields: ${text.length > FIELDS_LENGTH_MAX ? `${text.slice(0, FIELDS_LENGTH_MAX)}…` : text}`];
 }
 
 function framesOf(error: unknown): string[] {

@@ -34,6 +34,7 @@ export function membership(definition: MembershipDefinition): Scenario {
     killsParticipants: true,
     needsNoStorage: true,
     isSerial: true,
+    runsWithoutCalls: true,
     usualCalls: READS,
     invoker: (participant) => () => ask(participant),
     scenario: {

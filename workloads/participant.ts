@@ -4,6 +4,7 @@ import { nearest } from "../nemesis/suggest.ts";
 import { ScenarioError } from "../run/definition/scenario-error.ts";
 import type { Outcome } from "../run/scenario.ts";
 import { REFUSED } from "../run/clients/workload.ts";
+import { SETUP_US } from "../run/timeline.ts";
 import { warn } from "../run/warnings.ts";
 import { DefinitionError } from "../runtime/errors.ts";
 import { handleOf, offerHandle } from "../sim/handles.ts";
@@ -29,6 +30,8 @@ export type Contract<Functions> = {
   readonly signatures: Signatures;
   readonly timeoutUs: number;
   readonly hasLateAnswers: boolean;
+  /** The participant is loaded when its first call arrives, or else before the faults begin. */
+  readonly startsOnDemand: boolean;
   /** For `unique`. It outlives the boot. */
   readonly attempts: Map<string, number>;
   /** Returns the view of the functions through which the workload calls them. */
@@ -49,6 +52,7 @@ export class Participant<Functions> {
   #notReady = "it is still starting";
   #functions: Startable = {};
   #refusal: Loaded["refusal"];
+  #demandStart: () => void = () => {};
 
   constructor(host: Host, neighbors: Neighbors, contract: Contract<Functions>) {
     this.host = host;
@@ -56,6 +60,11 @@ export class Participant<Functions> {
     handleOf(host).isExpected = true;
     this.ready = new Promise((resolve) =>
       host.spawn("participant", async () => {
+        if (contract.startsOnDemand)
+          await new Promise<void>((start) => {
+            this.#demandStart = start;
+            host.timers.after(SETUP_US, start);
+          });
         const loaded = await contract.loader.load(host, neighbors);
         if (loaded.problem !== undefined) throw this.mistake(loaded.problem);
         const functions = this.#checked(loaded.functions);
@@ -96,6 +105,7 @@ export class Participant<Functions> {
   /** Never rejects. A task that has begun and then throws or hangs has an unknown outcome. */
   call<T>(task: (functions: Functions) => T, extraUs = 0): Promise<Answer<Result<T>>> {
     const timeoutUs = this.#contract.timeoutUs + extraUs;
+    this.#demandStart();
     return new Promise((resolveInTime) => {
       let resolve = resolveInTime;
       let state: "waiting" | "running" | "late" = "waiting";

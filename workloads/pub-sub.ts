@@ -90,6 +90,7 @@ export function pubSub(definition: PubSubDefinition): Scenario {
     signatures: { publish: "message", subscribe: "hear" },
     lastWrites: { publish: () => ({ f: "publish", value: PROBE }) },
     waiting: ["subscribe"],
+    runsWithoutCalls: true,
     killsParticipants: mayLose,
     needsNoStorage: mayLose,
     usualCalls,

@@ -118,6 +118,7 @@ export function replicas(definition: ReplicasDefinition): Scenario {
       update && (!state || definition.hasState === false) ? "update() needs state(), which shows its result." : null,
     killsParticipants: survivesCrashes,
     bulks: ["add", "remove"].map((f) => (item) => ({ f, value: `b${item}` })),
+    runsWithoutCalls: definition?.participants !== 1,
     usualCalls: EDITS,
     // Load is for reaching the compactions of a store. Many libraries merge the whole document in each edit, which takes
     // quadratic time that no count of events shows.

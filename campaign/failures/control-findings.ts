@@ -2,6 +2,7 @@
 import type { HostDiskOptions } from "../../sim/disk/host-disk.ts";
 import { type Origin, runLabel } from "../runs/run-name.ts";
 import type { FaultWindow, RunOutcome } from "../../run/result.ts";
+import { escapeControls } from "../../runtime/printable.ts";
 import { provenAtUs } from "../../run/verdict/violation-time.ts";
 
 /** The run violates `properties` without any fault too; or, if it has `disk`, it holds on a disk with these options. */
@@ -10,18 +11,22 @@ export type ControlFinding = {
   readonly seed: string;
   readonly origin?: Origin;
   readonly properties: readonly string[];
+  /** The first lines of the failure without faults, if the seed itself had some. */
+  readonly reason?: readonly string[];
   /** Whether the run without faults holds with one call at a time. Absent if that is not known. */
   readonly needsOverlap?: boolean;
   readonly disk?: Pick<HostDiskOptions, "tearPerMillion" | "syncCommitsNames">;
 };
 
-export function controlText({ scenario, properties, disk, needsOverlap, ...run }: ControlFinding): string {
+const REASON_LENGTH_MAX = 300;
+
+export function controlText({ scenario, properties, disk, needsOverlap, reason = [], ...run }: ControlFinding): string {
   const what = `(${runLabel(run)}): ${properties.join(", ")}.`;
   if (disk === undefined)
     return [
       `${scenario} fails without any fault ${what}`,
+      ...reason.map((line) => `    ${escapeControls(line.trim().slice(0, REASON_LENGTH_MAX))}`),
       `  ${adviceOn(needsOverlap)}`,
-      "  Latency, clock offsets and the workload's own steps, such as a final kill, are not faults.",
       "  --set hasFaults=false runs the campaign without faults.",
     ].join("\n");
   const assumptions = [

@@ -19,6 +19,7 @@ import type { Executor } from "../workers/executor.ts";
 import { referenceTo } from "../runs/run-name.ts";
 import { canRunWithoutFaults } from "../without-faults.ts";
 import { withoutFaults } from "../../run/without-faults.ts";
+import { NOTE } from "../../run/verdict/denials.ts";
 import { SERIAL_PAUSE_US } from "../../run/clients/one-at-a-time.ts";
 import { readyOperations } from "../../run/definition/optional-parts.ts";
 
@@ -37,6 +38,9 @@ const DISK_CONTROLS_MAX = 20;
  * it, and must fail again on the strict one.
  */
 const OTHER_SEEDS = [1, 2, 3, 4, 5, 6];
+/** A race needs this many of those seeds to fail with overlapping calls, and none with one call at a time. */
+const CONCURRENT_FAILURES_MIN = 3;
+const REASON_LINES = 2;
 
 export class Controls {
   readonly findings: ControlFinding[] = [];
@@ -102,12 +106,30 @@ export class Controls {
     // The operations of other scenarios may wait for each other, or only observe the system.
     const mayBeSerial = readyOperations(scenario) && scenario.floors?.writes?.length && as.knownLoop === undefined;
     const input = mayBeSerial && calm!.operations.ok > 0 ? serialInput(result.input, calm!) : null;
-    const [serial] = input === null ? [] : await this.#run({ ...as, isSerial: true }, [input]);
-    if (serial && violated(serial).some((name) => properties.includes(name)))
-      return { properties, needsOverlap: false };
-    // A run that got through far fewer calls may not have reached the failure.
-    const hasHeld = serial?.verdict === "held" && 2 * serial.operations.ok >= calm!.operations.ok;
-    return hasHeld ? { properties, needsOverlap: true } : { properties };
+    const needsOverlap = input === null ? undefined : await this.#needsOverlap(as, result.input, input, calm!);
+    // The failure's own description shows the error of a run that had no fault.
+    const error = calm!.properties.find(({ verdict }) => verdict === "invalid")!.reason.split("\n");
+    const reason = error.filter((line) => !line.startsWith(NOTE)).slice(0, REASON_LINES);
+    return { properties, ...(needsOverlap !== undefined && { needsOverlap }), ...(!hadNone && { reason }) };
+  }
+
+  /** One run on each side could differ by chance. Undefined if the reruns do not decide it. */
+  async #needsOverlap(as: RunsAs, failed: RunInput, serial: RunInput, calm: RunSummary): Promise<boolean | undefined> {
+    const failsAlike = (run: RunSummary): boolean => violated(run).some((name) => violated(calm).includes(name));
+    const reseeded = (input: RunInput): RunInput[] =>
+      OTHER_SEEDS.map((i) => ({ ...input, seed: `${input.seed}/overlap-${i}` }));
+    for (const input of [serial, ...reseeded(serial)]) {
+      const [run] = await this.#run({ ...as, isSerial: true }, [input]);
+      if (run !== undefined && failsAlike(run)) return false;
+      // A run that got through far fewer calls may not have reached the failure.
+      if (run?.verdict !== "held" || 2 * run.operations.ok < calm.operations.ok) return undefined;
+    }
+    let failures = 0;
+    for (const input of reseeded(withoutFaults(failed))) {
+      failures += (await this.#run(as, [input])).filter(failsAlike).length;
+      if (failures === CONCURRENT_FAILURES_MIN) return true;
+    }
+    return undefined;
   }
 
   async #onLenientDisks({ ref }: Cataloged, { line, details }: Failure): Promise<Found | null> {
@@ -146,7 +168,7 @@ export class Controls {
   }
 }
 
-type Found = Pick<ControlFinding, "properties" | "disk" | "needsOverlap">;
+type Found = Pick<ControlFinding, "properties" | "disk" | "needsOverlap" | "reason">;
 
 /** The same calls without bursts, and with time for each. Null if they are too many. */
 function serialInput(failed: RunInput, { operations: { ok, fail, info } }: RunSummary): RunInput | null {

@@ -2,7 +2,7 @@
  * Recognizes a scenario that is broken for most seeds in the same way, or in which no operation ever succeeds. More of its
  * runs would show nothing new.
  */
-import { WORKLOAD_START_US } from "../../run/timeline.ts";
+import { SETUP_US } from "../../run/timeline.ts";
 import { UNANSWERED } from "../../run/verdict/connections.ts";
 import { SCENARIO_PROPERTY } from "../../run/verdict/run-error.ts";
 import { isKnown } from "./kinds.ts";
@@ -35,8 +35,8 @@ export class RepeatedError {
 /** Faults alone can leave a run unknown, and then other seeds may still find a failure. */
 function isFruitless(line: RunLine): boolean {
   const { operations, verdict, faults, properties, episodes } = line;
-  // A program that throws while it loads ends its run before the first operation and the first fault.
-  const cannotStart = line.virtualUs < WORKLOAD_START_US && properties.some(({ name }) => name === "no-uncaught-error");
+  // A program that throws while it loads ends its run before the first fault.
+  const cannotStart = line.virtualUs <= SETUP_US && properties.some(({ name }) => name === "no-uncaught-error");
   if (operations.ok > 0 || (operations.fail + operations.info === 0 && !cannotStart) || episodes !== undefined)
     return false;
   if (verdict !== "unknown") return verdict === "failed" && !isKnown(line);

@@ -65,6 +65,7 @@ export const reproSchema: z.ZodType = z.strictObject({
   recorded: z.record(z.string(), z.string()).optional(),
   /** Guests that ran, with the hash of the files of each. */
   programs: z.record(z.string(), z.string()).optional(),
+  packages: z.record(z.string(), z.looseObject({ version: z.string(), files: count, hash: z.string() })).optional(),
   /** How a shrunk repro came to be (docs/campaigns/shrinking.md). */
   shrunk: z
     .strictObject({

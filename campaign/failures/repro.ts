@@ -7,10 +7,11 @@ import { REVISION } from "../../runtime/undecided.ts";
 import { readTextFile } from "../store/document.ts";
 import { demandDocument, parseJson } from "../../runtime/json-document.ts";
 import { demandVersion, FORMAT_VERSIONS } from "../store/formats.ts";
-import type { PublicRunResult, RunResult, RunVerdict } from "../../run/result.ts";
+import type { PublicRunResult, RunOutcome, RunResult, RunVerdict } from "../../run/result.ts";
 import { reproSchema } from "./repro-schema.ts";
 import { describeKinds, type JudgedRun, type Signature } from "./signature.ts";
 import { type Commit, gitCommit, hashSources, hashUserFile, portable, type Sources } from "../../runtime/sources.ts";
+import { OWN_CODE } from "../../runtime/guest-use.ts";
 import { toolVersion } from "../../runtime/version.ts";
 import { isSameHash } from "../../runtime/line-endings.ts";
 
@@ -41,10 +42,14 @@ export type Repro = {
   readonly specificationHash?: string;
   readonly recorded?: { readonly [part: string]: string };
   readonly programs?: { readonly [name: string]: string };
+  /** The code that its guests loaded, by package. Absent before 0.10.0. */
+  readonly packages?: RunOutcome["packages"];
   readonly shrunk?: ShrinkRecord;
   readonly bug?: { readonly id: string; readonly patch: string };
   readonly kept?: Kept;
 };
+
+type Packages = NonNullable<RunOutcome["packages"]>;
 
 /** What only an entry of the corpus has. */
 export type Kept = {
@@ -148,7 +153,7 @@ export function makeRepro(
 /** The repro of a run with its evidence, which also has the kinds of its failure. */
 export function failureRepro(
   { scenario: ref, runMsMax }: { readonly scenario: ScenarioRef; readonly runMsMax?: number | undefined },
-  run: JudgedRun & { readonly result: RunResult },
+  run: JudgedRun & { readonly result: RunResult; readonly packages?: RunOutcome["packages"] },
   from: Provenance,
   bug?: Repro["bug"],
 ): Repro {
@@ -156,6 +161,7 @@ export function failureRepro(
   return {
     ...makeRepro(ref, run.result, from, bug),
     ...(kinds.length === 0 ? {} : { kinds }),
+    ...(run.packages && { packages: run.packages }),
     ...(Number.isFinite(runMsMax) && runMsMax && { runMsMax }),
   };
 }
@@ -196,7 +202,11 @@ export function editedParts(repro: Repro): string[] {
 }
 
 /** Guests and servers that are not as they were, as sentences. They are known when the run has booted them. */
-export function changedPrograms({ programs = {} }: Repro, now: RunResult["programs"] = {}): string[] {
+export function changedPrograms(
+  { programs = {}, packages: recorded = {} }: Repro,
+  now: RunResult["programs"] = {},
+  packages: RunOutcome["packages"] = {},
+): string[] {
   const all = Object.keys(now).filter((name) => programs[name] !== undefined && !isSameHash(programs[name], now[name]));
   // A real server records its version in place of a hash.
   const hasVersion = (name: string): boolean => /\d\.\d/.test(now[name]!) || name.startsWith(REVISION);
@@ -205,11 +215,24 @@ export function changedPrograms({ programs = {} }: Repro, now: RunResult["progra
     .filter(hasVersion)
     .map((name) => `the failure was recorded with ${name} ${programs[name]}, and this is ${now[name]}`);
   if (changed.length === 0) return lines;
+  const others = changedPackages(recorded, packages);
+  lines.push(...others);
+  if (others.length > 0 && recorded[OWN_CODE]?.hash === packages[OWN_CODE]?.hash) return lines;
   const have = changed.length === 1 ? "the program has" : "programs have";
   return [
     ...lines,
     `${have} changed since the failure was recorded (imported packages count too): ${changed.sort().join(", ")}`,
   ];
+}
+
+/** A run that takes another path may load other files of a package, so only hashes of as many files are compared. */
+function changedPackages(recorded: Packages, now: Packages): string[] {
+  return Object.entries(now).flatMap(([name, { version, files, hash }]) => {
+    const before = name !== OWN_CODE && Object.hasOwn(recorded, name) ? recorded[name] : undefined;
+    if (before === undefined) return [];
+    if (before.version !== version) return `the package ${name} is ${version}, it was ${before.version}`;
+    return before.files === files && before.hash !== hash ? `the package ${name} ${version} has been edited` : [];
+  });
 }
 
 /**

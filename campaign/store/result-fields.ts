@@ -1,7 +1,7 @@
 /** The fields of a run's result that a campaign stores. The store and the queue both validate them with this list. */
 import { z } from "zod";
 import { aimedCoverageSchema } from "../../nemesis/execute/aiming.ts";
-import { episodesSchema, testedSchema } from "./stored-schemas.ts";
+import { episodesSchema, remarkSchema, testedSchema } from "./stored-schemas.ts";
 
 const count = z.number().nonnegative();
 const counts = z.record(z.string(), z.number());
@@ -46,6 +46,7 @@ export const RESULT_FIELDS: z.ZodRawShape = {
   tested: testedSchema.optional(),
   notes: z.array(z.string()).optional(),
   warnings: z.array(z.string()).optional(),
+  remarks: z.array(remarkSchema).optional(),
   episodes: episodesSchema.optional(),
   marks: counts,
   states: z.array(z.tuple([count, count, count])).optional(),

@@ -88,6 +88,7 @@ export type RunLine = {
   /** Only for a run that was killed, which has no repro. */
   readonly settings?: RunResult["input"]["settings"];
   readonly notes?: NonNullable<RunResult["notes"]>;
+  readonly remarks?: NonNullable<RunResult["remarks"]>;
   readonly warnings?: NonNullable<RunResult["warnings"]>;
   /** For programs that append their own lines. Campaigns count repeated runs in their report instead. */
   readonly determinism?: "same" | "differed";

@@ -75,6 +75,9 @@ export const testedSchema: z.ZodType = z.looseObject({
   openCallsWithFaults: thrown.optional(),
 });
 
+const remark = { kind: z.string(), subject: z.string(), remedy: z.string() };
+export const remarkSchema: z.ZodType = z.looseObject(remark);
+
 const run = { seed: z.string(), property: z.string(), repro: z.string().nullable() };
 
 const scenario = z.looseObject({
@@ -96,6 +99,7 @@ const scenario = z.looseObject({
     effectiveFaultsMedian: count,
   }),
   gaps: z.array(z.looseObject({ text: z.string(), isUnknown: z.boolean() })).optional(),
+  remarks: z.array(z.looseObject({ ...remark, seed: z.string(), runs: count, events: count })).optional(),
   untested: z.looseObject({ reasons: counts }).optional(),
   never: z.looseObject({ monitors: texts.optional(), channels: texts.optional(), notes: texts.optional() }).optional(),
   episodes: episodesSchema.optional(),

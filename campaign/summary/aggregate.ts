@@ -20,6 +20,7 @@ import { Reachability } from "./reachability.ts";
 import type { RunLine } from "../store/run-line.ts";
 import { compareSeeds } from "../runs/seed-order.ts";
 import { Tally } from "./tally.ts";
+import { type RemarkReport, RemarkSum } from "./remarks.ts";
 import { type NeverReport, type TestedReport, TestedSum, type UntestedReport } from "./tested.ts";
 import { RepeatedError } from "../failures/repeated-error.ts";
 import { type Origin, referenceTo, runLabel } from "../runs/run-name.ts";
@@ -114,6 +115,8 @@ export type ScenarioReport = {
   readonly untested?: UntestedReport;
   /** What happened in none of its runs; absent if there is nothing to report. */
   readonly never?: NeverReport;
+  /** The remarks of its runs; absent if there are none. */
+  readonly remarks?: readonly RemarkReport[];
   /** Its remaining runs were left out, because most had the same `scenario-error`. */
   readonly hasRepeatedError?: true;
   /** Fractions that were passed to random streams, and messages that their codec cannot carry. */
@@ -205,6 +208,7 @@ type Sum = {
   readonly novelty: Novelty;
   readonly pairs: PairCoverage;
   readonly tested: TestedSum;
+  readonly remarks: RemarkSum;
   readonly faultEvidence: FaultEvidence;
   readonly repeatedError: RepeatedError;
   readonly ofEpisodes: RunLine[];
@@ -262,6 +266,7 @@ export class Aggregate {
     sum.novelty.add(line);
     sum.pairs.add(line);
     sum.tested.add(line);
+    sum.remarks.add(line);
     sum.faultEvidence.add(line);
     sum.repeatedError.add(line);
     if (line.episodes !== undefined || line.origin === "episodes") sum.ofEpisodes.push(line);
@@ -325,6 +330,7 @@ export class Aggregate {
       novelty: sum.novelty.report(),
       ...(sum.pairs.runs === 0 ? {} : { aimed: sum.pairs.report() }),
       ...sum.tested.report(),
+      ...sum.remarks.report(),
       ...(hasFewUnknownRuns(sum) && withUnknownRunsHeld(sum)),
       ...(sum.repeatedError.example !== null && (notRun.get(name) ?? 0) > 0 && { hasRepeatedError: true as const }),
       ...(sum.warnings?.length && { warnings: sum.warnings }),
@@ -525,6 +531,7 @@ function emptySum(): Sum {
     novelty: new Novelty(),
     pairs: new PairCoverage(),
     tested: new TestedSum(),
+    remarks: new RemarkSum(),
     faultEvidence: new FaultEvidence(),
     repeatedError: new RepeatedError(),
     ofEpisodes: [],

@@ -44,7 +44,9 @@ export class KilledRuns {
     this.#first ??= run;
     const isSoon = run === this.#first || run.run.isCorpus || (maybeLoops(run.killed) && !this.#hasFoundLoop);
     const next = refusal() === null ? `; it is repeated alone ${isSoon ? "now" : "after the other runs"}` : "";
-    onEvent?.({ type: "notice", message: `${shownRun(nameOf(run.run))}: ${run.killed.reason}${next}` });
+    const { reason, limitMs } = run.killed;
+    const limit = limitMs === undefined ? "" : ` (over ${limitMs / 1000} s, which --run-timeout raises)`;
+    onEvent?.({ type: "notice", message: `${shownRun(nameOf(run.run))}: ${reason}${limit}${next}` });
     this.waiting.add(run);
     if (isSoon && elsewhere === undefined) executor.pauseFor(() => this.#repeat(run));
     else this.#isDue ||= isSoon;

@@ -260,7 +260,7 @@ export class Pool {
   #clockOf({ runMsMax = 0 }: Job, start: Extract<FromRunner, { type: "start" }>): RunClock {
     const statedMs = start.runMsMax ?? RUN_MS_MAX;
     const factor = start.isOfEpisodes ? EPISODES_TIME_FACTOR : 1;
-    return new RunClock(Date.now(), factor * (this.#options.runMsMax ?? Math.max(runMsMax, statedMs)));
+    return new RunClock(Date.now(), factor * (this.#options.runMsMax ?? Math.max(runMsMax, statedMs)), start.isCold);
   }
 
   #onExit(runner: Runner): void {

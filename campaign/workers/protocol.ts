@@ -52,6 +52,7 @@ export type FailureDetails = {
   readonly verdicts: RunOutcome["verdicts"];
   readonly faultWindows: readonly FaultWindow[];
   readonly fates?: RunOutcome["fates"];
+  readonly packages?: RunOutcome["packages"];
   readonly trace: readonly string[];
 };
 
@@ -83,6 +84,8 @@ export type FromRunner =
       readonly id: number;
       readonly runMsMax?: number | undefined;
       readonly isOfEpisodes?: boolean;
+      /** The runner has not yet run this scenario, so it has a longer limit until its sign "warm". */
+      readonly isCold?: boolean;
     }
   /** A runner that exhausts its heap cannot be asked for its open calls. */
   | { readonly type: Sign; readonly openCalls?: string }

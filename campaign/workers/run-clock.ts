@@ -5,6 +5,8 @@ export const RUN_MS_MAX = 30_000;
 
 /** A run that reports progress may take this many times its limit. */
 const PROGRESS_TIME_FACTOR = 30;
+/** A worker may take this many times a run's limit to compile the programs and to learn their timing. */
+const WARM_UP_FACTOR = 5;
 /** A run is only slow if its virtual time has advanced twice in the last third of its limit, or in this time. */
 const RECENT_MS_MIN = 2_000;
 
@@ -17,14 +19,16 @@ const RAISE = "raise --run-timeout, or limits.runMsMax of the scenario";
 
 export class RunClock {
   readonly limitMs: number;
-  readonly #startedMs: number;
+  #isWarmingUp: boolean;
+  #startedMs: number;
   #progressMs: number;
   /** The last two times at which virtual time had advanced. */
   #advancedMs: readonly number[] = [];
   #extension: { readonly atMs: number; readonly longMs: number } | null = null;
   #silences = 0;
 
-  constructor(startedMs: number, limitMs: number) {
+  constructor(startedMs: number, limitMs: number, isWarmingUp = false) {
+    this.#isWarmingUp = isWarmingUp;
     this.#startedMs = startedMs;
     this.#progressMs = startedMs;
     this.limitMs = limitMs;
@@ -32,11 +36,24 @@ export class RunClock {
 
   hear(sign: Sign, nowMs: number): void {
     if (sign === "time") this.#advancedMs = [...this.#advancedMs.slice(-1), nowMs];
+    else if (sign === "warm") this.#endWarmUp(nowMs);
     else if (nowMs - this.#startedMs < PROGRESS_TIME_FACTOR * this.limitMs) this.#progressMs = nowMs;
   }
 
+  #endWarmUp(nowMs: number): void {
+    if (!this.#isWarmingUp) return;
+    this.#isWarmingUp = false;
+    this.#startedMs = nowMs;
+    this.#progressMs = nowMs;
+  }
+
+  /** The limit that applies now. */
+  get allowedMs(): number {
+    return (this.#isWarmingUp ? WARM_UP_FACTOR : 1) * this.limitMs;
+  }
+
   isOver(nowMs: number): boolean {
-    return nowMs - this.#progressMs > this.limitMs && nowMs - (this.#extension?.atMs ?? -Infinity) > RUN_MS_MAX;
+    return nowMs - this.#progressMs > this.allowedMs && nowMs - (this.#extension?.atMs ?? -Infinity) > RUN_MS_MAX;
   }
 
   /** Whether the run's longest event has grown since the last extension. See `askRunner` for `longMs`. */

@@ -10,6 +10,8 @@ export type KillReason = "killed: time" | "killed: memory" | "killed: crash";
 
 export type Killed = {
   readonly reason: KillReason;
+  /** For "killed: time": the limit that it exceeded. */
+  readonly limitMs?: number;
   /** Lines that say what to do about it. */
   readonly advice?: string;
   /** The calls that its clients were waiting for. */
@@ -71,6 +73,7 @@ export async function enforceLimits(runner: WatchedRunner, bytes: number, limits
   kill(runner, {
     reason: "killed: time",
     advice,
+    limitMs: clock.allowedMs,
     ...((isStuck || clock.isInLongEvent(longMs)) && { hadLongEvent: true }),
   });
 }

@@ -1,7 +1,8 @@
 /** `seedbed replay`: run a recorded failure, or one seed, again, and say first what is not as it was. */
 import { interruptible } from "../interruptible.ts";
 import { changedPrograms, firstInvalid } from "../../campaign/failures/repro.ts";
-import { divergenceText, printReplay } from "../report/replay.ts";
+import { variablesReadBy } from "../environment-reads.ts";
+import { divergenceText, printReplay, variablesText } from "../report/replay.ts";
 import { warningsOf } from "../report/run.ts";
 import { asUsageError, reproPlaces } from "../../run/definition/demand-input.ts";
 import { demandRealTime, demandSimulated, isRealTime } from "../../run/real-time/real-time.ts";
@@ -77,7 +78,7 @@ export async function replayCommand(
       opened.execute(each, repro.input, { ...options, ...more });
     const outcome = await (inspect?.(entry.scenario, run, opened.runnerEntry) ??
       interruptible(() => run(entry.scenario)));
-    return conclude(args, opened, outcome, millisecondsSince(startMs));
+    return await conclude(args, opened, outcome, millisecondsSince(startMs));
   } catch (error) {
     throw asUsageError(error, reproPlaces(args.target));
   }
@@ -105,17 +106,21 @@ function needsProcesses(args: ReplayArguments, scenario: Scenario): boolean {
   return isRealTime(scenario);
 }
 
-function conclude(
+async function conclude(
   args: ReplayArguments & Target,
-  { repro, kind, entry, differences: before, notices: known }: OpenedRepro,
+  opened: OpenedRepro,
   outcome: RunOutcome,
   wallMs: number,
-): number {
+): Promise<number> {
+  const { repro, kind, entry, differences: before, notices: known } = opened;
   const terminal = makeTerminal(args);
   const { result } = outcome;
   const notices = [...known, ...notesOnDeletedRules(repro, outcome)];
   const isSame = result.digest === repro.digest;
-  const after = [...(isSame ? [] : differencesOfNode(repro)), ...changedPrograms(repro, result.programs)];
+  const after = [
+    ...(isSame ? [] : differencesOfNode(repro)),
+    ...changedPrograms(repro, result.programs, outcome.packages),
+  ];
   const differences = [...before, ...after];
   if (!args.json) for (const each of after) terminal.err(`${terminal.style.yellow("differs:")} ${each}\n`);
   const property = firstInvalid(result);
@@ -150,6 +155,8 @@ function conclude(
   }
   const unsure = unhashed(repro.sources);
   const tellsEdits = repro.recorded !== undefined;
+  const variables = entry.ref.file === null ? [] : await interruptible(() => variablesReadBy(opened));
+  if (variables.length > 0) terminal.err(`${terminal.style.yellow("may differ:")} ${variablesText(variables)}\n`);
   terminal.err(`${divergenceText(unsure, tellsEdits)}\n`);
   return unsure.length > 0 || !tellsEdits ? exitOfVerdict(result.verdict) : EXIT.nondeterminism;
 }

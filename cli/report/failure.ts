@@ -5,6 +5,7 @@ import { type Operation, show } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { delayedText } from "../../explain/story/faults.ts";
 import { familyOf, isFaultKind } from "../../nemesis/index.ts";
+import { breaksSomething } from "../../nemesis/kinds/registry.ts";
 import { NOTE } from "../../run/verdict/denials.ts";
 import type { FaultWindow, PropertyResult, RunResult } from "../../run/result.ts";
 import { type ClientNames, withClientNames } from "./client-names.ts";
@@ -158,7 +159,17 @@ function cut(line: string): string {
   return line.length > WIDTH_MAX ? `${line.slice(0, WIDTH_MAX - 1)}…` : line;
 }
 
-/** Names the last faults that began before the violation, in order, and counts the others. */
+/** The last fault of each kind that has broken something, and then the last faults of any kind; in their order. */
+function mainFaults<T extends FaultWindow>(faults: readonly T[]): T[] {
+  const effective = faults.filter(({ isIdle }) => !isIdle).reverse();
+  const breaking = effective.filter(
+    ({ kind }, i) => breaksSomething(kind) && effective.findIndex((other) => other.kind === kind) === i,
+  );
+  const ranked = [...new Set([...breaking.slice(0, FAULTS_MAX - 1), ...effective, ...faults.toReversed()])];
+  return faults.filter((fault) => ranked.indexOf(fault) < FAULTS_MAX);
+}
+
+/** Names the main faults that began before the violation, and counts the others. */
 function describeFaults(failure: FailedRun, windows: readonly FaultWindow[]): string {
   const { plan, choices = [] } = failure.result.input ?? {};
   // A window has no links. The injected faults of the plan have them, in the same order.
@@ -180,17 +191,18 @@ function describeFaults(failure: FailedRun, windows: readonly FaultWindow[]): st
     })
     .filter(({ startUs }) => startUs <= violationUs)
     .sort((x, y) => x.startUs - y.startUs);
-  const earlier = before.length - FAULTS_MAX;
+  const shown = mainFaults(before);
+  const hidden = before.length - shown.length;
+  const areEarlier = before[hidden] === shown[0];
   const later = windows.filter(({ startUs, isKeptDown }) => startUs > violationUs && !isKeptDown).length;
   const fates = describeFates(choices);
   const parts = [
-    ...(earlier > 0 ? [`${earlier} earlier`] : []),
-    ...before
-      .slice(-FAULTS_MAX)
-      .map(
-        ({ kind, targets, startUs, endUs, isKeptDown }) =>
-          `${isKeptDown ? "kept down by healing=core" : kind}${placeText(targets)} ${spanText(startUs, endUs)}`,
-      ),
+    ...(hidden > 0 && areEarlier ? [`${hidden} earlier`] : []),
+    ...shown.map(
+      ({ kind, targets, startUs, endUs, isKeptDown }) =>
+        `${isKeptDown ? "kept down by healing=core" : kind}${placeText(targets)} ${spanText(startUs, endUs)}`,
+    ),
+    ...(areEarlier ? [] : [`${hidden} more`]),
     ...(later > 0 ? [`${later} later`] : []),
     ...(fates === null ? [] : [`${fates}${placeText(linksOfFates(choices))}`]),
   ];

@@ -1,5 +1,6 @@
 /** A replay as text: whether the run came to what was recorded, and what that says. */
 import type { Plan } from "../../nemesis/plan.ts";
+import { escapeControls } from "../../runtime/printable.ts";
 import { printStory, printTrace, printVerdict, type RunText, shownWarnings } from "./run.ts";
 import type { Terminal } from "./reporters.ts";
 
@@ -33,6 +34,14 @@ export function printReplay(terminal: Terminal, text: ReplayText): void {
     ...shownWarnings(result, terminal, text.recordedPlan),
   ])
     terminal.err(`${each}\n`);
+}
+
+const VARIABLES_MAX = 8;
+
+export function variablesText(names: readonly string[]): string {
+  const more = names.length > VARIABLES_MAX ? ` and ${names.length - VARIABLES_MAX} more` : "";
+  const shown = `${names.slice(0, VARIABLES_MAX).map(escapeControls).join(", ")}${more}`;
+  return `the test read the environment variable${names.length === 1 ? "" : "s"} ${shown}, and a repro stores no values`;
 }
 
 /** Another digest though nothing is known to differ. `unhashed`: code that nobody could compare. */

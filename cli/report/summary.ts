@@ -17,6 +17,7 @@ import { costLines } from "./costs.ts";
 import { episodeLines, isRealTime } from "./episodes.ts";
 import { baselineLines, remarksOf, shareText } from "./kinds.ts";
 import { notRunLines, skippedLines } from "./not-run.ts";
+import { remarkLines } from "./remarks.ts";
 import { faultCounts, MISS_REASONS, statisticsLines } from "./statistics.ts";
 import { counted, grouped } from "./style.ts";
 import { unknownLines } from "./unknowns.ts";
@@ -95,12 +96,14 @@ export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: Sum
       ].map((line) => `${name}: ${line}`),
     ),
     ...gapRemarks(scenarios, isVerbose),
-    ...(unreached.length === 0 || isVerbose
+    ...(unreached.length === 0 || isVerbose || report.stopped === "failures"
       ? []
       : [`untested: ${counted(unreached.length, "rare situation")} that no run reached (see --verbose)`]),
   ];
   const notes = noteLines(scenarios, false);
-  const shown = isVerbose ? gaps : [...oneLine(notes), ...oneLine(gaps.filter((line) => !notes.includes(line)))];
+  const remarks = scenarios.flatMap(remarkLines);
+  const others = gaps.filter((line) => !notes.includes(line) && !remarks.includes(line));
+  const shown = isVerbose ? gaps : [...remarks, ...oneLine(notes), ...oneLine(others)];
   return [...departureLines(scenarios), ...shown];
 }
 

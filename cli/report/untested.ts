@@ -2,17 +2,22 @@
 import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
 import { neverSentences } from "../../campaign/summary/never.ts";
 import { isExpectedInSomeRuns } from "../../run/verdict/tested.ts";
+import { remarkLines } from "./remarks.ts";
 import { counted, grouped } from "./style.ts";
 import { runLabel } from "../../campaign/runs/run-name.ts";
 
 const REASONS_MAX = 4;
 const HOSTS_MAX = 8;
 
-export type Remarked = Pick<ScenarioReport, "name" | "runs" | "failed" | "gaps" | "untested" | "never">;
+export type Remarked = Pick<
+  ScenarioReport,
+  "name" | "runs" | "failed" | "gaps" | "untested" | "never" | "events" | "remarks"
+> & { readonly notRun?: number };
 
 /** The gaps that leave the verdict as it is, the gravest first. Every kind of report prints these lines. */
 export function gapRemarks(scenarios: readonly Remarked[], hasAll = false): string[] {
   return [
+    ...scenarios.flatMap(remarkLines),
     ...noteLines(scenarios, hasAll),
     ...remarksOf(scenarios, hasAll, false).map((text) => `tested little: ${text}`),
     ...untestedLines(scenarios, hasAll),
@@ -66,7 +71,11 @@ function neverLines(scenarios: readonly Remarked[]): string[] {
       return `${label}: ${scenarios.length === 1 ? "" : `in ${where}, `}${sentence}`;
     });
   };
-  return [...linesOf("tested little", neverSentences), ...linesOf("untested", ({ never }) => never?.leftOut ?? [])];
+  // A failure ends its run early, and may stop the campaign, so what is left out then says nothing about the test.
+  const hasFailed = scenarios.some(({ failed }) => failed > 0);
+  const leftOut = ({ failed, notRun = 0, never }: Remarked): readonly string[] =>
+    failed > 0 || (hasFailed && notRun > 0) ? [] : (never?.leftOut ?? []);
+  return [...linesOf("tested little", neverSentences), ...linesOf("untested", leftOut)];
 }
 
 export function restartLines({ name, restarts = {} }: ScenarioReport): string[] {

@@ -164,11 +164,13 @@ export class Nemesis {
   }
 
   /** Returns when each fault, or each effective one, was active. The window of one that is still active ends now. */
-  windows({ isEffective, hasActions }: { isEffective?: boolean; hasActions?: boolean } = {}): readonly FaultWindow[] {
+  windows(wish: { isEffective?: boolean; hasActions?: boolean; marksIdle?: boolean } = {}): readonly FaultWindow[] {
+    const { isEffective, hasActions, marksIdle } = wish;
     return this.#strikes.flatMap(({ fault, struck, state, endUs, active }) => {
       if (struck === null || (isEffective && active.effects === 0)) return [];
       const { hosts = [], timeUs: startUs } = struck;
       const window = { kind: fault.kind, hosts, startUs, endUs: state === "active" ? this.#stage.nowUs() : endUs };
+      if (marksIdle && active.effects === 0) Object.assign(window, { isIdle: true });
       return fault.kind !== "action" ? [window] : hasActions ? [{ ...window, name: fault.name }] : [];
     });
   }

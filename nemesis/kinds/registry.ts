@@ -142,3 +142,12 @@ export function strikeFault<Kind extends FaultKind>(
 ): () => void {
   return KINDS[kind].strike(fault, where, active, field);
 }
+
+const BREAKING_KINDS: readonly string[] = ["reset", "blackhole", "kill", "stop", "power-loss", "group-crash", "wipe"];
+const SLOW_DISK_KINDS: readonly string[] = ["disk-slow", "disk-stall"];
+
+/** Whether a fault ends a process or a connection, or fails a disk. Most other kinds only change the timing. */
+export function breaksSomething(kind: string): boolean {
+  const isOfDisk = isFaultKind(kind) && familyOf(kind) === "disk";
+  return BREAKING_KINDS.includes(kind) || (isOfDisk && !SLOW_DISK_KINDS.includes(kind));
+}

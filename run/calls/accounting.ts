@@ -16,11 +16,10 @@ import { acceptsGap } from "../definition/floors.ts";
 import { readyOperations } from "../definition/optional-parts.ts";
 
 export const CALLS_SUCCEED = "calls-succeed";
-const CALLS_RETURN = "calls-return";
+export const CALLS_RETURN = "calls-return";
 
 /** A system that keeps completing old calls is working off a backlog, and gets up to this many deadlines. */
 const BACKLOG_DEADLINES = 10;
-const BREAKING_KINDS: readonly string[] = ["reset", "kill", "stop", "power-loss", "blackhole"];
 const CALLS_SHOWN = 3;
 const ARGUMENT_LENGTH_MAX = 30;
 
@@ -64,19 +63,6 @@ export function callsReturn(run: Run, phase: "healed" | "last"): Eventually {
       kinds: [...new Set(left().map(({ f }) => `${f}() never returned`))],
     }),
   };
-}
-
-/** For a run that has failed `calls-return`: the fault that most likely stranded its oldest call. */
-export function strandingNotes({ calls, eventually, nemesis }: Run): string[] {
-  const [oldest] = eventually.get(CALLS_RETURN)?.kind === "invalid" ? calls.open() : [];
-  if (oldest === undefined) return [];
-  const faults = nemesis.windows({ isEffective: true }).filter(({ endUs }) => endUs >= oldest.startUs);
-  faults.sort((x, y) => x.startUs - y.startUs);
-  const fault = faults.find(({ kind }) => BREAKING_KINDS.includes(kind)) ?? faults[0];
-  if (fault === undefined) return [];
-  return [
-    `the call was open during the ${fault.kind} at ${milliseconds(fault.startUs)}, and no connection is half open.`,
-  ];
 }
 
 /** Before the first fault, no call may throw without an excuse. */

@@ -1,13 +1,22 @@
-/** What the simulator knows about the time of a call: whether it waited, and whether programs worked outside of calls. */
+/** What the simulator knows about the time of a call: whether it waited, what ended it, and what else went on. */
+import type { DueTimer } from "../../sim/engine.ts";
 import type { Run } from "../run.ts";
 import type { LoggedCall } from "./call-log.ts";
+import { Exchanges } from "./exchanges.ts";
 
 /** A prompt reply may take twice as long as the quickest success, plus the longer of these two. */
 const SLACK = { us: 40_000, trips: 10 };
 /** Shorter timers only yield, as the turns of an event loop do. */
 const TIMER_US_MIN = 200;
+/** A guest knows the start of a timer only in whole milliseconds. */
+const ROUNDING_US = 1_000;
+
+/** Timers of one host that fired together, with what the host had sent until then. */
+type Firing = ReturnType<Exchanges["latestOf"]> & { readonly timeUs: number; readonly setUs: readonly number[] };
 
 export class Activity {
+  /** How often each timer of a guest has caused an event, by its name and delay. */
+  readonly timerCounts: Map<string, DueTimer & { count: number }> = new Map();
   readonly #run: Run;
   /** The duration of the quickest success of each function. */
   readonly #quickestUs: Map<string, number> = new Map();
@@ -15,17 +24,28 @@ export class Activity {
   readonly #open: Set<LoggedCall> = new Set();
   /** When a program did something that no open call can have caused. */
   readonly #backgroundUs: number[] = [];
+  readonly #exchanges: Exchanges;
+  /** For each participant, the timers that have fired in its latest moment. */
+  readonly #firings: Map<string, Firing[]> = new Map();
   #timerFiredUs = -1;
   /** The bytes that programs had sent when the last open call ended. */
   #sentAtRest = Infinity;
 
   constructor(run: Run) {
     this.#run = run;
+    this.#exchanges = new Exchanges(run);
   }
 
-  /** Starts to follow the timers, for `hasWaited` and `hasBackgroundWork`. To be called before the first event. */
-  watchTimers(): void {
+  /** Starts to follow timers and messages, which the questions below need. To be called before the first event. */
+  watch(): void {
     const { world } = this.#run.control;
+    this.#run.traffic.listener = this.#exchanges;
+    world.onDueTimers = (timers) => {
+      // The guest's own timers take the place of the one timer of its host, which serves them all.
+      this.#firings.get(world.runningHost ?? "")?.pop();
+      this.#fired(timers.map(({ ageUs }) => world.nowUs - ageUs));
+      if (timers[0] !== undefined) this.#count(timers[0]);
+    };
     world.watchTimer = (delayUs, callback) => {
       if (delayUs < TIMER_US_MIN) return callback;
       const setUs = world.nowUs;
@@ -33,6 +53,7 @@ export class Activity {
         const [oldest] = this.#open;
         this.#timerFiredUs = world.nowUs;
         if (oldest === undefined || setUs < oldest.startUs) this.#backgroundUs.push(world.nowUs);
+        this.#fired([setUs]);
         return callback();
       };
     };
@@ -63,10 +84,42 @@ export class Activity {
     return !this.isPrompt(call) || this.#timerFiredUs > call.startUs;
   }
 
+  /** Whether a timer that was set during the call has just fired, while its host awaited a reply. */
+  isEndedByOwnTimer({ boot, startUs }: LoggedCall): boolean {
+    const { nowUs } = this.#run.control;
+    return (this.#firings.get(boot.host) ?? []).some(({ timeUs, setUs, sentUs, unansweredUs }) => {
+      // A call that queues for a connection awaits the reply to the request ahead of it.
+      const isUnanswered = unansweredUs >= Math.max(0, startUs - boot.rules.timeoutUs);
+      const isDeadline = (us: number): boolean => us >= startUs - ROUNDING_US && (isUnanswered || sentUs >= us);
+      return nowUs - timeUs <= TIMER_US_MIN && timeUs > startUs && setUs.some(isDeadline);
+    });
+  }
+
+  /** Whether a server's last reply to a call that ends now has reported a conflict. */
+  hasMetConflict({ boot, startUs }: LoggedCall): boolean {
+    return this.#exchanges.hasConflictSince(boot.host, startUs);
+  }
+
   /** A background transaction shows only where it begins or ends, which may be some time before or after the call. */
   hasBackgroundWork({ startUs, end, boot }: LoggedCall): boolean {
     const { timeoutUs } = boot.rules;
     return this.#backgroundUs.some((us) => us >= startUs - timeoutUs && us <= (end?.timeUs ?? Infinity) + timeoutUs);
+  }
+
+  #fired(setUs: readonly number[]): void {
+    const { runningHost: host, nowUs: timeUs } = this.#run.control.world;
+    if (host === null || !this.#run.context.clients.includes(host)) return;
+    const recent = this.#firings.get(host) ?? [];
+    // An abort may reach its caller a few turns of the event loop later.
+    while (recent[0] !== undefined && timeUs - recent[0].timeUs > TIMER_US_MIN) recent.shift();
+    recent.push({ timeUs, setUs, ...this.#exchanges.latestOf(host) });
+    this.#firings.set(host, recent);
+  }
+
+  #count(timer: DueTimer): void {
+    const key = `${timer.callback.name} ${timer.delayMs}`;
+    if (!this.timerCounts.has(key)) this.timerCounts.set(key, { ...timer, count: 0 });
+    this.timerCounts.get(key)!.count++;
   }
 
   #sentBytes(): number {

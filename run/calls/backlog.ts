@@ -12,7 +12,9 @@ export function backloggedCalls({ calls, nemesis }: Run): Set<LoggedCall> {
   const isWork = (call: LoggedCall): boolean =>
     !call.boot.rules.mayWait.includes(call.f) || call.end?.how === "succeeded" || endUsOf(call) > firstFaultUs;
   const all = calls.all.filter((call) => isWork(call) && call.startUs < firstFaultUs);
-  const gaveUp = ({ end }: LoggedCall): boolean => end?.how === "timed-out" && end.timeUs <= firstFaultUs;
+  // An expected timeout ends as "ended", and counts as work.
+  const gaveUp = (call: LoggedCall): boolean =>
+    call.hasTimedOut === true && call.end?.how !== "ended" && endUsOf(call) <= firstFaultUs;
   const served = all.filter((call) => !gaveUp(call));
   const workUs = slowestSuccesses(served);
   const backlogged = new Set<LoggedCall>();

@@ -19,6 +19,8 @@ export type CallChecks = {
   readonly awaitsOpenCalls: boolean;
   /** A last write that throws an unexpected error has had no response. */
   readonly errorIsNoResponse: boolean;
+  /** The start of the system does not excuse a programming error. */
+  readonly blamesEarlyMistakes: boolean;
 };
 
 /** What a ready workload demands of the calls of its participants. */
@@ -63,14 +65,14 @@ export type LoggedCall = {
   readonly isEarly: boolean;
   /** How many calls had ended when this one began. This orders the calls of one moment. */
   readonly endedBefore: number;
-  /** Whether the call has waited and thrown a timeout, even one that the test expects. */
+  /** Whether the call has given up waiting, as its error or its timer shows, even if the test expects that. */
   hasTimedOut?: boolean;
   /** `number` counts the ends of a run from 0. */
   end?: { readonly how: Ending; readonly timeUs: number; readonly number: number };
 };
 
 /**
- * "timed-out": the participant has waited and given up, which is no response of the system. "threw": any other error
+ * "timed-out": the call has waited, and its error names a timeout, which is no response of the system. "threw": any other error
  * that the test does not expect. "ended": an expected error, or a result that says nothing about the system.
  */
 export type Ending = "succeeded" | "refused" | "timed-out" | "threw" | "ended";
@@ -125,6 +127,12 @@ export class CallLog {
   readonly atRest: Eventually[] = [];
   /** The errors that the test expects, and that a call threw. */
   readonly expected: Set<string> = new Set();
+  /** The errors that their words do not show to be timeouts, and with which a call's own timer has ended it. */
+  readonly timeouts: Set<string> = new Set();
+  /** The functions that only threw expected errors after healing, so that liveness was not tested. */
+  declined: readonly string[] = [];
+  /** What `atRest()` has reported in its latest round. */
+  restProblems: readonly string[] = [];
   /** The writes that had no response at the deadline for the last writes. */
   unanswered: readonly string[] = [];
   /** When a host was first stopped on purpose, or crashed in a test that tolerates that. */

@@ -80,7 +80,7 @@ export function hasDoubtfulErrors(run: Run): boolean {
 }
 
 function mayBeStarting({ call, text }: LoggedError, { calls, context, goesOn, isOverdue }: Run): boolean {
-  if (!call.isWarm) return true;
+  if (!call.isWarm) return !(call.boot.rules.blamesEarlyMistakes && isMistake(text));
   // Only a whole run without faults shows that a function never starts.
   const hadTime = calls.isCalm && (goesOn || isOverdue) && calls.boots.includes(call.boot);
   const neverStarts = hadTime && !call.boot.started.has(call.f);

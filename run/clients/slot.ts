@@ -79,6 +79,13 @@ export function processOf(slot: Slot): number {
   return slot.process;
 }
 
+/** Puts the last operation back into the queue, or the one that its client tries in its place. */
+export function repeatLast(slot: Slot): void {
+  slot.next--;
+  const next = slot.client?.nextAttempt?.(slot.queue[slot.next]!, slot.lastError);
+  if (next !== undefined) slot.queue = slot.queue.with(slot.next, next);
+}
+
 export const hasRoom = ({ outstanding, detached, mustSucceed, client }: Slot): boolean =>
   outstanding.size + detached.size < (mustSucceed ? 1 : (client?.load?.callsMax ?? 1));
 export const isQuiet = (slot: Slot): boolean => isIdle(slot) && slot.detached.size === 0;

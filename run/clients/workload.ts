@@ -22,6 +22,7 @@ import {
   newProcess,
   newSlot,
   processOf,
+  repeatLast,
   type Slot,
 } from "./slot.ts";
 import { ThrownErrors } from "./thrown.ts";
@@ -267,7 +268,7 @@ export class Workload {
     if (isDetached || slot.outstanding.size > 0) return;
     const isAgain =
       slot.mustSucceed && slot.queue[slot.next - 1] === operation && !this.#isDone(slot, operation, outcome.type);
-    if (isAgain) slot.next--;
+    if (isAgain) repeatLast(slot);
     slot.retries = isAgain ? slot.retries + 1 : 0;
     this.#scheduleNext(slot, isAgain);
     this.#offerShared();

@@ -110,6 +110,11 @@ export class Part {
         argumentOf: ({ f, ...rest }) =>
           f.startsWith(this.prefix) ? own.argumentOf!({ ...rest, f: f.slice(this.prefix.length) }) : rest.value,
       }),
+      nextAttempt: (operation, error) => {
+        if (own.nextAttempt === undefined || !operation.f.startsWith(this.prefix)) return operation;
+        const next = own.nextAttempt({ ...operation, f: operation.f.slice(this.prefix.length) }, error);
+        return { ...next, f: this.prefix + next.f };
+      },
       ...(own.load && { load: own.load }),
       invoke: ({ process, f, ...rest }) =>
         // Shrinking moves operations between clients.

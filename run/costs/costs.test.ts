@@ -97,7 +97,7 @@ test("a fault shows in its own latencies and in the time without a success, with
 
 /** Each list has the writes of one client to the same port, and the server replies to each write. */
 function trafficOf(connections, settings = { hasFixes09: true }) {
-  const traffic = new Traffic(behavioursOf(settings), requestReaderOf);
+  const traffic = new Traffic(behavioursOf(settings), { requestReaderOf });
   guestUse.boots++;
   for (const [connection, writes] of connections.entries()) {
     const client = { state: "syn-sent", host: { name: "c" }, peer: { name: "s" }, connection, remotePort: 6379 };

@@ -1,10 +1,15 @@
 /** Counts what the programs of a run send. It draws and schedules nothing. */
 import { guestUse } from "../../runtime/guest-use.ts";
-import type { RequestReader } from "../../servers/traffic.ts";
+import type { ConflictReader, RequestReader } from "../../servers/traffic.ts";
 import type { EndpointStart } from "../../sim/net/endpoint.ts";
 import type { Meter } from "../../sim/net/meter.ts";
 import { PORT_DYNAMIC_MIN } from "../../sim/net/net-host.ts";
 import type { Behaviours } from "../../sim/behaviours.ts";
+
+type Decoders = {
+  readonly requestReaderOf: (behaviours: Behaviours) => RequestReader;
+  readonly conflictReader: () => ConflictReader;
+};
 
 const portText = (port: number): string => (port < PORT_DYNAMIC_MIN ? `port ${port}` : "dynamic port");
 
@@ -15,6 +20,10 @@ export class Traffic implements Meter {
   /** By protocol, and by protocol and verb, such as "redis GET". */
   readonly requests: Map<string, number> = new Map();
   readonly connections: Map<string, number> = new Map();
+  /** Also hears everything that programs send. */
+  listener: Meter | null = null;
+  /** Returns a reader for one connection, or undefined while no guest has booted. */
+  readonly newConflictReader: () => ConflictReader | undefined;
   readonly #behaviours: Behaviours;
   readonly #newReader: () => RequestReader | undefined;
   readonly #readers: WeakMap<EndpointStart, RequestReader | undefined> = new WeakMap();
@@ -22,22 +31,26 @@ export class Traffic implements Meter {
   readonly #decoded: Set<string | number> = new Set();
 
   /** Requests are decoded only once a guest has booted in this run, whatever the process has loaded. */
-  constructor(behaviours: Behaviours, readerOf?: (behaviours: Behaviours) => RequestReader) {
+  constructor(behaviours: Behaviours, decoders?: Decoders | null) {
     const { boots } = guestUse;
     this.#behaviours = behaviours;
-    this.#newReader = () => (guestUse.boots > boots ? readerOf?.(behaviours) : undefined);
+    this.#newReader = () => (guestUse.boots > boots ? decoders?.requestReaderOf(behaviours) : undefined);
+    this.newConflictReader = () => (guestUse.boots > boots ? decoders?.conflictReader() : undefined);
   }
 
   onDatagram(type: string, sizeBytes: number): void {
+    this.listener?.onDatagram(type, sizeBytes);
     add(this.messages, type || "unnamed", 1);
     add(this.bytes, type || "unnamed", sizeBytes);
   }
 
   onConnect(port: number): void {
+    this.listener?.onConnect(port);
     add(this.connections, portText(port), 1);
   }
 
   onWrite(end: EndpointStart, bytes: Uint8Array): void {
+    this.listener?.onWrite(end, bytes);
     const isClient = end.state === "syn-sent";
     const port = isClient ? end.remotePort : end.localPort;
     if (isClient && !this.#readers.has(end)) this.#readers.set(end, this.#newReader());

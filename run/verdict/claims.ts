@@ -8,6 +8,9 @@ import { invalidVerdict, validVerdict } from "../checks.ts";
 import type { Scenario } from "../scenario.ts";
 import { summarizeStack, withErrors } from "./errors.ts";
 
+/** As the `unless` of a scenario's `leftOut`, this name stands for the runs that call `always` or `agree`. */
+export const ASSERTIONS = "own-assertions";
+
 export type NamedVerdict = { readonly name: string; readonly verdict: Verdict; readonly monitor: boolean };
 
 export function claims(properties: Properties, scenario: Scenario): NamedVerdict[] {

@@ -19,9 +19,14 @@ const PROGRESS: readonly string[] = ["liveness", "final-reads", CRASH_LOOP_PROPE
 const SHOWN_MAX = 3;
 
 /** Returns one sentence for each of the first refusals, and one for all names that did not resolve. */
-export function denialNotes({ denials }: Properties): string[] {
+export function denialNotes({ denials }: Properties, calls: readonly CallFate[] = []): string[] {
+  // Many packages try an add-on while they load, and then work without it.
+  const isWorking = calls.some(({ isOk }) => isOk);
+  const isTried = (denial: Denial): boolean =>
+    isWorking && denial.refusal?.isOfAddOn === true && isDispensable(denial, calls);
+  const relevant = [...denials.values()].filter((denial) => !isTried(denial));
   const distinct = (kind: string): string[] => [
-    ...new Set([...denials.values()].filter((denial) => denial.kind === kind).map(({ what }) => what)),
+    ...new Set(relevant.filter((denial) => denial.kind === kind).map(({ what }) => what)),
   ];
   const [refused, names] = [distinct("refused"), distinct("unresolved")];
   const more = (all: readonly string[]): number => all.length - SHOWN_MAX;

@@ -105,7 +105,11 @@ export function judge(evidence: Evidence): Judgement {
     );
   }
   const stuckNotes = (evidence.stuck ?? []).flatMap((each) => [...each.notes, ...(each.refusals ?? [])]);
-  const notes = [...denialNotes(evidence.properties), ...stuckNotes, ...(evidence.notes ?? [])];
+  const notes = [
+    ...denialNotes(evidence.properties, hasFailed ? evidence.course?.calls : []),
+    ...stuckNotes,
+    ...(evidence.notes ?? []),
+  ];
   return { ...withNotes(combineVerdicts(named), notes), counts, sometimes };
 }
 

@@ -1,6 +1,10 @@
 /** Builds the outcome of a simulated run: judge.ts decides the verdict, and the rest is copied. */
 import type { Undecided } from "../../runtime/undecided.ts";
-import { callsSucceed, refusalsInBlamedCalls, strandingNotes } from "../calls/accounting.ts";
+import { callsSucceed, refusalsInBlamedCalls } from "../calls/accounting.ts";
+import { declinedNotes } from "../calls/declined-writes.ts";
+import { strandingNotes } from "../calls/stranding.ts";
+import { guestUse } from "../../runtime/guest-use.ts";
+import { collectRemarks } from "./remarks.ts";
 import { missingActions } from "../actions/actions.ts";
 import { withPresumedExports } from "../actions/presumed.ts";
 import { invalidVerdict } from "../checks.ts";
@@ -45,10 +49,15 @@ export function takeOutcome(run: Run): RunOutcome {
       prints: control.world.prints,
       trace: workload.late.amendedTrace(control.world.traceRecords),
       verdicts: judged.verdicts,
-      faultWindows: [...nemesis.windows({ hasActions: true }), ...run.unplanned, ...keptDown],
+      faultWindows: [
+        ...nemesis.windows({ hasActions: true, marksIdle: judged.verdict === "failed" }),
+        ...run.unplanned,
+        ...keptDown,
+      ],
       fates: control.world.fates.complete(),
       inputHash: inputHashOf(run.drawn),
       ...(hasDoubtfulErrors(run) && { hasDoubtfulErrors: true }),
+      ...(guestUse.packages.size > 0 && { packages: Object.fromEntries(guestUse.packages) }),
       ...(untilUs === Number.POSITIVE_INFINITY ? {} : { nodes: nodeStates(run) }),
     };
   };
@@ -107,6 +116,7 @@ function judgeRun(run: Run, { stuck, history, windows }: Ending): Judgement {
       ...(workload.counts.ok === 0 && history.length > 0 ? unansweredNotes(control) : []),
       ...failingStartNotes(run),
       ...strandingNotes(run),
+      ...declinedNotes(run),
       ...halfOpenNotes(control),
     ],
     stuck,
@@ -130,6 +140,7 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Endi
   const missing = verdict === "failed" ? [] : missingActions(run);
   const doubts = judged.verdicts.flatMap((each) => (each.verdict.kind === "valid" && each.verdict.warnings) || []);
   const warnings = distinctWarnings([...run.warnings, ...doubts]);
+  const remarks = collectRemarks(run, judged);
   return {
     scenario: scenario.name,
     seed: input.seed,
@@ -146,6 +157,7 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Endi
     ...unusedIn(run),
     ...(notes.length === 0 ? {} : { notes }),
     ...(warnings.length === 0 ? {} : { warnings }),
+    ...(remarks.length === 0 ? {} : { remarks }),
     ...(missing.length === 0 ? {} : { missingActions: missing }),
     ...accountOf(run, { ...judged, history, windows, faults }),
     marks: Object.fromEntries(world.properties.marks),

@@ -23,6 +23,7 @@ import { AGREE } from "../../sim/agreement.ts";
 import type { Exit } from "../../sim/control.ts";
 import { ACTION_ROW, actionFates, hasAnyAction } from "../actions/actions.ts";
 import { unexcusedErrors } from "../calls/excuses.ts";
+import { ASSERTIONS } from "./claims.ts";
 
 type Facts = Judgement & {
   readonly history: readonly HistoryEvent[];
@@ -243,12 +244,14 @@ function leftOutParts({ scenario, control, context, keptDown, watch }: Run, { ve
     ...[...control.world.properties.leftOut].map((what) => ({ what })),
   ];
   if (leftOut.length === 0) return {};
+  const { properties } = control.world;
   const isTested = (unless: string): boolean =>
     unless === HALF_OPEN
       ? verdicts.some(({ verdict }) => verdict.kind !== "valid") && halfOpenNotes(control).length > 0
       : context.settings[unless] === true ||
         (counts[unless] ?? 0) > 0 ||
         (unless === ACTION_ROW && hasAnyAction({ control })) ||
+        (unless === ASSERTIONS && (properties.hasAssertions || properties.agreement.compared > 0)) ||
         (unless === OUTSIDERS && keptDown !== null) ||
         watch.eventually?.some(({ name, applies }) => name === unless && applies?.()) ||
         verdicts.some(({ name, verdict }) => name === unless && verdict.operations > 0);

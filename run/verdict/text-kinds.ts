@@ -72,12 +72,18 @@ const OUTAGES = [
   /^RpcError: \S+ restarted during|^ReplicaError: The command may or may not/,
 ];
 
+const LANGUAGE_ERROR = /^(Type|Reference|Range|Syntax|Assertion)Error\b/;
+
 /** Whether an error is a timeout or a broken connection, which faults cause in any system. */
 export function isOutage(error: string): boolean {
   const message = error.replace(/ \(\S+:\d+:\d+\)$/, "");
-  if (/^(Type|Reference|Range|Syntax|Assertion)Error\b/.test(message))
-    return /: (fetch failed|terminated)$/.test(message);
+  if (LANGUAGE_ERROR.test(message)) return /: (fetch failed|terminated)$/.test(message);
   return !isMistake(message) && OUTAGES.some((words) => words.test(message));
+}
+
+/** Whether an error is a mistake, a failed assertion, or one that the language throws for a wrong value. */
+export function isProgrammingError(error: string): boolean {
+  return isMistake(error) || (LANGUAGE_ERROR.test(error) && !isOutage(error));
 }
 
 /** Whether an error says that the code uses something that does not exist, also if another error quotes it. */

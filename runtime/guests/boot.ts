@@ -91,6 +91,10 @@ export type Boot = {
   /** What the program waits for: it ends when there is nothing. */
   readonly waiting: Set<Waiting>;
   readonly fingerprint: Fingerprint;
+  /** The variables from which the thread pool takes its size, at the first asynchronous file call. */
+  poolEnvironment: { readonly [name: string]: string | undefined };
+  /** Each carries out a file call that the thread pool has accepted and not yet done. */
+  readonly startedFileCalls: Set<() => void>;
   /** The program was asked to end: it may do so. */
   isStopping: boolean;
   /** process.exit leaves by an error, which the program may catch: what it prints then was never printed. */
@@ -128,6 +132,8 @@ export function makeBoot(host: Host, options: Boot["options"], internals: Intern
     fingerprint,
     followsLinux: current()?.followsLinux === true,
     directory: folderOf(host, options.cwd ?? "/app"),
+    poolEnvironment: options.env ?? {},
+    startedFileCalls: new Set(),
     isStopping: false,
     hasExited: false,
     isAwaiting: false,

@@ -3,11 +3,11 @@ import type { Refusal } from "../../sim/engine.ts";
 import { current } from "../guards/kit.ts";
 import { packageOf } from "./project/project.ts";
 
-/** Thrown inside a guest to leave its code after process.exit; never reported. */
+/** Thrown inside a guest to leave its code after process.exit, or with null after a kill. */
 export class GuestExit extends Error {
-  constructor(code: number) {
-    super(`process.exit(${code})`);
-    this.name = "GuestExit";
+  constructor(code: number | null) {
+    super(code === null ? "the host went down during this call" : `process.exit(${code})`);
+    this.name = code === null ? "Killed" : "GuestExit";
   }
 }
 
@@ -16,10 +16,10 @@ const refusals = new WeakMap<object, { readonly what: string; readonly refusal: 
 /** Thrown when a guest uses a Node feature that cannot be simulated. The message suggests an alternative. */
 export class GuestError extends Error {
   readonly code = "ERR_SEEDBED_GUEST";
-  constructor(what: string, instead: string, advice: string = instead) {
+  constructor(what: string, instead: string, advice: string = instead, isOfAddOn = false) {
     super(`${what} cannot run in a simulation: ${instead}`);
     this.name = "GuestError";
-    const refusal = { cause: `${what} cannot run in a simulation`, advice };
+    const refusal = { cause: `${what} cannot run in a simulation`, advice, ...(isOfAddOn && { isOfAddOn }) };
     refusals.set(this, { what: this.message, refusal });
     current()?.deny?.("refused", this.message, refusal);
   }
@@ -67,4 +67,10 @@ export function refusedCall(what: string, instead: string): GuestError {
 /** Null if the program's own code is running. The stack of a guest has no frames of Seedbed. */
 function callingPackage(): string | null {
   return packageOf(/^ +at (?:.*? \()?(\/.*)/m.exec(String(new Error("where").stack))?.[1] ?? "");
+}
+
+/** Whether the innermost frame is in the program's own code, and not in a package or in Node's library. */
+export function isCalledByOwnCode(): boolean {
+  const [, frame = ""] = String(new Error("where").stack).split("\n");
+  return /[ (]\//.test(frame) && packageOf(frame) === null;
 }

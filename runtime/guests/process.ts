@@ -2,13 +2,15 @@
 import { EventEmitter } from "node:events";
 import { Readable, Writable } from "node:stream";
 import { bootKey, eventHooks, uncaughtOrigins } from "../event-hooks.ts";
+import { guestUse } from "../guest-use.ts";
 import { runAs } from "../guards.ts";
 import { countStep, STEPS } from "../guards/steps.ts";
 import type { Boot } from "./boot.ts";
 import { originOf } from "./call-site.ts";
-import { GuestExit, noteUncaught, refusing } from "./errors.ts";
+import { GuestExit, isCalledByOwnCode, noteUncaught, refusing } from "./errors.ts";
 import { folderOf } from "./files/folder.ts";
 import { canonical } from "./files/paths.ts";
+import { finishFileCalls } from "./files/thread-pool.ts";
 import { processFigures } from "./machine.ts";
 import { withoutColumns } from "./modules/stacks.ts";
 import { isTypeScript } from "./modules/tsconfig.ts";
@@ -55,6 +57,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     const status = Number(guest.exitCode ?? 0);
     if (!boot.hasExited) options.pipes?.onExit(status);
     boot.hasExited = true;
+    finishFileCalls(boot);
     host.exit(`process.exit(${status})`);
     throw new GuestExit(status);
   };
@@ -132,6 +135,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
   host.onUncaught((error, rejected) => {
     if (hearOfError(events, error, rejected)) return true;
     noteUncaught(error);
+    finishFileCalls(boot);
     uncaughtOrigins.set(bootKey(host.name, host.boot.incarnation), originOf(error, rejected));
     if (error instanceof Error) Reflect.set(error, "stack", toldToPeople(error));
     return false;
@@ -152,6 +156,12 @@ function makeEnvironment(variables: object): NodeJS.ProcessEnv {
   const environment = new Proxy<object>(
     {},
     {
+      get: (target, name) => {
+        // Only a guest that was given the whole real environment has a PATH.
+        if (guestUse.onVariable && "PATH" in variables && typeof name === "string" && isCalledByOwnCode())
+          guestUse.onVariable(name);
+        return Reflect.get(target, name);
+      },
       set: (target, name, value) => {
         if (name === "TZ") setTimeZone(`${value}`);
         return Reflect.set(target, name, `${value}`);

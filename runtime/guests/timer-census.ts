@@ -1,4 +1,5 @@
 /** Which timers a service has, against those that it had before its first client came. */
+import type { DueTimer } from "../../sim/engine.ts";
 import { eventHooks } from "../event-hooks.ts";
 import { current } from "../guards/kit.ts";
 import type { Boot } from "./boot.ts";
@@ -63,6 +64,18 @@ function reportDurations({ timerListQueue: queue }: Internal): void {
     current()?.reportTimer?.(list["msecs"] * 1000);
     insert(list);
   };
+}
+
+/** `timers` is the boot's internal/timers. Each list ends with its oldest timer. */
+export function dueTimers({ timerListMap }: Internal, nowUs: number): DueTimer[] {
+  const due: DueTimer[] = [];
+  for (const list of Object.values<Internal>(timerListMap))
+    for (let timer = list["_idlePrev"]; timer !== list; timer = timer._idlePrev) {
+      const ageUs = nowUs - timer._idleStart * 1000;
+      if (ageUs < list["msecs"] * 1000) break;
+      if (timer._onTimeout) due.push({ ageUs, delayMs: list["msecs"], callback: timer._onTimeout });
+    }
+  return due;
 }
 
 /** Node has a circular list for each duration. */

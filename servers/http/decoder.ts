@@ -3,6 +3,9 @@ import { ALL, EMPTY, type Statement } from "../kit/statement.ts";
 import { bodyOf, headOf } from "./message.ts";
 import { type Decoder, type Parser, type Protocol, type Request, readable } from "../kit/reader.ts";
 
+/** Conflict, Precondition Failed and Locked. */
+const CONTENDED = ["409", "412", "423"];
+
 export function isHttp(bytes: Buffer): boolean {
   return /^[A-Z]+ \S+ HTTP\/1\.[01]\r\n/.test(bytes.toString("latin1", 0, 4096));
 }
@@ -36,7 +39,11 @@ export function http(): Protocol {
       const start = isRequest ? `${method} ${service}${target}${key === undefined ? "" : ` (key ${key})`}` : target;
       return {
         length: body.end,
-        value: { text: `${start} ${readable(body.bytes)}`, statement: () => httpStatement(method, service) },
+        value: {
+          text: `${start} ${readable(body.bytes)}`,
+          statement: () => httpStatement(method, service),
+          ...(!isRequest && CONTENDED.includes(target) && { isContended: true }),
+        },
       };
     };
   return { name: "http", request: parser(true), response: parser(false) };

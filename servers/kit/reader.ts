@@ -23,6 +23,8 @@ export type Response = {
   /** Whether a transaction is open afterwards. Undefined if the server does not say. */
   readonly isInTransaction?: boolean | undefined;
   readonly error?: "conflict" | "duplicate" | "other" | undefined;
+  /** Other work holds a lock or has changed the data, in a way that `error` does not count as a conflict. */
+  readonly isContended?: boolean;
   /** It responds to no request. */
   readonly isPushed?: boolean;
 };

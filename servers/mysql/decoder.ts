@@ -45,6 +45,8 @@ const ERRORS: { readonly [code: number]: Response["error"] } = {
   1213: "conflict",
   1062: "duplicate",
 };
+/** The errors of a wait for a lock that took too long, and of NOWAIT. */
+const LOCKED: readonly unknown[] = [1205, 3572];
 const ADVICE = { ...SQL_ADVICE, upsert: "ON DUPLICATE KEY UPDATE" };
 const FAILURE: Failure = {
   // The transaction goes on.
@@ -104,7 +106,11 @@ export function mysql(): Protocol {
     if (typeof status === "number") escapes = (status & STATUS.noBackslashEscapes) === 0;
     // An error has no status. Only a conflict ends the transaction.
     const isOpen = typeof status === "number" ? (status & STATUS.inTransaction) !== 0 : undefined;
-    const facts = { isInTransaction: failure === "conflict" ? false : isOpen, error: failure };
+    const facts = {
+      isInTransaction: failure === "conflict" ? false : isOpen,
+      error: failure,
+      ...(LOCKED.includes(code) && { isContended: true }),
+    };
     if (kind !== COMMAND.query && kind !== COMMAND.execute && error === null) return { ...facts, text: "ready" };
     const verb = reply.results.length === 1 ? /^\s*(\w*)/.exec(sql)![1]!.toUpperCase() : "";
     return {

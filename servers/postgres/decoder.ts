@@ -32,6 +32,7 @@ const ERRORS: { readonly [code: string]: Response["error"] } = {
   "40P01": "conflict",
   23505: "duplicate",
 };
+const LOCK_NOT_AVAILABLE = "55P03";
 const TIMEOUT = ["SERROR", "VERROR", "C57014", "Mcanceling statement due to statement timeout", ""];
 const FAILURE: Failure = {
   // A real error aborts the transaction on the server too.
@@ -73,6 +74,7 @@ export function postgres(): Protocol {
   const sent: Request[] = [];
   let [results, rows, columns]: [string[], string[], string[]] = [[], [], []];
   let error: Response["error"];
+  let code: string | undefined;
   let executes = false;
   /** The Parse of the unnamed statement. `isEarlier`: the client has waited for its reply. */
   let [unnamed, isEarlier, lost] = [[] as Buffer[], false, [] as Buffer[]];
@@ -120,7 +122,8 @@ export function postgres(): Protocol {
       if (type === "E") {
         const fields = errorFields(body);
         results.push(`ERROR ${fields.get("C")}: ${fields.get("M")}`);
-        error = ERRORS[fields.get("C")!] ?? "other";
+        code = fields.get("C");
+        error = ERRORS[code!] ?? "other";
       }
       if (type === "C") results.push(resultText(body.text(), rows.splice(0)));
       if (type !== "Z") return undefined;
@@ -128,6 +131,7 @@ export function postgres(): Protocol {
         text: results.join("; ") || "ready",
         isInTransaction: bytes.toString("latin1", 5, 6) !== "I",
         error,
+        ...(error && code === LOCK_NOT_AVAILABLE && { isContended: true }),
       };
       [results, rows, error] = [[], [], undefined];
       return value;

@@ -75,7 +75,9 @@ export function redis(): Protocol {
     // One error answers for all channels.
     while (kind === "" && awaited[0] === FURTHER) awaited.shift();
     const isInTransaction = name === "MULTI" ? true : name === "EXEC" || name === "DISCARD" ? false : undefined;
-    return { length: end, value: { text: textOf(value), traced, isInTransaction } };
+    // A watched key has changed.
+    const contended = name === "EXEC" && value === null && { isContended: true };
+    return { length: end, value: { text: textOf(value), traced, isInTransaction, ...contended } };
   };
   return { name: "redis", request, response, advice: ADVICE };
 }

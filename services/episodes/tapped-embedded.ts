@@ -105,7 +105,7 @@ export class TappedEmbedded implements Watcher<Message, Who | undefined> {
     this.#last = { atUs, message };
     if (tap.killed !== message) return message;
     host.exit(EPISODE_KILL);
-    throw new GuestExit(0);
+    throw new GuestExit(null);
   }
 }
 

@@ -60,7 +60,11 @@ test("a hang stops --bail at its first run, shrinks, and replays", async () => {
   const { code, stdout, stderr } = await tool(
     "campaign s.mjs --seeds 1..99 -j 1 -x --run-timeout 2s --shrink-attempts 1",
   );
-  expect(stderr.match(/.*killed.*/g)).toEqual(['s, seed "1": killed: time; it is repeated alone now']);
+  expect(stderr.match(/.*killed.*/g)).toEqual([
+    expect.stringMatching(
+      /^s, seed "1": killed: time \(over [\d.]+ s, which --run-timeout raises\); it is repeated alone now$/,
+    ),
+  ]);
   expect([code, stdout]).toEqual([1, expect.stringMatching(/endless-loop.*spin.* \(s.mjs:1\).*1 run, 1 failed/s)]);
   expect(await tool("replay 1")).toMatchObject({ code: 1, stdout: expect.stringContaining("used 2 s of processor") });
 });

@@ -22,7 +22,7 @@ process.on("exit", () => fs.rmSync(project, { recursive: true }));
 await stage(path.resolve(positionals[0]), project);
 const { cellsOf } = await import(pathToFileURL(path.join(project, "table.mjs")));
 const all = await cellsOf({
-  defaults: values.stress ? { stress: true } : { edition: "0.9" },
+  defaults: values.stress ? { stress: true } : { edition: "0.10" },
   hasGo: !values["without-go"],
 });
 

@@ -19,6 +19,8 @@ export type Planned = {
   readonly seed?: number;
   readonly value?: PlainJson;
   readonly isFinal?: true;
+  /** After healing, the write that has thrown an expected error, and whose place this call takes. */
+  readonly insteadOf?: string;
 };
 
 export type Earlier = { readonly unique: number; readonly timeUs: number; readonly result: PlainJson };

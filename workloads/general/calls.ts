@@ -32,6 +32,8 @@ export class Calls {
   nowUs: () => number = () => 0;
   /** Whether a call has thrown this error, and the test expects it. */
   isExpected: (error: string) => boolean = () => false;
+  /** Whether a call's own timer has ended it with this error. */
+  hasTimedOut: (error: string) => boolean = () => false;
   /** A final read of this function has had no result, because it may wait. */
   onFinalWait: (f: string) => void = () => {};
   /** When the first final read was invoked. */
@@ -88,15 +90,31 @@ export class Calls {
         isWrite ? undefined : "fail",
       );
       if (outcome.type === "ok" || answer.type !== "info" || !mayWait.includes(f)) return outcome;
-      const isFinal = Object(operation.value).isFinal === true;
-      if (!TIMEOUT.test(answer.error) && !(isFinal && this.isExpected(answer.error))) return outcome;
+      const { isFinal = false, insteadOf } = Object(operation.value) as Planned;
+      const hasWaited = TIMEOUT.test(answer.error) || this.hasTimedOut(answer.error);
+      // A wait says nothing about the write whose place this one has taken.
+      if (insteadOf !== undefined || !(hasWaited || (isFinal && this.isExpected(answer.error)))) return outcome;
       if (isFinal) {
         waiting.add(f);
         this.onFinalWait(f);
       }
       return { type: outcome.type, error: WAITS, ...(outcome.late && { late: outcome.late }) };
     };
-    return { invoke, argumentOf: (operation) => (prepared = this.prepare(operation)).value ?? null };
+    return {
+      invoke,
+      argumentOf: (operation) => (prepared = this.prepare(operation)).value ?? null,
+      nextAttempt: (operation, error) => this.#nextAttempt(operation, error),
+    };
+  }
+
+  /** The state may be the reason why a write throws an expected error after healing, so the others get a turn. */
+  #nextAttempt(operation: PlannedOperation, error: string | null): PlannedOperation {
+    const writes = Object.keys(this.#definition.writes);
+    const { insteadOf = operation.f } = Object(operation.value) as Planned;
+    if (!this.#behaviours.triesOtherWrites || !writes.includes(operation.f)) return operation;
+    if (insteadOf === operation.f && !this.isExpected(error ?? "")) return operation;
+    const f = writes[(writes.indexOf(operation.f) + 1) % writes.length]!;
+    return { ...operation, f, value: { $call: 1, ...(f !== insteadOf && { insteadOf }) } };
   }
 
   #jsonOf(f: string, result: unknown): PlainJson {

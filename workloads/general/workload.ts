@@ -13,6 +13,7 @@ import { asserting } from "./assertion.ts";
 import { Calls, renew } from "./calls.ts";
 import { FIELDS, type Generators, requireWorkload, type WorkloadDefinition } from "./definition.ts";
 import { editionOf } from "../editions.ts";
+import { ASSERTIONS } from "../../run/verdict/claims.ts";
 
 const WEIGHTS = [1, 1, 2, 4];
 /** For each participant. */
@@ -59,6 +60,8 @@ export function workload(definition: WorkloadDefinition): Scenario {
     signatures: Object.fromEntries(names.map((name) => [name, "…"])),
     lastWrites: Object.fromEntries(writes.map((f) => [f, (seed: number) => ({ f, value: { $call: 1, seed } })])),
     killsParticipants: false,
+    // An assertion may expect each participant to have heard what the others did.
+    runsWithoutCalls: definition.participants !== 1 && (assert !== undefined || checks.length > 0),
     usualCalls: OPERATIONS.usual,
     loadMax: LOAD_MAX,
     renew,
@@ -86,14 +89,15 @@ export function workload(definition: WorkloadDefinition): Scenario {
         const calls = callsOf(context);
         calls.nowUs = () => control.nowUs;
         calls.isExpected = (error) => callLogOf(control)?.expected.has(error) === true;
+        calls.hasTimedOut = (error) => callLogOf(control)?.timeouts.has(error) === true;
         if (hasChecks) calls.onFinalWait = (f) => control.world.properties.leftOut.add(unreadData(f));
         return { witness: () => calls.finalUs };
       },
       checks: [...(model ? [linearizable(model)] : []), ...(assert ? [asserting(assert)] : []), ...checks],
       floors: { operationsMin: model ? 3 : 10, catchUpUsMax: 60_000_000 },
       leftOut: [
-        ...(hasChecks ? [] : [{ what: "results (model, assert or checks)" }]),
-        ...(hasReads ? [] : [{ what: "final reads (reads)" }]),
+        ...(hasChecks ? [] : [{ what: "results (model, assert or checks)", unless: ASSERTIONS }]),
+        ...(hasReads || !hasChecks ? [] : [{ what: "final reads (reads)" }]),
       ],
     },
   });

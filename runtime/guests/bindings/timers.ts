@@ -3,6 +3,8 @@ import { behavioursOn } from "../../../sim/behaviours.ts";
 import type { Host, Timer } from "../../../sim/host.ts";
 import { eventHooks } from "../../event-hooks.ts";
 import { ImmediateChain } from "../../guards/immediate-chain.ts";
+import { current } from "../../guards/kit.ts";
+import type { DueTimer } from "../../../sim/engine.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 
@@ -14,6 +16,8 @@ export type TimerCallbacks = {
   /** Runs what is due; the time of the next one, negative when it keeps no process alive, or 0. */
   readonly processTimers: (nowMs: number) => number;
   readonly processImmediate: () => void;
+  /** The timers that `processTimers` would run at this time of the host's monotonic clock. */
+  readonly dueTimers: (nowUs: number) => readonly DueTimer[];
 };
 
 export type TimersBinding = { readonly binding: Internal; connect(callbacks: TimerCallbacks): void };
@@ -34,6 +38,7 @@ export function makeTimers({ host, internals, waiting }: Boot): TimersBinding {
   const schedule = (delayMs: number): void => at(Math.max(1, Math.ceil(delayMs)) * 1000);
   const fire = (): void => {
     pending = null;
+    current()?.reportDueTimers?.(() => callbacks!.dueTimers(host.clock.monotonicUs()));
     const nextMs = goingOn(
       () => callbacks!.processTimers(nowMs()),
       () => at(0),

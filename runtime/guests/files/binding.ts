@@ -16,7 +16,7 @@ import { FILE_OPERATIONS, type FileOperation, type FilesOfBoot } from "./operati
 import { canonical, parentOf, textOfPath } from "./paths.ts";
 import { writeToStream } from "./standard-streams.ts";
 import { withSync } from "./synchronous.ts";
-import { type ThreadPool, threadPoolOf } from "./thread-pool.ts";
+import { type ThreadPool, threadPoolOf, untilExit } from "./thread-pool.ts";
 import { treeCalls } from "./trees.ts";
 import { inertWatcher } from "./watchers.ts";
 
@@ -128,7 +128,7 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
       const pending = { hasRef: () => true };
       boot.waiting.add(pending);
       // The caller is not on the stack when a thread of the pool submits the call.
-      const located = { ...call, work: calls.fileSystem.recorder?.located(call.work) ?? call.work };
+      const located = untilExit(boot, { ...call, work: calls.fileSystem.recorder?.located(call.work) ?? call.work });
       const onEnd = calls.fileSystem.recorder?.onCall?.(call.name, path);
       const synced = pool(() => {
         const done = calls.submit(located);
@@ -136,6 +136,7 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
       });
       return synced.finally(() => {
         onEnd?.();
+        located.forget();
         boot.waiting.delete(pending);
       });
     };
@@ -158,7 +159,7 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
       if (done !== null && (sync === null || calls.block(sync) !== null)) return done.value;
       // The host has crashed in the call.
       boot.hasExited = true;
-      throw new GuestExit(0);
+      throw new GuestExit(null);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       return failed(name, described(error), context);

@@ -24,9 +24,12 @@ export function addOnError(file: string, importer: string = file): Error {
   const instead = ADVICE.find(([packages]) => packages.test(name ?? file))?.[1];
   const option = name === null ? "replace" : `replace: { "${name}": false }`;
   const replace = `If it is loaded but never used, set the guest option ${option}.`;
+  const advice = `${instead ?? "turn this feature of the program off, or use a package in JavaScript or WebAssembly."} ${replace}`;
   return new GuestError(
     name === null ? `The native add-on ${path.posix.basename(file)}` : `The native add-on of the package ${name}`,
-    `${instead ?? "turn this feature of the program off, or use a package in JavaScript or WebAssembly."} ${replace}`,
+    advice,
+    advice,
+    true,
   );
 }
 

@@ -2,8 +2,11 @@
 import { createHash } from "node:crypto";
 import { eventHooks } from "../../event-hooks.ts";
 import type { Host } from "../../../sim/host.ts";
-import { guestUse } from "../../guest-use.ts";
+import { packageOf } from "../../caller.ts";
+import { runAs } from "../../guards.ts";
+import { guestUse, OWN_CODE } from "../../guest-use.ts";
 import { standingFor, withLineFeeds } from "../../line-endings.ts";
+import { manifestOf } from "./project.ts";
 
 /** The first ignores CRLF in code, and the second does not. */
 export type FileHash = readonly [hash: bigint, verbatim: bigint];
@@ -12,6 +15,7 @@ export type FileHash = readonly [hash: bigint, verbatim: bigint];
 export type Fingerprint = (hash: FileHash) => void;
 
 const BITS = 256;
+const PACKAGE_BITS = 48;
 
 guestUse.isLoaded = true;
 
@@ -53,4 +57,25 @@ export function startFingerprint(host: Host, name: string): Fingerprint {
     state.verbatim += verbatim;
     host.identify(name, standingFor(hex(state.sum), hex(state.verbatim)));
   };
+}
+
+/** The hashes of the modules that the present run has loaded. */
+const modules = new Set<bigint>();
+
+function forgetModules(): void {
+  modules.clear();
+  guestUse.packages.clear();
+}
+
+/** Adds a module to the hash of its package, so that a replay can name the package that has changed. */
+export function noteModule({ file, hash: [hash] }: { readonly file: string; readonly hash: FileHash }): void {
+  if (modules.has(hash)) return;
+  if (modules.size === 0) eventHooks().afterRun.push(forgetModules);
+  modules.add(hash);
+  const folder = packageOf(file);
+  const name = folder?.replaceAll("\\", "/").split("/node_modules/").at(-1) ?? OWN_CODE;
+  const before = guestUse.packages.get(name);
+  const version = before?.version ?? runAs(null, () => manifestOf(folder ?? null).version ?? "");
+  const sum = BigInt.asUintN(PACKAGE_BITS, BigInt(`0x${before?.hash ?? 0}`) + hash);
+  guestUse.packages.set(name, { version: `${version}`, files: (before?.files ?? 0) + 1, hash: sum.toString(16) });
 }

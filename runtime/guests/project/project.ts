@@ -125,7 +125,12 @@ export function isWithin(file: string, folder: string, separator: string = path.
   return file === folder || file.startsWith(folder.endsWith(separator) ? folder : folder + separator);
 }
 
-export type Manifest = { readonly name?: string; readonly type?: string; readonly workspaces?: unknown };
+export type Manifest = {
+  readonly name?: string;
+  readonly version?: string;
+  readonly type?: string;
+  readonly workspaces?: unknown;
+};
 
 const manifestFolders = new Map<string, string | null>();
 const manifests = new Map<string, Manifest>();

@@ -4,5 +4,5 @@ import { queue } from "seedbed/workloads";
 export const report = queue({
   servers: { db: redisServer },
   participant: "./participant.cjs",
-  edition: "0.9",
+  edition: "0.10",
 });

@@ -4,5 +4,5 @@ export const report = replicas({
   server: "./server.mjs",
   participant: "./participant.mjs",
   hasSilentConnections: true,
-  edition: "0.9",
+  edition: "0.10",
 });

@@ -1,0 +1,37 @@
+/** Finds the environment variables that a user's own code reads, for a replay that differs without a known reason. */
+import { loadScenario } from "../campaign/catalog.ts";
+import { isCalledByUser } from "../run/place.ts";
+import { runAs } from "../runtime/guards.ts";
+import { guestUse } from "../runtime/guest-use.ts";
+import { forgetUserFiles } from "../runtime/reload.ts";
+import { type OpenedRepro, recordedOptions } from "./open-repro.ts";
+
+/** Loads the scenario again and repeats the run, so that watching cannot disturb the replay itself. */
+export async function variablesReadBy(opened: OpenedRepro): Promise<string[]> {
+  const names = new Set<string>();
+  const real = process.env;
+  // A spread describes each variable before it copies it, and that says nothing about which ones matter.
+  let described: string | symbol | undefined;
+  const get = (target: NodeJS.ProcessEnv, name: string | symbol): unknown => {
+    if (typeof name === "string" && name !== described && runAs(null, () => isCalledByUser(get))) names.add(name);
+    described = undefined;
+    return Reflect.get(target, name);
+  };
+  process.env = new Proxy(real, {
+    get,
+    set: (target, name, value) => Reflect.set(target, name, value),
+    getOwnPropertyDescriptor: (target, name) => {
+      described = name;
+      return Reflect.getOwnPropertyDescriptor(target, name);
+    },
+  });
+  guestUse.onVariable = (name) => names.add(name);
+  try {
+    forgetUserFiles();
+    await opened.execute(await loadScenario(opened.entry.ref), opened.repro.input, recordedOptions(opened));
+  } finally {
+    process.env = real;
+    guestUse.onVariable = null;
+  }
+  return [...names].sort();
+}

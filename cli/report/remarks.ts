@@ -1,0 +1,42 @@
+/** For each kind of remark: whether it earns a line in a campaign's summary, and its sentence. */
+import { runLabel } from "../../campaign/runs/run-name.ts";
+import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
+import type { RemarkReport } from "../../campaign/summary/remarks.ts";
+import type { Remark } from "../../run/result.ts";
+import { counted } from "./style.ts";
+
+type Report = Pick<ScenarioReport, "name" | "failed" | "events" | "remarks">;
+
+/** Returns null to leave the remark to report.json. `alike` are the scenario's remarks of the same kind. */
+type Wording = (remark: RemarkReport, report: Report, alike: readonly RemarkReport[]) => string | null;
+
+const SHOWN_MAX = 8;
+
+const WORDINGS: { readonly [Kind in Remark["kind"]]: Wording } = {
+  "untested-liveness": ({ subject, runs, remedy }, { name, failed }) =>
+    failed > 0
+      ? null
+      : `untested: liveness in ${counted(runs, "run")} of ${name}, where ${subject} only threw expected errors after healing (${remedy})`,
+  "busy-timer": ({ subject, events, remedy }, report) =>
+    events * 2 > report.events ? `note: ${subject} caused most events of ${report.name} (${remedy})` : null,
+  // The failure's own block shows a single message.
+  "at-rest": (remark, { name }, alike) =>
+    alike.length > 1
+      ? `note: atRest() of ${name} said in ${counted(remark.runs, "run")} (${runLabel(remark)}): ${remark.subject}`
+      : null,
+  "uncaught-error": (remark, { name, failed }, [first]) =>
+    failed > 0 && remark === first
+      ? `note: an uncaught error ends a run of ${name}, and can hide other failures (${remark.remedy})`
+      : null,
+};
+
+/** A kind that a later release has added gets no line. */
+export function remarkLines(report: Report): string[] {
+  const { remarks = [] } = report;
+  const lines = Object.entries(WORDINGS).flatMap(([kind, wording]) => {
+    const alike = remarks.filter((remark) => remark.kind === kind);
+    return alike.flatMap((remark) => wording(remark, report, alike) ?? []);
+  });
+  const more = lines.length - SHOWN_MAX;
+  return more > 1 ? [...lines.slice(0, SHOWN_MAX), `note: ${more} more remarks, in report.json`] : lines;
+}

@@ -1,0 +1,43 @@
+/** The remarks of one run of a ready workload. campaign/summary/remarks.ts adds them up. */
+import { readyOperations } from "../definition/optional-parts.ts";
+import type { Remark } from "../result.ts";
+import type { Run } from "../run.ts";
+import type { Judgement } from "./judge.ts";
+
+/** A timer that causes fewer events costs little, whatever its share. */
+const BUSY_EVENTS_MIN = 5_000;
+const SOURCE_LENGTH_MAX = 90;
+
+export function collectRemarks(run: Run, { properties }: Judgement): Remark[] {
+  const failed = properties.flatMap(({ name, verdict }) => (verdict === "invalid" ? name : []));
+  return [untestedLiveness, busyTimer, restProblems, uncaughtError].flatMap((collect) => collect(run, failed));
+}
+
+function untestedLiveness({ calls }: Run): Remark[] {
+  const subject = calls.declined.map((f) => `${f}()`).join(", ");
+  const remedy = "add a write that this state accepts, or raise the limit that it reaches";
+  return subject === "" ? [] : [{ kind: "untested-liveness", subject, remedy }];
+}
+
+function busyTimer({ calls, control }: Run): Remark[] {
+  const eventsMin = Math.max(BUSY_EVENTS_MIN, control.world.eventCount / 2);
+  const timer = [...calls.activity.timerCounts.values()].find(({ count }) => count > eventsMin);
+  if (timer === undefined) return [];
+  const source = Function.prototype.toString.call(timer.callback).replace(/\s+/g, " ");
+  const shown = source.length > SOURCE_LENGTH_MAX ? `${source.slice(0, SOURCE_LENGTH_MAX)}…` : source;
+  const subject = `a timer of ${timer.delayMs} ms with the callback ${timer.callback.name || `\`${shown}\``}`;
+  return [{ kind: "busy-timer", subject, remedy: "a longer interval makes the runs faster" }];
+}
+
+/** All messages of `atRest()` have one kind of failure, whose example shows only one of them. */
+function restProblems({ calls }: Run, failed: readonly string[]): Remark[] {
+  if (!failed.some((name) => name.endsWith("at-rest"))) return [];
+  return calls.restProblems.map((subject) => ({ kind: "at-rest", subject, remedy: "replay that seed" }));
+}
+
+function uncaughtError({ scenario, control, workload }: Run, failed: readonly string[]): Remark[] {
+  // A program that crashes before any success leaves nothing to search.
+  if (!failed.includes("no-uncaught-error") || workload.counts.ok === 0 || !readyOperations(scenario)) return [];
+  const subject = control.world.properties.uncaught[0]!.host; // the property has failed
+  return [{ kind: "uncaught-error", subject, remedy: "uncaughtIsFailure: false searches past it" }];
+}
