@@ -11,7 +11,7 @@ export type ControlFinding = {
   readonly seed: string;
   readonly origin?: Origin;
   readonly properties: readonly string[];
-  /** The first lines of the failure without faults, if the seed itself had some. */
+  /** The first lines of the failure without faults, if they differ from those of the seed itself. */
   readonly reason?: readonly string[];
   /** Whether the run without faults holds with one call at a time. Absent if that is not known. */
   readonly needsOverlap?: boolean;

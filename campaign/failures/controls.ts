@@ -20,6 +20,7 @@ import { referenceTo } from "../runs/run-name.ts";
 import { canRunWithoutFaults } from "../without-faults.ts";
 import { withoutFaults } from "../../run/without-faults.ts";
 import { NOTE } from "../../run/verdict/denials.ts";
+import { sentenceKind } from "../../run/verdict/text-kinds.ts";
 import { SERIAL_PAUSE_US } from "../../run/clients/one-at-a-time.ts";
 import { readyOperations } from "../../run/definition/optional-parts.ts";
 
@@ -107,10 +108,8 @@ export class Controls {
     const mayBeSerial = readyOperations(scenario) && scenario.floors?.writes?.length && as.knownLoop === undefined;
     const input = mayBeSerial && calm!.operations.ok > 0 ? serialInput(result.input, calm!) : null;
     const needsOverlap = input === null ? undefined : await this.#needsOverlap(as, result.input, input, calm!);
-    // The failure's own description shows the error of a run that had no fault.
-    const error = calm!.properties.find(({ verdict }) => verdict === "invalid")!.reason.split("\n");
-    const reason = error.filter((line) => !line.startsWith(NOTE)).slice(0, REASON_LINES);
-    return { properties, ...(needsOverlap !== undefined && { needsOverlap }), ...(!hadNone && { reason }) };
+    const reason = otherReason(calm!, result);
+    return { properties, ...(needsOverlap !== undefined && { needsOverlap }), ...(reason && { reason }) };
   }
 
   /** One run on each side could differ by chance. Undefined if the reruns do not decide it. */
@@ -169,6 +168,16 @@ export class Controls {
 }
 
 type Found = Pick<ControlFinding, "properties" | "disk" | "needsOverlap" | "reason">;
+
+/** The first lines of a violation in the run without faults, unless the failure's own description has the like. */
+function otherReason(calm: RunSummary, failed: RunSummary): string[] | undefined {
+  const reasonsOf = ({ properties }: RunSummary): string[][] =>
+    properties.filter(({ verdict }) => verdict === "invalid").map(({ reason }) => reason.split("\n"));
+  const kindOf = ([first = ""]: readonly string[]): string => sentenceKind(first, new Set());
+  const shown = reasonsOf(failed).map(kindOf);
+  const lines = reasonsOf(calm).find((each) => !shown.includes(kindOf(each)));
+  return lines?.filter((line) => !line.startsWith(NOTE)).slice(0, REASON_LINES);
+}
 
 /** The same calls without bursts, and with time for each. Null if they are too many. */
 function serialInput(failed: RunInput, { operations: { ok, fail, info } }: RunSummary): RunInput | null {

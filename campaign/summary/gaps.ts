@@ -134,7 +134,9 @@ function operations({ name, runs, tested, scenario, minds, isPlanGiven }: Accoun
     // A ready workload schedules its operations itself.
     const ready = readyOperations(scenario) && "run more seeds";
     if (invoked === 0) return never("was invoked by the workload", ready ?? "check operations()");
-    if (duringFaults > 0 || invoked < 2 * runs) return [];
+    // A pause also stops the caller, so no number of seeds makes it overlap a call that does not wait.
+    const hasOnlyPauses = Object.keys({ ...tested.faults.nodes, ...tested.faults.clients }).join() === "pause";
+    if (duringFaults > 0 || invoked < 2 * runs || (ready && hasOnlyPauses)) return [];
     return never("overlapped a fault", isPlanGiven ? "change the plan's times" : (ready ?? "spread it over chaosUs"));
   });
 }
