@@ -120,7 +120,7 @@ export function requestReaderOf({ countsAllTraffic }: Behaviours): RequestReader
 export type ConflictReader = (bytes: Buffer, isOfClient: boolean) => boolean;
 
 /** What a client sends to tidy up after a conflict, before it throws. */
-const CLEAN_UP = /^(ROLLBACK|ABORT|UNWATCH|DISCARD|RELEASE)|\babortTransaction\b/i;
+const CLEAN_UP = /^(ROLLBACK|ABORT|UNWATCH|DISCARD|RELEASE|QUIT)|\babortTransaction\b/i;
 
 export function conflictReader(): ConflictReader {
   let writesLeft = WRITES_SNIFFED;

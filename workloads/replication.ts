@@ -38,8 +38,7 @@ export function statesConverge(
         ? offers(host)
         : !control.host(host).disk.hasLastingHarm && alike(definition, side, host).some(offers),
     );
-  const behaviours = behavioursOf(context.settings);
-  const { comparesStates, convertsStrictly, groupsStatesByProgram, ignoresForwardedState } = behaviours;
+  const { comparesStates, convertsStrictly, groupsStatesByProgram } = behavioursOf(context.settings);
   const servers = hasServers(definition) ? context.nodes : [];
   const ofServers = groupsStatesByProgram ? byProgram(definition, servers) : [servers];
   const sides = [...ofServers, isTaken ? [] : context.clients];
@@ -51,10 +50,8 @@ export function statesConverge(
   /** By host, the latest state that has no JSON: null for a removed member, and undefined for any other. */
   const blanks = new Map<string, null | undefined>();
   // Such a `state` may be a call of the tested API. Only its answers can show that it lacks an argument.
-  const mayBeForeign = (host: string): boolean =>
-    ignoresForwardedState &&
-    !editionOf(definition).comparesForwardedState &&
-    handlesAt(host).some((it) => it.isStateForwarded);
+  const isLenient = behavioursOf(context.settings).ignoresForwardedState && !editionOf(definition).comparesForwardedState;
+  const mayBeForeign = (host: string): boolean => isLenient && handlesAt(host).some((it) => it.isStateForwarded);
   const errors = new Map<string, string>();
   const askHost = async (host: string): Promise<Answer<PlainJson>> => {
     errors.delete(host);

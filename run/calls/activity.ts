@@ -10,6 +10,7 @@ const SLACK = { us: 40_000, trips: 10 };
 const TIMER_US_MIN = 200;
 /** A guest knows the start of a timer only in whole milliseconds. */
 const ROUNDING_US = 1_000;
+const FIRINGS_MAX = 100;
 
 /** Timers of one host that fired together, with what the host had sent until then. */
 type Firing = ReturnType<Exchanges["latestOf"]> & { readonly timeUs: number; readonly setUs: readonly number[] };
@@ -25,7 +26,7 @@ export class Activity {
   /** When a program did something that no open call can have caused. */
   readonly #backgroundUs: number[] = [];
   readonly #exchanges: Exchanges;
-  /** For each participant, the timers that have fired in its latest moment. */
+  /** For each participant, the latest timers that have fired. */
   readonly #firings: Map<string, Firing[]> = new Map();
   #timerFiredUs = -1;
   /** The bytes that programs had sent when the last open call ended. */
@@ -87,11 +88,16 @@ export class Activity {
   /** Whether a timer that was set during the call has just fired, while its host awaited a reply. */
   isEndedByOwnTimer({ boot, startUs }: LoggedCall): boolean {
     const { nowUs } = this.#run.control;
-    return (this.#firings.get(boot.host) ?? []).some(({ timeUs, setUs, sentUs, unansweredUs }) => {
+    const firings = (this.#firings.get(boot.host) ?? []).filter(({ timeUs }) => timeUs > startUs);
+    // An abort may reach its caller a few turns of the event loop later.
+    const latest = firings.filter(({ timeUs }) => nowUs - timeUs <= TIMER_US_MIN);
+    const earlierUs = [startUs, ...firings.slice(0, firings.length - latest.length).map(({ timeUs }) => timeUs)];
+    // A timer that a reply has set, and after which nothing was sent, is a delay and no deadline.
+    const followsNoReply = (us: number): boolean => earlierUs.some((each) => Math.abs(each - us) <= ROUNDING_US);
+    return latest.some(({ setUs, sentUs, unansweredUs }) => {
       // A call that queues for a connection awaits the reply to the request ahead of it.
       const isUnanswered = unansweredUs >= Math.max(0, startUs - boot.rules.timeoutUs);
-      const isDeadline = (us: number): boolean => us >= startUs - ROUNDING_US && (isUnanswered || sentUs >= us);
-      return nowUs - timeUs <= TIMER_US_MIN && timeUs > startUs && setUs.some(isDeadline);
+      return setUs.some((us) => us >= startUs - ROUNDING_US && (sentUs >= us || (isUnanswered && followsNoReply(us))));
     });
   }
 
@@ -110,8 +116,7 @@ export class Activity {
     const { runningHost: host, nowUs: timeUs } = this.#run.control.world;
     if (host === null || !this.#run.context.clients.includes(host)) return;
     const recent = this.#firings.get(host) ?? [];
-    // An abort may reach its caller a few turns of the event loop later.
-    while (recent[0] !== undefined && timeUs - recent[0].timeUs > TIMER_US_MIN) recent.shift();
+    if (recent.length === FIRINGS_MAX) recent.shift();
     recent.push({ timeUs, setUs, ...this.#exchanges.latestOf(host) });
     this.#firings.set(host, recent);
   }

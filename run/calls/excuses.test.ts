@@ -1,8 +1,11 @@
 /** Which facts excuse an error or a wait, and what must keep holding without an edition. */
+import * as fs from "node:fs";
 import { expect, test } from "vitest";
 import { rpc } from "../../index.ts";
+import { conflictReader } from "../../servers/traffic.ts";
 import { keyValue } from "../../workloads/index.ts";
 import { echo, never, OLD, outcomeOf, PAUSE, QUICK, SECOND, seventh, throwing } from "./calls.fixture.ts";
+import { EXCUSES } from "./excuses.ts";
 
 const NEW = { edition: "0.9" };
 const BURSTS = { hasBursts: true, isOpenLoop: false, runSize: 40, loadFactor: 1 };
@@ -237,4 +240,53 @@ test("without an edition, a client's state(key) is not compared, but its state()
       warnings: [expect.stringContaining("may need arguments")],
     });
   expect((await having(Math.random)).kinds).toEqual(["states-converge: the states differ"]);
+});
+
+test("the manual lists the excuses in the order of the code", () => {
+  const page = fs.readFileSync(new URL("../../docs/simulation/workload-checks.md", import.meta.url), "utf8");
+  const table = page.slice(page.indexOf("| excuse |")).split("\n\n")[0];
+  expect([...table.matchAll(/^\| `(\w+)`/gm)].map(([, name]) => name)).toEqual(EXCUSES.map(({ name }) => name));
+});
+
+/** It serves one request at a time. */
+const slowServer = (host) => {
+  let last = Promise.resolve();
+  api.serve(host, { other() {}, call: () => (last = last.then(() => host.timers.sleep(30_000))) });
+};
+const givingUp = (fail) => (host, request) => () => Promise.race([request(), host.timers.sleep(100_000).then(fail)]);
+const failingAfterReply = (host, request) => {
+  let open = 0;
+  return async () => {
+    open++;
+    await request();
+    await host.timers.sleep(2_000);
+    if (open-- > 3) throw new Error("canceled");
+  };
+};
+
+test.each([
+  ["is a timeout, whatever its words", givingUp(throwing(new Error("canceled"))), /^held$/],
+  ["is no timeout if it is a programming error", givingUp(() => undefined.name), /^calls-succeed/],
+  ["is no timeout after the reply", failingAfterReply, /^calls-succeed/],
+])("an error from a call's own timer %s", async (_, callOf, expected) => {
+  const participant = (host) => {
+    const client = api.client(host, "n1");
+    return { call: callOf(host, () => client.call()) };
+  };
+  const scenario = echo(never, { ...NEW, stress: true, server: slowServer, participant });
+  expect(await kindsOf(scenario, [], BURSTS)).toMatch(expected);
+  expect(await kindsOf(scenario, [], { ...BURSTS, hasFixes010: false })).toMatch(/^calls-succeed/);
+});
+
+test("a server's last reply shows a conflict, also after the client has tidied up", () => {
+  const command = (name) => `*1\r\n$${name.length}\r\n${name}\r\n`;
+  const isConflictAfter = (...exchanges) => {
+    const read = conflictReader();
+    return exchanges.flatMap(([request, reply]) => [read(Buffer.from(request), true), read(Buffer.from(reply), false)]).at(-1);
+  };
+  const aborted = [command("EXEC"), "*-1\r\n"];
+  const status = (code) => ["PUT /a HTTP/1.1\r\nContent-Length: 0\r\n\r\n", `HTTP/1.1 ${code} No\r\nContent-Length: 0\r\n\r\n`];
+  expect(isConflictAfter(aborted, [command("QUIT"), "+OK\r\n"])).toBe(true);
+  expect(isConflictAfter(aborted, [command("PING"), "+PONG\r\n"])).toBe(false);
+  expect([409, 500].map((code) => isConflictAfter(status(code)))).toEqual([true, false]);
 });

@@ -22,7 +22,9 @@ export function strandingNotes({ calls, context, eventually, nemesis }: Run): st
     all.find((each) => each.endUs >= startUs && each.startUs <= startUs + boot.rules.timeoutUs) ??
     all.findLast(({ endUs }) => endUs < startUs);
   const breaking = faults.filter(({ kind }) => breaksSomething(kind));
-  const fault = nearest(breaking) ?? nearest(faults.filter(({ kind }) => STALLING_KINDS.includes(kind))) ?? breaking[0];
+  const hasPeers = context.nodes.some((host) => host !== boot.host);
+  const stalling = faults.filter(({ kind }) => hasPeers && STALLING_KINDS.includes(kind));
+  const fault = nearest(breaking) ?? nearest(stalling) ?? breaking[0];
   if (fault === undefined) return [];
   const when = fault.endUs < startUs ? `began ${milliseconds(startUs - fault.endUs)} after` : "was open during";
   return [`the call ${when} the ${fault.kind} at ${milliseconds(fault.startUs)}, and no connection is half open.`];

@@ -5,7 +5,7 @@ import type { Run } from "../run.ts";
 import type { Judgement } from "./judge.ts";
 
 /** A timer that causes fewer events costs little, whatever its share. */
-const BUSY_EVENTS_MIN = 5_000;
+const BUSY_EVENTS_MIN = 1_000;
 const SOURCE_LENGTH_MAX = 90;
 
 export function collectRemarks(run: Run, { properties }: Judgement): Remark[] {

@@ -67,8 +67,9 @@ export function accountOf(run: Run, facts: Facts): RunAccount {
   };
 }
 
-function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Tested {
-  const { scenario, context, control, workload, watch, calls } = run;
+function countsIn(run: Run, facts: Facts): Tested {
+  const { verdicts, counts, history, windows } = facts;
+  const { scenario, context, control, workload, watch } = run;
   const own = workload.fates.filter(({ isOfWorkload }) => isOfWorkload);
   const isWrite = writeTest(
     own.map(({ operation }) => operation),
@@ -89,32 +90,11 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
     );
   const open = verdicts.filter(({ verdict }) => verdict.kind !== "valid");
   const isThin = open.length > 0 && open.every(({ verdict }) => verdict.kind === "unknown" && verdict.isThin);
-  // With `healing: core`, nodes go down after the chaos phase even in a run without faults.
-  const isCalm = ({ endUs }: CallFate): boolean =>
-    windows.length + run.input.choices.length === 0 &&
-    (calls.isCalm || !calls.requires("excusesNeedFacts")) &&
-    (context.settings.healing === "all" || context.nodes.length < 3 || endUs < (run.faultsEndUs ?? Infinity));
-  const actions = actionFates(run);
-  const thrown = [...workload.fates, ...actions].filter(({ isThrown }) => isThrown);
-  // An operation may put the name of its step before the error.
-  const isUnexpected = ({ error }: Tested["errors"][number]): boolean =>
-    ![...calls.expected].some((it) => error.endsWith(it));
-  const provoked = countErrors(thrown.filter((call) => !isCalm(call) && !isOutage(call.error ?? ""))).filter(
-    isUnexpected,
-  );
-  const isOfCall = (call: CallFate): boolean => isCalm(call) && calls.wasThrownByCall(call.error ?? "");
-  const unprovoked = countErrors(thrown.filter((call) => isCalm(call) && !isOfCall(call))).filter(isUnexpected);
-  const isNamed = verdicts.some(({ name, verdict }) => name === CALLS_SUCCEED && verdict.kind === "invalid");
-  // The log also has the calls that belong to no operation, and those before a run's first fault.
-  const logged = unexcusedErrors(run).map(({ call: { f }, text, times }) => ({ f, error: text, times }));
-  const excusedCalls = isNamed ? [] : thrown.filter(isOfCall);
-  const doubtful = countErrors(excusedCalls.filter(({ error = "" }) => !isOutage(error))).filter(isUnexpected);
-  const excused = Object.fromEntries(Object.entries(counts).filter(([name]) => name.startsWith("excused")));
   const writes = own.filter(({ isOk, operation }) => isOk && isWrite(operation)).length;
   const outlasted = Object.entries(counts).filter(([name]) => name.startsWith("outlasted "));
   const values = coveredSettings(scenario).map(({ name }) => `${name}=${context.settings[name]}`);
   return {
-    operations: operationRows(run, [...own, ...actions], windows, writes > 0),
+    operations: operationRows(run, [...own, ...actionFates(run)], windows, writes > 0),
     writes,
     reads: workload.fates.filter(({ isOk, hasResult, operation }) => isOk && (hasResult || !isWrite(operation))).length,
     ...readData(history, { isWrite, isRead: readTest(scenario) }, work.endUs),
@@ -129,12 +109,41 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
         .map((host) => [host, kindsOn([host], windows)["power-loss"] ?? 0]),
     ),
     properties: Object.fromEntries(names.map((name) => [name, Number(hasChecked(name))])),
-    excused: excusedCalls.length > 0 ? { ...excused, excusedErrors: excusedCalls.length } : excused,
     ...(outlasted.length > 0 && { outlasted: Object.fromEntries(outlasted) }),
     thinRuns: Number(isThin),
+    ...errorRows(run, facts),
+    ...overdueCallRows(run),
+  };
+}
+
+type ErrorRows = Pick<Tested, "excused" | "errors" | "errorsWithExcuse" | "errorsWithFaults">;
+
+function errorRows(run: Run, { verdicts, counts, windows }: Facts): ErrorRows {
+  const { context, workload, calls } = run;
+  // With `healing: core`, nodes go down after the chaos phase even in a run without faults.
+  const isCalm = ({ endUs }: CallFate): boolean =>
+    windows.length + run.input.choices.length === 0 &&
+    (calls.isCalm || !calls.requires("excusesNeedFacts")) &&
+    (context.settings.healing === "all" || context.nodes.length < 3 || endUs < (run.faultsEndUs ?? Infinity));
+  const thrown = [...workload.fates, ...actionFates(run)].filter(({ isThrown }) => isThrown);
+  // An operation may put the name of its step before the error.
+  const isUnexpected = ({ error }: Tested["errors"][number]): boolean =>
+    ![...calls.expected].some((it) => error.endsWith(it));
+  const provoked = countErrors(thrown.filter((call) => !isCalm(call) && !isOutage(call.error ?? ""))).filter(
+    isUnexpected,
+  );
+  const isOfCall = (call: CallFate): boolean => isCalm(call) && calls.wasThrownByCall(call.error ?? "");
+  const unprovoked = countErrors(thrown.filter((call) => isCalm(call) && !isOfCall(call))).filter(isUnexpected);
+  const isNamed = verdicts.some(({ name, verdict }) => name === CALLS_SUCCEED && verdict.kind === "invalid");
+  // The log also has the calls that belong to no operation, and those before a run's first fault.
+  const logged = unexcusedErrors(run).map(({ call: { f }, text, times }) => ({ f, error: text, times }));
+  const excusedCalls = isNamed ? [] : thrown.filter(isOfCall);
+  const doubtful = countErrors(excusedCalls.filter(({ error = "" }) => !isOutage(error))).filter(isUnexpected);
+  const excused = Object.fromEntries(Object.entries(counts).filter(([name]) => name.startsWith("excused")));
+  return {
+    excused: excusedCalls.length > 0 ? { ...excused, excusedErrors: excusedCalls.length } : excused,
     errors: isNamed ? [] : (unprovoked.length > 0 ? unprovoked : logged).slice(0, ERRORS_MAX),
     ...(doubtful.length > 0 && { errorsWithExcuse: doubtful.slice(0, ERRORS_MAX) }),
-    ...overdueCallRows(run),
     ...(provoked.length > 0 && { errorsWithFaults: provoked.toReversed().slice(0, ERRORS_MAX) }),
   };
 }
