@@ -29,3 +29,10 @@ test("a repeated run gets more time only while its longest event grows", () => {
   expect([clock.isOver(31_000), clock.isOver(32_000)]).toEqual([false, true]);
   expect([clock.extend(32_000, 3_000, true), clock.extend(63_000, 3_100, true)]).toEqual([true, false]);
 });
+
+test("a warm-up has a limit of its own, and the run's limit begins after it", () => {
+  const clock = new RunClock(0, 30_000, true);
+  expect([100_000, 151_000].map((nowMs) => clock.isOver(nowMs))).toEqual([false, true]);
+  clock.hear("warm", 100_000);
+  expect([129_000, 131_000].map((nowMs) => clock.isOver(nowMs))).toEqual([false, true]);
+});

@@ -1,12 +1,14 @@
 /** What the edition 0.9 requires once the faults have ended. */
 import { expect, test } from "vitest";
 import { jsonCodec } from "../../index.ts";
+import { projects } from "../../runtime/guests/project.fixture.ts";
 import { keyValue, queue, replicas, transactions } from "../../workloads/index.ts";
 import { learnTiming, run } from "../execute.ts";
 import { resolveInput } from "../resolve.ts";
 import { echo, never, outcomeOf, PAUSE, QUICK, SECOND, throwing } from "./calls.fixture.ts";
 
 const NEW = { edition: "0.9" };
+const project = projects();
 
 /** At 2 s, it calls `begin` with its state. */
 const changing = (begin, functions) => (host) => {
@@ -121,4 +123,16 @@ test("queue kills a worker during a job, and says if it did not", async () => {
   const older = await run(forgetful, { seed: "1", settings: { hasFixes09: false } });
   expect(JSON.stringify(older.input.plan)).not.toContain("job.running");
   expect((await outcomeOf(forgetful)).happened.leftOut.join()).toContain("killed during a job");
+});
+
+test("the note on a stranded call names a fault that broke the connection before the call", async () => {
+  const participant = project({
+    "main.js": `const socket = require("net").connect(7000, "n1").on("error", () => {});
+    exports.call = () => new Promise((resolve) => socket.once("data", () => resolve()).write("x"));`,
+  });
+  const server = project({ "main.js": 'require("net").createServer((it) => it.on("error", () => {}).pipe(it)).listen(7000);' });
+  const reset = { kind: "reset", hosts: ["c1"], atUs: SECOND, forUs: 1_000 };
+  const calls = [0, 2 * SECOND].map((afterUs) => ({ process: 0, afterUs, f: "call", value: { $call: 1 } }));
+  const { reason } = await outcomeOf(echo(never, { ...NEW, server, participant }), [reset], {}, calls);
+  expect(reason).toMatch(/the call began [\d.]+ ms after the reset at 1000 ms/);
 });

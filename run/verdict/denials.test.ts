@@ -58,12 +58,14 @@ test("so is a program that ends at a refused API", async () => {
 });
 
 test("a failure names the refusals and the names that did not resolve, outside of its signature", async () => {
-  const code = `try { require("fast-store"); } catch {} require("dns").lookup("cache", () => {}); ${STAYS}`;
+  const tried = 'try { require("fast-store"); } catch {} try { require("child_process").spawn("ls"); } catch {}';
+  const code = `${tried} require("dns").lookup("cache", () => {}); ${STAYS}`;
   const failed = await outcomeOf(code, true);
   expect(failed.result.verdict).toBe("failed");
   expect(failed.text).toContain('note: "cache" did not resolve');
-  expect(failed.text).toContain("note: The native add-on of the package fast-store");
-  expect(failed.text).toContain(ADVICE);
+  expect(failed.text).toContain("note: node:child_process spawn cannot run");
+  // The program has worked without the add-on that it tried while it loaded.
+  expect(failed.text).not.toContain("fast-store");
   expect(signaturesOf(failed)).toEqual(signaturesOf(await outcomeOf(STAYS, true)));
   expect((await outcomeOf(code)).result.verdict).toBe("held");
 });

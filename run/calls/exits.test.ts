@@ -1,0 +1,31 @@
+/** What becomes of a guest's file calls at its exit, and when its thread pool gets its size. */
+import { expect, test } from "vitest";
+import { projects } from "../../runtime/guests/project.fixture.ts";
+import { echo, never, outcomeOf } from "./calls.fixture.ts";
+
+const project = projects();
+const verdictOf = async (code, settings) => {
+  const participant = project({ "main.js": `const fs = require("node:fs");\n${code}` });
+  return (await outcomeOf(echo(never, { edition: "0.9", participant }), [], settings)).verdict;
+};
+
+test.each([
+  [
+    "a started write takes effect at an exit",
+    `if (fs.existsSync("/tmp/log")) seedbed.always(fs.readFileSync("/tmp/log", "utf8") === "bye", "written");
+    else fs.write(fs.openSync("/tmp/log", "a"), "bye", () => {}), process.nextTick(process.exit, 0);
+    exports.call = () => 1;`,
+  ],
+  [
+    "a pool size that the first line sets applies",
+    `process.env.UV_THREADPOOL_SIZE = "1";
+    exports.call = async (id) => {
+      const file = await fs.promises.open("/tmp/" + id, "w");
+      await Promise.all([file.write("a"), file.write("b")]);
+      seedbed.always(fs.readFileSync("/tmp/" + id, "utf8") === "ab", "in order");
+    };`,
+  ],
+])("%s", async (_, code) => {
+  expect(await verdictOf(code, {})).toBe("held");
+  expect(await verdictOf(code, { hasFixes010: false })).toBe("failed");
+});
