@@ -50,7 +50,8 @@ export function statesConverge(
   /** By host, the latest state that has no JSON: null for a removed member, and undefined for any other. */
   const blanks = new Map<string, null | undefined>();
   // Such a `state` may be a call of the tested API. Only its answers can show that it lacks an argument.
-  const isLenient = behavioursOf(context.settings).ignoresForwardedState && !editionOf(definition).comparesForwardedState;
+  const isLenient =
+    behavioursOf(context.settings).ignoresForwardedState && !editionOf(definition).comparesForwardedState;
   const mayBeForeign = (host: string): boolean => isLenient && handlesAt(host).some((it) => it.isStateForwarded);
   const errors = new Map<string, string>();
   const askHost = async (host: string): Promise<Answer<PlainJson>> => {
