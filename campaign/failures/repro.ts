@@ -215,7 +215,8 @@ export function changedPrograms(
     .filter(hasVersion)
     .map((name) => `the failure was recorded with ${name} ${programs[name]}, and this is ${now[name]}`);
   if (changed.length === 0) return lines;
-  const others = changedPackages(recorded, packages);
+  const edited = changedPackages(recorded, packages);
+  const others = edited.length > 0 ? edited : packagesWithOtherFiles(recorded, packages);
   lines.push(...others);
   if (others.length > 0 && recorded[OWN_CODE]?.hash === packages[OWN_CODE]?.hash) return lines;
   const have = changed.length === 1 ? "the program has" : "programs have";
@@ -223,6 +224,17 @@ export function changedPrograms(
     ...lines,
     `${have} changed since the failure was recorded (imported packages count too): ${changed.sort().join(", ")}`,
   ];
+}
+
+/** Whether a package or the guests' own code is known to have changed. Other loaded files may only show another path. */
+export function hasEditedCode({ packages: recorded = {} }: Repro, now: Packages = {}): boolean {
+  const [before, own] = [recorded[OWN_CODE], now[OWN_CODE]];
+  return changedPackages(recorded, now).length > 0 || (before?.files === own?.files && before?.hash !== own?.hash);
+}
+
+function packagesWithOtherFiles(recorded: Packages, now: Packages): string[] {
+  const names = Object.keys(recorded).filter((name) => name !== OWN_CODE && recorded[name]!.files !== now[name]?.files);
+  return names.length === 0 ? [] : [`the run has loaded other files of ${names.join(", ")} than the recorded one`];
 }
 
 /** A run that takes another path may load other files of a package, so only hashes of as many files are compared. */

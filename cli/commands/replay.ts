@@ -1,6 +1,6 @@
 /** `seedbed replay`: run a recorded failure, or one seed, again, and say first what is not as it was. */
 import { interruptible } from "../interruptible.ts";
-import { changedPrograms, firstInvalid } from "../../campaign/failures/repro.ts";
+import { changedPrograms, firstInvalid, hasEditedCode } from "../../campaign/failures/repro.ts";
 import { variablesReadBy } from "../environment-reads.ts";
 import { divergenceText, printReplay, variablesText } from "../report/replay.ts";
 import { warningsOf } from "../report/run.ts";
@@ -22,6 +22,7 @@ import { notesOnDeletedRules, type OpenedRepro, openRepro, recordedOptions, diff
 import { runSeed, type SeedArguments } from "../run-seed.ts";
 import { printUntil, stopSeed } from "../stop-run.ts";
 import { shellFlag } from "../../runtime/shell.ts";
+import type { Terminal } from "../report/reporters.ts";
 import { makeTerminal } from "../terminal.ts";
 
 export type ReplayArguments = Omit<SeedArguments, "scenario"> &
@@ -147,6 +148,9 @@ async function conclude(
           : { label: "details", replay: terminal.command(`replay ${args.name}${at} --verbose`) },
     });
   }
+  const isUnexplained =
+    !isSame && repro.digest !== null && before.length === 0 && !hasEditedCode(repro, outcome.packages);
+  if (isUnexplained && entry.ref.file !== null && !isInspected(args)) await printVariables(terminal, opened);
   // A run without a digest met a limit of the machine, such as that of an endless loop.
   if (isSame || differences.length > 0 || repro.digest === null) return exitOfVerdict(result.verdict);
   if (isInspected(args)) {
@@ -155,8 +159,11 @@ async function conclude(
   }
   const unsure = unhashed(repro.sources);
   const tellsEdits = repro.recorded !== undefined;
-  const variables = entry.ref.file === null ? [] : await interruptible(() => variablesReadBy(opened));
-  if (variables.length > 0) terminal.err(`${terminal.style.yellow("may differ:")} ${variablesText(variables)}\n`);
   terminal.err(`${divergenceText(unsure, tellsEdits)}\n`);
   return unsure.length > 0 || !tellsEdits ? exitOfVerdict(result.verdict) : EXIT.nondeterminism;
+}
+
+async function printVariables(terminal: Terminal, opened: OpenedRepro): Promise<void> {
+  const variables = await interruptible(() => variablesReadBy(opened));
+  if (variables.length > 0) terminal.err(`${terminal.style.yellow("may differ:")} ${variablesText(variables)}\n`);
 }

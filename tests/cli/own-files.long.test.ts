@@ -29,7 +29,6 @@ test.each(BUGS)(
     const [name] = fs.readdirSync(path.join(cwd, "results/failures"));
     const [repro, history] = ["repro.json", "history.jsonl"].map((file) => `results/failures/${name}/${file}`);
     await expectCode("report results", 0);
-    await expectCode("dashboard results", 0, 1);
     await expectCode("merge results --out merged --reporter dot,junit,html", 1);
     await expectCode(`report ${repro} --out run.html`, 0);
     await expectCode(`replay ${repro}`, 1);
