@@ -175,17 +175,14 @@ const CORRECTIONS = {
       hasTurnover: "In some runs of membership and the balancer, nodes leave, are forgotten and have tags.",
       // CRDT documents.
       editsBoards: "Each node of `crdt-document` also edits a board, with moves, patches, cursors and undo.",
+      // Guests.
+      followsThreadPool: "Started file calls take effect at an exit, and the pool's size is read when Node reads it.",
+      // Workloads.
+      classifiesByFacts: "A call's own timer shows a timeout, and a server's last reply shows a conflict.",
+      triesOtherWrites: "After healing, an expected error leads to the other writes, and to reruns without faults.",
+      hasEdition010: 'The edition "0.10" has its own checks and draws. Otherwise it runs as "0.9" does.',
     },
   },
-} as const;
-
-/**
- * The defaults that each `edition` of a workload's definition selects. A default that could fail a working test belongs
- * to the next edition. If it changes a run, it also needs a behaviour above, so that stored repros stay as they are.
- */
-export const EDITIONS = {
-  "0.8": { stress: true, hasProductionLimits: true },
-  "0.9": { stress: true, hasProductionLimits: true },
 } as const;
 
 type Corrections = typeof CORRECTIONS;

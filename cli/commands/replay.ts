@@ -1,7 +1,8 @@
 /** `seedbed replay`: run a recorded failure, or one seed, again, and say first what is not as it was. */
 import { interruptible } from "../interruptible.ts";
-import { changedPrograms, firstInvalid } from "../../campaign/failures/repro.ts";
-import { divergenceText, printReplay } from "../report/replay.ts";
+import { changedPrograms, firstInvalid, hasEditedCode } from "../../campaign/failures/repro.ts";
+import { variablesReadBy } from "../environment-reads.ts";
+import { divergenceText, printReplay, variablesText } from "../report/replay.ts";
 import { warningsOf } from "../report/run.ts";
 import { asUsageError, reproPlaces } from "../../run/definition/demand-input.ts";
 import { demandRealTime, demandSimulated, isRealTime } from "../../run/real-time/real-time.ts";
@@ -21,6 +22,7 @@ import { notesOnDeletedRules, type OpenedRepro, openRepro, recordedOptions, diff
 import { runSeed, type SeedArguments } from "../run-seed.ts";
 import { printUntil, stopSeed } from "../stop-run.ts";
 import { shellFlag } from "../../runtime/shell.ts";
+import type { Terminal } from "../report/reporters.ts";
 import { makeTerminal } from "../terminal.ts";
 
 export type ReplayArguments = Omit<SeedArguments, "scenario"> &
@@ -77,7 +79,7 @@ export async function replayCommand(
       opened.execute(each, repro.input, { ...options, ...more });
     const outcome = await (inspect?.(entry.scenario, run, opened.runnerEntry) ??
       interruptible(() => run(entry.scenario)));
-    return conclude(args, opened, outcome, millisecondsSince(startMs));
+    return await conclude(args, opened, outcome, millisecondsSince(startMs));
   } catch (error) {
     throw asUsageError(error, reproPlaces(args.target));
   }
@@ -105,17 +107,21 @@ function needsProcesses(args: ReplayArguments, scenario: Scenario): boolean {
   return isRealTime(scenario);
 }
 
-function conclude(
+async function conclude(
   args: ReplayArguments & Target,
-  { repro, kind, entry, differences: before, notices: known }: OpenedRepro,
+  opened: OpenedRepro,
   outcome: RunOutcome,
   wallMs: number,
-): number {
+): Promise<number> {
+  const { repro, kind, entry, differences: before, notices: known } = opened;
   const terminal = makeTerminal(args);
   const { result } = outcome;
   const notices = [...known, ...notesOnDeletedRules(repro, outcome)];
   const isSame = result.digest === repro.digest;
-  const after = [...(isSame ? [] : differencesOfNode(repro)), ...changedPrograms(repro, result.programs)];
+  const after = [
+    ...(isSame ? [] : differencesOfNode(repro)),
+    ...changedPrograms(repro, result.programs, outcome.packages),
+  ];
   const differences = [...before, ...after];
   if (!args.json) for (const each of after) terminal.err(`${terminal.style.yellow("differs:")} ${each}\n`);
   const property = firstInvalid(result);
@@ -142,6 +148,9 @@ function conclude(
           : { label: "details", replay: terminal.command(`replay ${args.name}${at} --verbose`) },
     });
   }
+  const isUnexplained =
+    !isSame && repro.digest !== null && before.length === 0 && !hasEditedCode(repro, outcome.packages);
+  if (isUnexplained && entry.ref.file !== null && !isInspected(args)) await printVariables(terminal, opened);
   // A run without a digest met a limit of the machine, such as that of an endless loop.
   if (isSame || differences.length > 0 || repro.digest === null) return exitOfVerdict(result.verdict);
   if (isInspected(args)) {
@@ -152,4 +161,9 @@ function conclude(
   const tellsEdits = repro.recorded !== undefined;
   terminal.err(`${divergenceText(unsure, tellsEdits)}\n`);
   return unsure.length > 0 || !tellsEdits ? exitOfVerdict(result.verdict) : EXIT.nondeterminism;
+}
+
+async function printVariables(terminal: Terminal, opened: OpenedRepro): Promise<void> {
+  const variables = await interruptible(() => variablesReadBy(opened));
+  if (variables.length > 0) terminal.err(`${terminal.style.yellow("may differ:")} ${variablesText(variables)}\n`);
 }

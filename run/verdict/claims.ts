@@ -1,4 +1,4 @@
-/** What the code under test claimed itself, with `always` and `agree`, and its uncaught errors. Clients see neither. */
+/** The verdicts on the system's own assertions (`always` and `agree`) and on its uncaught errors. */
 import type { Mismatch } from "../../checkers/differences.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { bootKey, uncaughtOrigins } from "../../runtime/event-hooks.ts";
@@ -7,6 +7,9 @@ import type { Properties } from "../../sim/properties.ts";
 import { invalidVerdict, validVerdict } from "../checks.ts";
 import type { Scenario } from "../scenario.ts";
 import { summarizeStack, withErrors } from "./errors.ts";
+
+/** As the `unless` of a scenario's `leftOut`, this name stands for the runs that call `always` or `agree`. */
+export const ASSERTIONS = "own-assertions";
 
 export type NamedVerdict = { readonly name: string; readonly verdict: Verdict; readonly monitor: boolean };
 

@@ -2,7 +2,7 @@
 import { countsOf } from "../../checkers/values.ts";
 import { writesOf, writeTest } from "../../checkers/writes.ts";
 import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
-import { CALLS_SUCCEED, openCallsOf } from "../calls/accounting.ts";
+import { CALLS_SUCCEED, overdueCallRows } from "../calls/accounting.ts";
 import type { CallFate } from "../clients/call-fates.ts";
 import { lacksOf, isGiven } from "../definition/optional-parts.ts";
 import { LEAK_PROPERTY } from "../leaks.ts";
@@ -22,7 +22,8 @@ import type { HistoryEvent } from "../../checkers/history.ts";
 import { AGREE } from "../../sim/agreement.ts";
 import type { Exit } from "../../sim/control.ts";
 import { ACTION_ROW, actionFates, hasAnyAction } from "../actions/actions.ts";
-import { throwsOf } from "../calls/throws.ts";
+import { unexcusedErrors } from "../calls/excuses.ts";
+import { ASSERTIONS } from "./claims.ts";
 
 type Facts = Judgement & {
   readonly history: readonly HistoryEvent[];
@@ -33,7 +34,7 @@ type RunAccount = Pick<RunResult, "tested" | "untested" | "happened" | "restarts
 
 /** The reason of an exit that is neither a restart nor part of a loop. */
 export const SETUP_DONE = "a setup step has finished";
-/** The same for a program that an episode ends between two synchronous statements. */
+/** The reason of the exit of a program that an episode ends between two synchronous statements. */
 export const EPISODE_KILL = "an episode kills it";
 
 /** The channels on which a ready workload reports to itself. A user can do nothing about a silent one. */
@@ -44,7 +45,7 @@ const DAMAGED = "kept restarting after lasting damage to its disk";
 const LOOP_EXITS = 3;
 /** An exit this soon after a fault may still be its consequence. */
 const AFTERMATH_US = 2_000_000;
-/** A workload may put an id into each name, or into each error. */
+/** The rows are bounded, because a workload may put an id into each name or error. */
 const NAMES_MAX = 100;
 const OTHER_NAMES = "(other operations)";
 const ERRORS_MAX = 10;
@@ -55,7 +56,8 @@ export function accountOf(run: Run, facts: Facts): RunAccount {
   const exits = run.control.exits.filter(({ reason }) => reason !== SETUP_DONE && reason !== EPISODE_KILL);
   const isHeld = facts.verdict === "held" && (run.options.soleProperty ?? null) === null;
   const writes = isHeld ? writesOf(facts.history, floors?.writes) : null;
-  const happened = script?.search === false ? {} : { ...watched(run, facts), ...faulted(run), ...omitted(run, facts) };
+  const happened =
+    script?.search === false ? {} : { ...monitorActivity(run, facts), ...faultReach(run), ...leftOutParts(run, facts) };
   return {
     ...(writes?.hasSucceeded === false && { failedWrites: writes.invoked }),
     ...(exits.length > 0 && { restarts: Object.fromEntries(countsOf(exits.map(({ host }) => host))) }),
@@ -65,8 +67,9 @@ export function accountOf(run: Run, facts: Facts): RunAccount {
   };
 }
 
-function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Tested {
-  const { scenario, context, control, workload, watch, calls } = run;
+function countsIn(run: Run, facts: Facts): Tested {
+  const { verdicts, counts, history, windows } = facts;
+  const { scenario, context, control, workload, watch } = run;
   const own = workload.fates.filter(({ isOfWorkload }) => isOfWorkload);
   const isWrite = writeTest(
     own.map(({ operation }) => operation),
@@ -87,30 +90,11 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
     );
   const open = verdicts.filter(({ verdict }) => verdict.kind !== "valid");
   const isThin = open.length > 0 && open.every(({ verdict }) => verdict.kind === "unknown" && verdict.isThin);
-  // With `healing: core`, nodes go down after the chaos phase even in a run without faults.
-  const isCalm = ({ endUs }: CallFate): boolean =>
-    windows.length + run.input.choices.length === 0 &&
-    (calls.isCalm || !calls.needsFacts) &&
-    (context.settings.healing === "all" || context.nodes.length < 3 || endUs < (run.faultsEndUs ?? Infinity));
-  const actions = actionFates(run);
-  const thrown = [...workload.fates, ...actions].filter(({ isThrown }) => isThrown);
-  // An operation may put the name of its step before the error.
-  const isNews = ({ error }: Tested["errors"][number]): boolean =>
-    ![...calls.expected].some((it) => error.endsWith(it));
-  const provoked = errorsOf(thrown.filter((call) => !isCalm(call) && !isOutage(call.error ?? ""))).filter(isNews);
-  const isJudged = (call: CallFate): boolean => isCalm(call) && calls.hasJudged(call.error ?? "");
-  const unprovoked = errorsOf(thrown.filter((call) => isCalm(call) && !isJudged(call))).filter(isNews);
-  const isNamed = verdicts.some(({ name, verdict }) => name === CALLS_SUCCEED && verdict.kind === "invalid");
-  // The log also has the calls that belong to no operation, and those before a run's first fault.
-  const logged = throwsOf(run).map(({ call: { f }, lines: [error = ""], times }) => ({ f, error, times }));
-  const excusedCalls = isNamed ? [] : thrown.filter(isJudged);
-  const doubtful = errorsOf(excusedCalls.filter(({ error = "" }) => !isOutage(error))).filter(isNews);
-  const excused = Object.fromEntries(Object.entries(counts).filter(([name]) => name.startsWith("excused")));
   const writes = own.filter(({ isOk, operation }) => isOk && isWrite(operation)).length;
   const outlasted = Object.entries(counts).filter(([name]) => name.startsWith("outlasted "));
   const values = coveredSettings(scenario).map(({ name }) => `${name}=${context.settings[name]}`);
   return {
-    operations: operationRows(run, [...own, ...actions], windows, writes > 0),
+    operations: operationRows(run, [...own, ...actionFates(run)], windows, writes > 0),
     writes,
     reads: workload.fates.filter(({ isOk, hasResult, operation }) => isOk && (hasResult || !isWrite(operation))).length,
     ...readData(history, { isWrite, isRead: readTest(scenario) }, work.endUs),
@@ -125,17 +109,46 @@ function countsIn(run: Run, { verdicts, counts, history, windows }: Facts): Test
         .map((host) => [host, kindsOn([host], windows)["power-loss"] ?? 0]),
     ),
     properties: Object.fromEntries(names.map((name) => [name, Number(hasChecked(name))])),
-    excused: excusedCalls.length > 0 ? { ...excused, excusedErrors: excusedCalls.length } : excused,
     ...(outlasted.length > 0 && { outlasted: Object.fromEntries(outlasted) }),
     thinRuns: Number(isThin),
+    ...errorRows(run, facts),
+    ...overdueCallRows(run),
+  };
+}
+
+type ErrorRows = Pick<Tested, "excused" | "errors" | "errorsWithExcuse" | "errorsWithFaults">;
+
+function errorRows(run: Run, { verdicts, counts, windows }: Facts): ErrorRows {
+  const { context, workload, calls } = run;
+  // With `healing: core`, nodes go down after the chaos phase even in a run without faults.
+  const isCalm = ({ endUs }: CallFate): boolean =>
+    windows.length + run.input.choices.length === 0 &&
+    (calls.isCalm || !calls.requires("excusesNeedFacts")) &&
+    (context.settings.healing === "all" || context.nodes.length < 3 || endUs < (run.faultsEndUs ?? Infinity));
+  const thrown = [...workload.fates, ...actionFates(run)].filter(({ isThrown }) => isThrown);
+  // An operation may put the name of its step before the error.
+  const isUnexpected = ({ error }: Tested["errors"][number]): boolean =>
+    ![...calls.expected].some((it) => error.endsWith(it));
+  const provoked = countErrors(thrown.filter((call) => !isCalm(call) && !isOutage(call.error ?? ""))).filter(
+    isUnexpected,
+  );
+  const isOfCall = (call: CallFate): boolean => isCalm(call) && calls.wasThrownByCall(call.error ?? "");
+  const unprovoked = countErrors(thrown.filter((call) => isCalm(call) && !isOfCall(call))).filter(isUnexpected);
+  const isNamed = verdicts.some(({ name, verdict }) => name === CALLS_SUCCEED && verdict.kind === "invalid");
+  // The log also has the calls that belong to no operation, and those before a run's first fault.
+  const logged = unexcusedErrors(run).map(({ call: { f }, text, times }) => ({ f, error: text, times }));
+  const excusedCalls = isNamed ? [] : thrown.filter(isOfCall);
+  const doubtful = countErrors(excusedCalls.filter(({ error = "" }) => !isOutage(error))).filter(isUnexpected);
+  const excused = Object.fromEntries(Object.entries(counts).filter(([name]) => name.startsWith("excused")));
+  return {
+    excused: excusedCalls.length > 0 ? { ...excused, excusedErrors: excusedCalls.length } : excused,
     errors: isNamed ? [] : (unprovoked.length > 0 ? unprovoked : logged).slice(0, ERRORS_MAX),
     ...(doubtful.length > 0 && { errorsWithExcuse: doubtful.slice(0, ERRORS_MAX) }),
-    ...openCallsOf(run),
     ...(provoked.length > 0 && { errorsWithFaults: provoked.toReversed().slice(0, ERRORS_MAX) }),
   };
 }
 
-/** Errors of one operation are counted by their kind. */
+/** The key under which errors are counted: the operation and the kind of the error. */
 export function errorKey({ f, error }: Tested["errors"][number]): string {
   return `${f} ${errorKind(error, [])}`;
 }
@@ -160,15 +173,15 @@ function operationRows(
     const thrown = calls.filter(({ isThrown }) => isThrown);
     const succeeded = calls.filter(({ isOk }) => isOk).length;
     const duringFaults = calls.filter((call) => windows.some((window) => overlap(window, call))).length;
-    const [first] = succeeded > 0 && hasWritten ? [] : errorsOf(thrown.length > 0 ? thrown : calls);
+    const [first] = succeeded > 0 && hasWritten ? [] : countErrors(thrown.length > 0 ? thrown : calls);
     const row = { planned: count, invoked: calls.length, succeeded, duringFaults, threw: thrown.length };
     return [f, first === undefined ? row : { ...row, error: first.error }];
   });
   return Object.fromEntries(rows);
 }
 
-/** The most frequent first. */
-function errorsOf(calls: readonly CallFate[]): Tested["errors"] {
+/** Counts the errors of these operations by kind, the most frequent first. */
+function countErrors(calls: readonly CallFate[]): Tested["errors"] {
   const found = new Map<string, { f: string; error: string; times: number }>();
   for (const { operation, error } of calls) {
     if (error === undefined) continue;
@@ -234,18 +247,20 @@ function testedLittle({ scenario, context }: Run, facts: Facts, loops: ReadonlyM
   return reasons.length === 0 ? {} : { untested: { reasons, isStrict: floors?.mustTest === true, ...errors } };
 }
 
-function omitted({ scenario, control, context, keptDown, watch }: Run, { verdicts, counts }: Facts): Happened {
+function leftOutParts({ scenario, control, context, keptDown, watch }: Run, { verdicts, counts }: Facts): Happened {
   const leftOut: NonNullable<Run["scenario"]["leftOut"]> = [
     ...(scenario.leftOut ?? lacksOf(scenario)),
     ...[...control.world.properties.leftOut].map((what) => ({ what })),
   ];
   if (leftOut.length === 0) return {};
+  const { properties } = control.world;
   const isTested = (unless: string): boolean =>
     unless === HALF_OPEN
       ? verdicts.some(({ verdict }) => verdict.kind !== "valid") && halfOpenNotes(control).length > 0
       : context.settings[unless] === true ||
         (counts[unless] ?? 0) > 0 ||
         (unless === ACTION_ROW && hasAnyAction({ control })) ||
+        (unless === ASSERTIONS && (properties.hasAssertions || properties.agreement.compared > 0)) ||
         (unless === OUTSIDERS && keptDown !== null) ||
         watch.eventually?.some(({ name, applies }) => name === unless && applies?.()) ||
         verdicts.some(({ name, verdict }) => name === unless && verdict.operations > 0);
@@ -258,7 +273,7 @@ function omitted({ scenario, control, context, keptDown, watch }: Run, { verdict
   };
 }
 
-function watched({ scenario, control, watch, topics }: Run, { verdicts }: Facts): Happened {
+function monitorActivity({ scenario, control, watch, topics }: Run, { verdicts }: Facts): Happened {
   // A run of episodes reports its own gaps.
   if (acceptsGap(scenario, "monitors") || watch.episodes !== undefined) return {};
   const required = (watch.monitors ?? []).flatMap(({ name }) => (acceptsGap(scenario, "monitors", name) ? [] : name));
@@ -277,7 +292,7 @@ function watched({ scenario, control, watch, topics }: Run, { verdicts }: Facts)
   };
 }
 
-function faulted({ scenario, control, context: { clients } }: Run): Happened {
+function faultReach({ scenario, control, context: { clients } }: Run): Happened {
   const injected = injectedFaults(control);
   const { connectionsOpened, connectionsBroken } = control.network;
   const hasConnections = injected.length > 0 ? connectionsOpened > 0 : connectionsBroken > 0;
