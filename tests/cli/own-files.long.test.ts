@@ -24,7 +24,7 @@ test.each(BUGS)(
     };
     const reporters = "--reporter progress,json,junit,github,html";
     const load = SERIAL.includes(workload) ? "" : " --set isOpenLoop=true";
-    const search = `--seeds ${SEEDS_MAX} --base own --bail --workers 1 --no-shrink${load}`;
+    const search = `--seeds ${SEEDS_MAX} --base own --bail --workers 1 --no-shrink --shard 0/1${load}`;
     await expectCode(`campaign ${scenario} ${search} ${reporters} --out results`, 1);
     const [name] = fs.readdirSync(path.join(cwd, "results/failures"));
     const [repro, history] = ["repro.json", "history.jsonl"].map((file) => `results/failures/${name}/${file}`);
