@@ -130,7 +130,9 @@ test("the note on a stranded call names a fault that broke the connection before
     "main.js": `const socket = require("net").connect(7000, "n1").on("error", () => {});
     exports.call = () => new Promise((resolve) => socket.once("data", () => resolve()).write("x"));`,
   });
-  const server = project({ "main.js": 'require("net").createServer((it) => it.on("error", () => {}).pipe(it)).listen(7000);' });
+  const server = project({
+    "main.js": 'require("net").createServer((it) => it.on("error", () => {}).pipe(it)).listen(7000);',
+  });
   const reset = { kind: "reset", hosts: ["c1"], atUs: SECOND, forUs: 1_000 };
   const calls = [0, 2 * SECOND].map((afterUs) => ({ process: 0, afterUs, f: "call", value: { $call: 1 } }));
   const { reason } = await outcomeOf(echo(never, { ...NEW, server, participant }), [reset], {}, calls);

@@ -4,7 +4,8 @@ import { echo, never, outcomeOf, PAUSE, SECOND } from "./calls.fixture.ts";
 
 const none = () => [];
 const faults = { participants: ["pause", "kill"] };
-const bounded = (participant, writes) => echo(never, { edition: "0.10", expectedErrors: ["full"], faults, participant, writes });
+const bounded = (participant, writes) =>
+  echo(never, { edition: "0.10", expectedErrors: ["full"], faults, participant, writes });
 const full = () => Promise.reject(new Error("full"));
 
 test("another write may succeed in place of one that the state rejects", async () => {

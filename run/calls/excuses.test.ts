@@ -282,10 +282,15 @@ test("a server's last reply shows a conflict, also after the client has tidied u
   const command = (name) => `*1\r\n$${name.length}\r\n${name}\r\n`;
   const isConflictAfter = (...exchanges) => {
     const read = conflictReader();
-    return exchanges.flatMap(([request, reply]) => [read(Buffer.from(request), true), read(Buffer.from(reply), false)]).at(-1);
+    return exchanges
+      .flatMap(([request, reply]) => [read(Buffer.from(request), true), read(Buffer.from(reply), false)])
+      .at(-1);
   };
   const aborted = [command("EXEC"), "*-1\r\n"];
-  const status = (code) => ["PUT /a HTTP/1.1\r\nContent-Length: 0\r\n\r\n", `HTTP/1.1 ${code} No\r\nContent-Length: 0\r\n\r\n`];
+  const status = (code) => [
+    "PUT /a HTTP/1.1\r\nContent-Length: 0\r\n\r\n",
+    `HTTP/1.1 ${code} No\r\nContent-Length: 0\r\n\r\n`,
+  ];
   expect(isConflictAfter(aborted, [command("QUIT"), "+OK\r\n"])).toBe(true);
   expect(isConflictAfter(aborted, [command("PING"), "+PONG\r\n"])).toBe(false);
   expect([409, 500].map((code) => isConflictAfter(status(code)))).toEqual([true, false]);
