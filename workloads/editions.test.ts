@@ -13,7 +13,7 @@ test("each edition keeps the checks of the one before, and an older repro gets t
 
 test("a library is called as soon as it has been created", async () => {
   const participant = (host) => {
-    let entries;
+    let entries = null;
     host.timers.after(1, () => void (entries = []));
     return { call: (value) => entries.push(value) };
   };
@@ -31,7 +31,7 @@ test("participants that must run without calls, and earlier editions, start at t
 
 test("repeatsOnlyAfterFaults fails a visibility timeout that is shorter than a job, until the first fault", async () => {
   const participant = (host) => {
-    let handle;
+    let handle = null;
     const enqueue = (job) => {
       const timer = host.timers.after(SECOND / 10, () => void handle(job));
       void handle(job).then(() => timer.cancel());
