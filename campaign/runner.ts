@@ -2,6 +2,7 @@
  * The runner process: executes jobs one after the other, and says before each which one it is at, so that a kill can be
  * attributed.
  */
+import { processorMs } from "../runtime/capacity.ts";
 import { installGuards } from "../runtime/guards.ts";
 import { longEvents, onSettings, onSign, progress, type Sign } from "../runtime/progress.ts";
 import { startWatchdog } from "../runtime/long-events.ts";
@@ -31,6 +32,7 @@ const queue: Job[] = [];
 const loaded = forgettable(new Map<string, Scenario>());
 /** The scenarios whose profile was sent. */
 const profiled = forgettable(new Set<Scenario>());
+let reportedMs = 0;
 let isRunning = false;
 let isStopping = false;
 let isForgetting = false;
@@ -134,12 +136,20 @@ async function runJob(job: Job): Promise<void> {
       },
       wallMs,
       cpuMs: (user + system) / 1000,
+      spentMs: spentMs(),
       details: isWanted ? details(outcome) : null,
     });
   } catch (error) {
     const { name, message, stack } = error instanceof Error ? error : new Error(String(error));
     send({ type: "error", id: job.id, name, message, stack: stack ?? "" });
   }
+}
+
+/** The processor time since the last call. */
+function spentMs(): number {
+  const beforeMs = reportedMs;
+  reportedMs = processorMs();
+  return reportedMs - beforeMs;
 }
 
 /** More steps cannot decide any other verdict, such as that of a run which reached its limit of events. */

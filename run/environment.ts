@@ -33,6 +33,7 @@ export function environmentOf({ scenario, input, context, options, limits }: Run
     seed: input.seed,
     choices: input.choices,
     reseeds: input.reseeds,
+    tape: input.tape,
     eventsMax: limits.eventsMax,
     strategy: strategyOf(settings),
     isSliced: settings.isSliced,

@@ -178,6 +178,7 @@ async function awaitConditions(
   assertInvariant(run.nemesis.isOver, "a condition has a deadline only after the faults have ended");
   const conditions = all.filter((condition) => condition.applies?.() !== false);
   const firstUs = control.nowUs - startUs;
+  const patientUs = firstUs + (run.options.patienceUs ?? Infinity);
   let pending: readonly (Eventually & { readonly reason: string; readonly dueUs: number })[] = [];
   const poll = (): string | null => {
     pending = conditions.flatMap((condition) => {
@@ -197,7 +198,9 @@ async function awaitConditions(
     }
     const sinceUs = control.nowUs - startUs;
     // A condition that needs time to be measured gets at least that, even if this phase began late.
-    const late = pending.find(({ dueUs, measuredUs = 0 }) => sinceUs >= Math.max(dueUs, firstUs + measuredUs));
+    const late = pending.find(
+      ({ dueUs, measuredUs = 0 }) => sinceUs >= Math.max(Math.min(dueUs, patientUs), firstUs + measuredUs),
+    );
     if (late !== undefined && !hasMonitors) return;
     if (late !== undefined) {
       const what = `After ${late.withinUs / 1000} ms without ${absent}, the property still does not hold: ${late.reason}`;

@@ -13,6 +13,7 @@ import { installGuards } from "../runtime/guards.ts";
 import type { PlannedOperation, Scenario, ScenarioContext } from "./scenario.ts";
 import { requireOperations } from "./definition/return-checks.ts";
 import { guarded } from "./definition/checked-scenario.ts";
+import { demandTape } from "./definition/demand-tape.ts";
 import { drawSeed } from "./definition/draw-seed.ts";
 import { policyOf } from "./definition/fault-policy.ts";
 import { ScenarioError } from "./definition/scenario-error.ts";
@@ -30,7 +31,7 @@ import { versionsOf } from "./upgrade/upgrade.ts";
 import { drawPatterns } from "../nemesis/draw/generate.ts";
 import { PATTERNS, type Pattern } from "../nemesis/draw/patterns.ts";
 
-export type WholeInput = Required<ResolvedInput> & Switches;
+export type WholeInput = Required<Omit<ResolvedInput, "tape">> & Pick<RunInput, "tape"> & Switches;
 
 /** The fields of an input that choose its checks. Every variant of a failure must keep them. */
 type Switches = Pick<RunInput, "designRules" | "hasMonitors">;
@@ -88,10 +89,11 @@ export function resolveParts(scenario: Scenario, input: RunInput): Parts {
     throw new UsageError(`aim: expected counts such as { "disk sync": { kill: 1 } }, found ${quoted(input.aim)}.`);
   if (![undefined, "current", "warn", "off"].includes(input.designRules))
     throw new UsageError(`designRules: expected "current", "warn" or "off", found ${quoted(input.designRules)}.`);
+  if (input.tape !== undefined) demandTape(input.tape);
   const settings = settingsOf(scenario, input);
   const context = contextOf(settings, scenario);
   let parts: ResolvedInput = { seed: input.seed, settings, choices: input.choices ?? [], reseeds: input.reseeds ?? [] };
-  Object.assign(parts, switchesOf(input));
+  Object.assign(parts, switchesOf(input), input.tape && { tape: input.tape });
   try {
     parts = { ...parts, plan: planOf(scenario, input, context) };
     parts = { ...parts, workload: workloadOf(scenario, input, context) };

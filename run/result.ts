@@ -1,5 +1,6 @@
 /** The input and output of a run. Both are plain data, with nothing measured in real time. */
 import type { HistoryEvent } from "../checkers/history.ts";
+import type { TapeData } from "../sim/tape.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import type { AimedCoverage, PairHits, Plan, Strategy, Unstruck } from "../nemesis/index.ts";
 import type { EpisodeReport } from "./episodes/episodes.ts";
@@ -33,6 +34,8 @@ export type RunInput = {
   readonly workload?: readonly PlannedOperation[];
   readonly choices?: readonly Choice[];
   readonly reseeds?: readonly Reseed[];
+  /** Latencies and other random outcomes by their times, in place of those of the seed. Shrinking records it. */
+  readonly tape?: TapeData;
   /** Switches off the monitors, like the option of that name. The resolved input keeps it, and so does a repro. */
   readonly hasMonitors?: false;
   /**
@@ -53,6 +56,8 @@ export type ResolvedInput = {
   readonly workload?: readonly PlannedOperation[];
   readonly choices: readonly Choice[];
   readonly reseeds: readonly Reseed[];
+  /** Only if the input had one. */
+  readonly tape?: TapeData;
 };
 
 /** "held" is a pass. "unknown" means that a limit was reached or too little was tested. */

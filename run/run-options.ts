@@ -41,6 +41,8 @@ export type RunOptions = {
    * of a stopped run is not meaningful.
    */
   readonly untilUs?: number;
+  /** Shortens the deadlines of conditions after healing. For attempts of shrinking, whose result is proved without it. */
+  readonly patienceUs?: number;
   /** Overrides options of the scenario's disks, to see whether a failure depends on them. */
   readonly disk?: HostDiskOptions;
   /** Begins an operation only when no client has one open, unless it has `isConcurrent`. For control runs. */

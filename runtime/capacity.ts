@@ -52,3 +52,9 @@ function textOf(file: string): string {
     return "";
   }
 }
+
+/** The processor time that this process has used, with all its threads. */
+export function processorMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}

@@ -6,6 +6,7 @@
  */
 import type { HostGlobals } from "./engine.ts";
 import type { Address, PlainData } from "./host.ts";
+import type { Tape } from "./tape.ts";
 
 /** One boot of a host. Its events are dropped after it ends, and deferred while it is paused. */
 export type Incarnation = {
@@ -118,6 +119,8 @@ export type Kernel = {
   /** Binds the callback to the current async context; see `Engine.bindContext`. */
   bindContext<F extends (...args: never[]) => unknown>(callback: F): F;
 
+  /** Only in a run whose input has a tape. */
+  readonly tape?: Tape | undefined;
   consumer(name: string): Consumer;
   /** Returns 32 uniform bits that depend only on (seed, consumer, ordinal, purpose). `choices` can override them. */
   outcome(consumer: Consumer, ordinal: number, purpose: number): number;
@@ -220,4 +223,5 @@ export const PURPOSE = {
   clockResolution: 91,
   copying: 95,
   nemesisPick: 100,
+  tape: 110,
 } as const;

@@ -31,9 +31,19 @@ export class Random implements HostRandom {
   #generator: seedrandom.PRNG | null = null;
   readonly #sliceNow: (() => number) | null;
   #slice = 0;
+  readonly #filter: ((drawn: number) => number) | null;
 
-  /** Creates the stream `<seed>/<name>` lazily. With `sliceNow`, each time slice has a separate stream (slices.ts). */
-  constructor(seed: string, name: string, sliceNow: (() => number) | null = null) {
+  /**
+   * Creates the stream `<seed>/<name>` lazily. With `sliceNow`, each time slice has a separate stream (slices.ts).
+   * `filter` replaces each number (tape.ts).
+   */
+  constructor(
+    seed: string,
+    name: string,
+    sliceNow: (() => number) | null = null,
+    filter: ((drawn: number) => number) | null = null,
+  ) {
+    this.#filter = filter;
     this.#sliceNow = sliceNow;
     this.#seed = seed;
     this.#name = name;
@@ -57,7 +67,8 @@ export class Random implements HostRandom {
       this.#slice = slice;
       this.#generator = seedrandom.alea(`${this.#seed}/${this.#name}${slice === 0 ? "" : `@${slice}`}`);
     }
-    return this.#generator.int32() >>> 0;
+    const drawn = this.#generator.int32() >>> 0;
+    return this.#filter === null ? drawn : this.#filter(drawn);
   }
 
   /** Returns an integer from 0 to bound - 1. */

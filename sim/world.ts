@@ -33,6 +33,7 @@ import { ObservedChanges } from "./observed-changes.ts";
 import { Properties } from "./properties.ts";
 import { Random } from "./random.ts";
 import { SlicedOrdinals, sliceAt } from "./slices.ts";
+import { Tape, type TapeData, TIES } from "./tape.ts";
 import type { TraceRecord } from "./trace.ts";
 
 export type { Choice };
@@ -57,6 +58,8 @@ export type WorldOptions = {
   readonly reseeds?: readonly Reseed[];
   /** Draws are numbered within slices of time (slices.ts). Default false. */
   readonly isSliced?: boolean;
+  /** The outcomes of an earlier run, which are taken where they fit (tape.ts). */
+  readonly tape?: TapeData | undefined;
   readonly eventsMax?: number;
   readonly isTracing?: boolean;
   /** With `isTracing`, also records message contents. */
@@ -124,6 +127,7 @@ export class World implements Kernel {
   readonly callSite: () => string | undefined;
   readonly describeWrite: DescribeWrite;
   readonly isDeepChecking: boolean;
+  readonly tape: Tape | undefined;
   readonly fates: FateLog = new FateLog();
   readonly properties: Properties = new Properties();
   readonly traceRecords: TraceRecord[] = [];
@@ -208,6 +212,8 @@ export class World implements Kernel {
   readonly #strategy: Strategy;
   #pctChangePoints: number[] = [];
   #pctChanges = 0;
+  /** The change points of a tape are times, and not numbers of events. */
+  #isPctTimed = false;
   readonly #choices: ReadonlyMap<string, number>;
   /** Addresses of choices that no draw has come to. */
   readonly #openChoices: Set<string>;
@@ -239,6 +245,7 @@ export class World implements Kernel {
     this.#choices = new Map((options.choices ?? []).map((choice) => [choice.at, choice.bits >>> 0]));
     this.#openChoices = new Set(this.#choices.keys());
     this.#reseeds = [...(options.reseeds ?? [])].sort((x, y) => x.atEvent - y.atEvent);
+    this.tape = options.tape && new Tape(options.tape);
     this.#sliced = options.isSliced === true ? new SlicedOrdinals() : null;
     this.#queue = new EventQueue((tieKey, timeUs) => this.#tieOrder(tieKey, timeUs));
     this.#event = {
@@ -412,7 +419,10 @@ export class World implements Kernel {
 
   outcome(consumer: Consumer, ordinal: number, purpose: number): number {
     const number = this.#sliced?.of(this.nowUs, consumer, ordinal, purpose) ?? ordinal;
-    return this.held(consumer, ordinal, purpose) ?? keyed(this.#seed, consumer, number, purpose);
+    const held = this.held(consumer, ordinal, purpose);
+    if (held !== null) return held;
+    const drawn = keyed(this.#seed, consumer, number, purpose);
+    return this.tape === undefined ? drawn : this.tape.outcome(consumer.name, purpose, drawn, this.nowUs);
   }
 
   held(consumer: Consumer, ordinal: number, purpose: number): number | null {
@@ -435,7 +445,8 @@ export class World implements Kernel {
   stream(name: string): Random {
     let stream = this.#streams.get(name);
     if (stream === undefined) {
-      stream = new Random(this.#seedText, name, this.#sliced === null ? null : () => sliceAt(this.nowUs));
+      const sliceNow = this.#sliced === null ? null : () => sliceAt(this.nowUs);
+      stream = new Random(this.#seedText, name, sliceNow, this.#tapeFilter(name));
       this.#streams.set(name, stream);
     }
     return stream;
@@ -572,7 +583,8 @@ export class World implements Kernel {
     this.#causes?.began(this.eventCount, event.id);
     this.follower?.began(event.id, owner);
     if (this.#reseeds.length > 0 && this.#reseeds[0]!.atEvent <= this.eventCount) this.#reseed();
-    if (this.#pctChangePoints.length > 0 && this.#pctChangePoints[0]! <= this.eventCount) this.#changePriorities();
+    const points = this.#pctChangePoints;
+    if (points.length > 0 && points[0]! <= (this.#isPctTimed ? this.nowUs : this.eventCount)) this.#changePriorities();
     const digest = this.digest;
     digest.wide(event.timeUs);
     digest.word(this.#hashOf(kind) ^ (owner === null ? -1 : owner.hostIndex));
@@ -659,7 +671,19 @@ export class World implements Kernel {
     return this.outcome({ name, lo: tieKey, hi: avalanche(tieKey) }, ordinal, PURPOSE.tie);
   }
 
+  /** Null unless the stream is that of a host's program, and the run has a tape. */
+  #tapeFilter(stream: string): ((drawn: number) => number) | null {
+    const host = this.tape && /^host\/(.+)\/\d+$/.exec(stream)?.[1];
+    if (host === undefined) return null;
+    const fresh = (generation: number, ordinal: number): number =>
+      keyed(this.#seed, this.consumer(`tape/${host}/${generation}`), ordinal, PURPOSE.tape);
+    return (drawn) => this.tape!.random(host, drawn, this.nowUs, fresh);
+  }
+
   #drawChangePoints(pct: { readonly depth: number; readonly eventsExpected: number }): void {
+    this.#isPctTimed = Boolean(this.tape?.changesUs);
+    this.#pctChangePoints = this.tape?.changesUs ?? [];
+    if (this.#isPctTimed) return;
     const consumer = this.consumer("pct");
     for (let i = 1; i < pct.depth; i++) {
       this.#pctChangePoints.push(1 + scale(this.outcome(consumer, i, PURPOSE.tie), pct.eventsExpected));
@@ -670,11 +694,13 @@ export class World implements Kernel {
   #changePriorities(): void {
     this.#pctChangePoints.shift();
     this.#pctChanges++;
+    this.tape?.within(TIES, 0, this.nowUs, () => {});
     this.#queue.rebuild((tieKey, timeUs) => this.#tieOrder(tieKey, timeUs));
   }
 
   #reseed(): void {
     const { seed } = this.#reseeds.shift()!;
+    this.tape?.reseed(seed);
     this.#seedText = seed;
     this.#seed = hashText(seed);
     for (const stream of this.#streams.values()) stream.reseed(seed);

@@ -7,6 +7,7 @@ const json = z.json();
 const planned = z.strictObject({
   process: z.int().nonnegative(),
   afterUs: z.int().nonnegative(),
+  atUs: z.int().nonnegative().optional(),
   f: z.string(),
   key: z.string().optional(),
   value: json,
@@ -32,6 +33,8 @@ const input = z.strictObject({
   workload: z.array(planned).optional(),
   choices: z.array(z.strictObject({ at: z.string(), bits: z.int().min(0).max(0xffffffff) })),
   reseeds: z.array(z.strictObject({ atEvent: z.int().nonnegative(), seed: z.string().min(1) })),
+  // `demandTape` validates it.
+  tape: z.unknown().optional(),
   hasMonitors: z.literal(false).optional(),
   designRules: z.enum(["current", "warn", "off"]).optional(),
 });
@@ -72,6 +75,7 @@ export const reproSchema: z.ZodType = z.strictObject({
       attempts: z.int().nonnegative(),
       isComplete: z.boolean(),
       originalSeed: z.string().optional(),
+      reason: z.string().optional(),
       before: size,
       after: size,
       tried: z.record(z.string(), z.strictObject({ attempts: z.int(), smaller: z.int() })),

@@ -8,6 +8,7 @@ import { readTextFile } from "../store/document.ts";
 import { demandDocument, parseJson } from "../../runtime/json-document.ts";
 import { demandVersion, FORMAT_VERSIONS } from "../store/formats.ts";
 import type { PublicRunResult, RunResult, RunVerdict } from "../../run/result.ts";
+import { demandTape } from "../../run/definition/demand-tape.ts";
 import { reproSchema } from "./repro-schema.ts";
 import { describeKinds, type JudgedRun, type Signature } from "./signature.ts";
 import { type Commit, gitCommit, hashSources, hashUserFile, portable, type Sources } from "../../runtime/sources.ts";
@@ -83,6 +84,8 @@ export type ShrinkRecord = {
   readonly isComplete: boolean;
   /** If it was cut from a small run of the same kind: the seed of the campaign's failure, which repro.json keeps. */
   readonly originalSeed?: string;
+  /** The violation of the shrunk run, in one line. Absent before 0.10.0. */
+  readonly reason?: string;
   readonly before: InputSize;
   readonly after: InputSize;
   /** For each part of the input: how many attempts were made, and how many succeeded. */
@@ -234,7 +237,10 @@ export function parseRepro(text: string, where: string): Repro {
   demandVersion("repro", value, where);
   demandVersion("kept", (value as Partial<Repro> | null)?.kept, `${where}: kept`);
   demandDocument(reproSchema, value, where, "Expected a repro of format 1 (docs/reference/store.md).");
-  demandOnce((value as Repro).input.choices, where);
+  const { input, kept } = value as Repro;
+  demandOnce(input.choices, where);
+  if (input.tape !== undefined) demandTape(input.tape, `${where}: input.tape`);
+  if (kept?.other?.tape !== undefined) demandTape(kept.other.tape, `${where}: kept.other.tape`);
   return value as Repro;
 }
 

@@ -112,6 +112,7 @@ const job = z.strictObject({
   isSerial: z.boolean().optional(),
   knownLoop: z.string().optional(),
   untilUs: count.optional(),
+  patienceUs: count.optional(),
   disk: z.never().optional(),
 } satisfies Record<keyof Job, z.ZodType>);
 

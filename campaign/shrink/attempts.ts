@@ -3,11 +3,14 @@
  * of it and on nothing else, so the sequence is one and the same with any number of workers: they only look ahead along
  * the branch on which attempts fail.
  */
+import { createHash } from "node:crypto";
 import type { WholeInput } from "../../run/resolve.ts";
 import type { PlannedOperation } from "../../run/scenario.ts";
 import { Random } from "../../sim/random.ts";
-import type { Failing } from "./failing.ts";
+import { hashJson } from "../failures/repro.ts";
+import { type Failing, partsOf } from "./failing.ts";
 import { aimedAnew } from "./plans.ts";
+import type { Stage } from "./stages.ts";
 
 export type Attempt = {
   /** What is made smaller: "faults", "operations", … */
@@ -19,6 +22,9 @@ export type Attempt = {
   readonly isRetry?: boolean;
   /** It is made even if the share of the budget is used up. */
   readonly isFirstStep?: boolean;
+  /** A short run that looks only for the failure decides it. A whole run confirms several such attempts together. */
+  readonly isHasty?: boolean;
+  readonly stage?: Stage;
   /** The attempt after this one. `found`: the run of this input, if the failure is still there. */
   readonly next: (found: Failing | null) => Attempt | null;
 };
@@ -43,10 +49,6 @@ const inProportion: Patience = (input, from) => {
   const share = 1 - leftOf(input, from);
   return Math.max(NEIGHBOURS, Math.round(Math.min(NEIGHBOURS_MAX, partsOf(from)) * share ** 3));
 };
-
-function partsOf({ plan, workload }: WholeInput): number {
-  return plan.faults.length + workload.length;
-}
 
 /** The share of the faults and operations that a step leaves. */
 function leftOf(input: WholeInput, from: WholeInput): number {
@@ -111,11 +113,11 @@ function movedCalls({ workload }: WholeInput, random: Random): WholeInput["workl
   if (workload.length === 0) return workload;
   const from = random.below(workload.length);
   const to = random.below(workload.length);
-  const { afterUs } = workload[from]!; // below the length
-  if (random.chance(500_000)) return workload.with(from, { ...workload[from]!, afterUs: random.between(0, afterUs) });
+  const { atUs: _, ...moved } = workload[from]!; // below the length
+  if (random.chance(500_000)) return workload.with(from, { ...moved, afterUs: random.between(0, moved.afterUs) });
   const timed = (what: number, when: number): PlannedOperation => {
-    const { process, afterUs } = workload[when]!;
-    return { ...workload[what]!, process, afterUs };
+    const { process, afterUs, atUs } = workload[when]!;
+    return { ...workload[what]!, process, afterUs, ...(atUs !== undefined && { atUs }) };
   };
   return workload.with(from, timed(to, from)).with(to, timed(from, to));
 }
@@ -192,4 +194,49 @@ export function untilNothingChanges(pass: Pass): Pass {
   const round: Pass = (failing, then) =>
     pass(failing, (left) => (left.input === failing.input ? then(left) : round(left, then)));
   return round;
+}
+
+/** Gives the attempts of a pass these fields, unless a pass within it has set them. */
+export function marked(pass: Pass, fields: Pick<Attempt, "isFirstStep" | "isHasty" | "stage">): Pass {
+  return (failing, then) => {
+    let rest: Attempt | null | undefined;
+    const mark = (attempt: Attempt | null): Attempt | null =>
+      attempt === null || attempt === rest
+        ? attempt
+        : { ...fields, ...attempt, next: (found) => mark(attempt.next(found)) };
+    return mark(pass(failing, (left) => (rest = then(left))));
+  };
+}
+
+type IsSkipped = (attempt: Attempt) => boolean;
+
+/** The attempts that follow if each of them is refused, as far as they are run in the same way. */
+export function lookAhead(first: Attempt, count: number, isSkipped: IsSkipped): readonly Attempt[] {
+  const ahead = [first];
+  const isKnown: IsSkipped = (attempt) =>
+    isSkipped(attempt) || ahead.some(({ input }) => keyOf(input) === keyOf(attempt.input));
+  while (ahead.length < count) {
+    const next = skipped(ahead.at(-1)!.next(null), isKnown);
+    if (next === null || next.stage !== first.stage || next.isHasty !== first.isHasty) break;
+    ahead.push(next);
+  }
+  return ahead;
+}
+
+/** The first attempt from here on that is to be made. */
+export function skipped(from: Attempt | null, isSkipped: IsSkipped): Attempt | null {
+  let attempt = from;
+  while (attempt !== null && isSkipped(attempt)) attempt = attempt.next(null);
+  return attempt;
+}
+
+const keys: WeakMap<object, string> = new WeakMap();
+
+/** The same for equal inputs. A tape is large, and many attempts share it. */
+export function keyOf(input: WholeInput): string {
+  const { tape, ...rest } = input;
+  if (tape !== undefined && !keys.has(tape))
+    keys.set(tape, createHash("sha1").update(JSON.stringify(tape)).digest("hex"));
+  if (!keys.has(input)) keys.set(input, `${hashJson(rest)} ${tape && keys.get(tape)}`);
+  return keys.get(input)!;
 }

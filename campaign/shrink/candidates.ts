@@ -17,6 +17,8 @@ import { knownLoopOf } from "../../run/stuck/hangs.ts";
 /** A candidate that needs this much more than the recorded run, in events or in virtual time, is refused. */
 const TIMES_MAX = 1.5;
 const STEPS_SHARE = 0.04;
+/** In a hasty attempt, a condition that is false for this long after healing counts as violated. */
+const PATIENCE_US = 3_000_000;
 
 /** How to run a variant of `failing` only to see whether it violates `property` at about the same time. */
 export function seeking(as: RunsAs, property: string, { details }: Failing): RunsAs & { readonly untilUs: number } {
@@ -60,6 +62,10 @@ function needsMoreSteps(result: PoolResult | undefined): boolean {
   return !!verdicts?.some(({ verdict: it }) => it.kind === "unknown" && it.progress.steps > 0 && !it.unexplained);
 }
 
+function isOfLiveness({ details }: Failing): boolean {
+  return details.verdicts.some(({ verdict }) => verdict.kind === "invalid" && verdict.evidence.sort === "liveness");
+}
+
 export class Candidates {
   readonly #laboratory: Laboratory;
   readonly #as: RunsAs;
@@ -79,15 +85,35 @@ export class Candidates {
 
   /** Whether each of them may fail as `smallest` does; undefined where the search was ended before. */
   async mayFail(inputs: readonly WholeInput[], smallest: Failing): Promise<readonly (boolean | undefined)[]> {
-    const as = seeking(this.#as, this.#kept[0]!.property, smallest); // what failed has a signature
+    return (await this.#seek(inputs, smallest, {})).map((found) => (found === undefined ? found : found !== null));
+  }
+
+  /** The failing runs of hasty attempts; null for one that is refused, undefined where the search was ended before. */
+  runHastily(inputs: readonly WholeInput[], smallest: Failing): Promise<readonly (Failing | null | undefined)[]> {
+    return this.#seek(inputs, smallest, isOfLiveness(smallest) ? { patienceUs: PATIENCE_US } : {}, true);
+  }
+
+  async #seek(
+    inputs: readonly WholeInput[],
+    smallest: Failing,
+    options: Pick<RunsAs, "patienceUs">,
+    isHasty = false,
+  ): Promise<(Failing | null | undefined)[]> {
+    const as = { ...seeking(this.#as, this.#kept[0]!.property, smallest), ...options }; // what failed has a signature
     const results = (await this.#runBriefly(as, inputs)).map((result) => result && suspected(result, smallest));
     // Such a run has no overtime, so a late recovery shows only in its signature. The whole run decides.
     const [like] = signaturesOf(smallest.details).filter(({ property }) => property === as.soughtProperty);
-    const isLike = (result: PoolResult): boolean =>
-      result.type === "done" &&
-      result.details !== null &&
-      signaturesOf(result.details).some((each) => like !== undefined && isSameSignature(each, like));
-    return results.map((result) => result && (failingIn(result, this.#kept) !== null || isLike(result)));
+    const alike = (result: PoolResult): Failing | null => {
+      if (result.type !== "done" || result.details === null || like === undefined) return null;
+      if (isHasty && proofOf(result.details).length > 0) return null;
+      return signaturesOf(result.details).some((each) => isSameSignature(each, like))
+        ? failingOf(result.details)
+        : null;
+    };
+    return results.map((result) => {
+      const found = result && (failingIn(result, this.#kept) ?? alike(result));
+      return found && { ...found, isUnproved: true };
+    });
   }
 
   /** The results for `confirm`; undefined where the search was ended before. */

@@ -5,7 +5,7 @@
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { Fault } from "../../nemesis/index.ts";
 import type { WholeInput } from "../../run/resolve.ts";
-import { type Attempt, inTurn, type Pass, trying } from "./attempts.ts";
+import { inTurn, type Pass, trying } from "./attempts.ts";
 import { type CalledOperation, calledIn, type Failing, failedUs, withFaults, workloadOf } from "./failing.ts";
 import { anchoredFaults } from "./plans.ts";
 
@@ -22,7 +22,7 @@ type Named = {
 /** An operation is near another one, or a fault, if it is called within this time. */
 const NEAR_US = 1_000_000;
 
-function wordsIn(value: unknown): string[] {
+export function wordsIn(value: unknown): string[] {
   return JSON.stringify(value ?? null).match(/\b[a-z]+\d+\b/g) ?? [];
 }
 
@@ -123,15 +123,3 @@ const touchingFaults = trying("faults", (failing) => {
 });
 
 export const byEvidence: Pass = inTurn([noFaults, namedOperations, touchingFaults]);
-
-/** Gives the attempts of a pass `isFirstStep`. */
-export const asFirstStep =
-  (pass: Pass): Pass =>
-  (failing, then) => {
-    let rest: Attempt | null | undefined;
-    const marked = (attempt: Attempt | null): Attempt | null =>
-      attempt === null || attempt === rest
-        ? attempt
-        : { ...attempt, isFirstStep: true, next: (found) => marked(attempt.next(found)) };
-    return marked(pass(failing, (left) => (rest = then(left))));
-  };

@@ -14,7 +14,7 @@ import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
 export type Failing = {
   readonly input: WholeInput;
   readonly details: FailureDetails;
-  /** Its evidence is only that no likely order explains a call (candidates.ts). */
+  /** Its evidence is only that no likely order explains a call, or that of a hasty attempt (candidates.ts). */
   readonly isUnproved?: true;
 };
 
@@ -34,6 +34,16 @@ export function withoutScript(failing: Failing): Failing {
   const faults = input.plan.faults.filter(({ step }) => step === undefined);
   const history = details.history.filter(({ timeUs }) => timeUs >= endUs);
   return { ...failing, input: withFaults(input, faults), details: { ...details, history } };
+}
+
+const READABLE = { operations: 10, faults: 3 };
+
+export function isReadable({ input: { plan, workload } }: Failing): boolean {
+  return workload.length <= READABLE.operations && plan.faults.length <= READABLE.faults;
+}
+
+export function partsOf({ plan, workload }: WholeInput): number {
+  return plan.faults.length + workload.length;
 }
 
 export function sizeOf({ plan, workload, settings, choices }: WholeInput): InputSize {
@@ -108,7 +118,8 @@ export function workloadOf(
   const startUs = Math.min(...called.map(({ calledUs, planned }) => calledUs - planned.afterUs)) + earlierUs;
   const latest = new Map<number, CalledOperation>();
   return kept.map((each) => {
-    const { isConcurrent, ...planned } = each.planned;
+    const { isConcurrent, ...own } = each.planned;
+    const planned = own.atUs === undefined ? own : { ...own, atUs: Math.max(0, own.atUs - earlierUs) };
     const process = processOf(planned.process);
     const before = latest.get(process);
     latest.set(process, each);

@@ -51,9 +51,6 @@ export type FailureLimits = {
   readonly onRun?: LaboratoryOptions["onRun"];
 };
 
-/** The most that the search among small runs takes of a failure's time. */
-const SEARCH_SHARE = 1 / 3;
-
 /** Whether its first run violates this property. */
 export function isFailureOf({ first }: Pick<FailureKind, "first">, property: string | undefined): boolean {
   return first.properties.some(({ name, verdict }) => name === property && verdict === "invalid");
@@ -109,14 +106,14 @@ export async function shrinkFailures(
         firstUntilMs,
         pass: everyPass(entry.scenario),
         // A budget that the user has chosen is for a thorough search.
+        endsEarly: isProcessorTime === true,
         isBrief: isProcessorTime === true && entry.scenario.limits?.hasBriefFollowUp === true,
         onProgress: (progress: ShrinkProgress) => onProgress?.(kind, progress),
         ...(attemptsMax === undefined ? {} : { attemptsMax }),
       };
       const kept = keptFirst(found.signatures, kind.kind);
-      const searchUntilMs = nowMs() + (untilMs - nowMs()) * SEARCH_SHARE;
       const inputs = smallInputs(entry.scenario, found.failing);
-      const small = await firstFailing(laboratory, as, inputs, { kept, hasTime: () => nowMs() < searchUntilMs });
+      const small = await firstFailing(laboratory, as, inputs, { kept, hasTime: () => nowMs() < untilMs });
       const { smallest, record } = await shrink(laboratory, as, small ?? found.failing, kept, limits);
       store(smallest, small === null ? record : { ...record, originalSeed: repro.input.seed });
     }

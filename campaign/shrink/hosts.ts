@@ -4,6 +4,7 @@ import { type Pass, removing } from "./attempts.ts";
 import { calledIn, type Failing, withSettings, workloadOf } from "./failing.ts";
 import type { LeastSettings } from "./least.ts";
 import { type Rename, withHosts } from "./plans.ts";
+import { withEntries } from "./taped.ts";
 
 /** Clients with all that they do. */
 export const clients: Pass = removing(
@@ -37,11 +38,7 @@ function withoutClients(
     const heir = isGone(process) ? heirOf(process)! : process; // of those that are kept
     return heir < from ? heir : heir - (to - from);
   });
-  return {
-    ...withSettings(input, { clients: count }),
-    workload,
-    plan: withHosts(input.plan, renumbered("c", from, to)),
-  };
+  return renamed({ ...withSettings(input, { clients: count }), workload }, renumbered("c", from, to));
 }
 
 export function fewerNodes({ nodes: countMin = 1 }: LeastSettings): Pass {
@@ -51,8 +48,18 @@ export function fewerNodes({ nodes: countMin = 1 }: LeastSettings): Pass {
     ({ input }, from, to) => {
       const count = Number(input.settings["nodes"]) - (to - from);
       if (count < countMin) return null;
-      return { ...withSettings(input, { nodes: count }), plan: withHosts(input.plan, renumbered("n", from, to)) };
+      return renamed(withSettings(input, { nodes: count }), renumbered("n", from, to));
     },
+  );
+}
+
+/** The kind of a tape's entry names its hosts after a slash or an arrow. */
+function renamed(input: WholeInput, rename: Rename): WholeInput {
+  const names = /(?<=^\w+\/(?:\S+>)?)[a-z]\d+\b/g;
+  return withEntries({ ...input, plan: withHosts(input.plan, rename) }, (kind, entries) =>
+    kind.match(names)?.some((host) => rename(host) === null)
+      ? null
+      : [kind.replace(names, (host) => rename(host)!), entries],
   );
 }
 

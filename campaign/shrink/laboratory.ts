@@ -15,6 +15,7 @@ export type RunsAs = Pick<
   | "soleProperty"
   | "soughtProperty"
   | "untilUs"
+  | "patienceUs"
   | "disk"
   | "isSerial"
   | "knownLoop"

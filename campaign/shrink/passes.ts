@@ -6,7 +6,9 @@
  * 3. Faults, duration, operations, clients and nodes, in ever smaller groups. Remaining operations keep their times.
  * 4. The system's size limits, such as a log's length, so that fewer operations reach them.
  * 5. Single faults and operations, also under other schedules, because a removal can hide a failure by shifting it.
- * 6. Pairs of operations, the durations and rates of the remaining faults, and single messages.
+ * 6. Pairs of operations.
+ * 7. If those leave a large run: operations, faults and time on a tape (taped.ts), and then hosts and settings again.
+ * 8. The durations and rates of the remaining faults, the tape, and single messages.
  *
  * Each round takes faults before operations, because a needless fault misleads a reader more.
  */
@@ -14,17 +16,20 @@ import type { Fault } from "../../nemesis/index.ts";
 import type { WholeInput } from "../../run/resolve.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { SettingValue } from "../../run/settings.ts";
-import { inTurn, type Pass, removing, replacing, trying, stubbornly, untilNothingChanges } from "./attempts.ts";
+import { inTurn, marked, type Pass, removing, replacing, trying, stubbornly, untilNothingChanges } from "./attempts.ts";
 import { bluntFault } from "./blunt.ts";
 import { ownEpisodes } from "./episodes.ts";
-import { asFirstStep, byEvidence, noFaults, ownKey } from "./evidence.ts";
-import { calledIn, type Failing, withFaults, withSettings, workloadOf } from "./failing.ts";
+import { byEvidence, noFaults, ownKey } from "./evidence.ts";
+import { calledIn, type Failing, isReadable, withFaults, withSettings, workloadOf } from "./failing.ts";
 import { clients, fewerNodes, mergedClients } from "./hosts.ts";
 import { type LeastSettings, leastSettings } from "./least.ts";
 import { singleMessages } from "./messages.ts";
 import { anchoredFaults, milderFaults } from "./plans.ts";
+import { stage } from "./stages.ts";
 import { calmerStorm } from "./storms.ts";
+import { idleTimes, lessTape, pinning } from "./taped.ts";
 import { aroundFailure, chaos, lastMoments, lateFaults, lately, sooner, untilFailure } from "./time.ts";
+import { singleParts, unlikelyParts } from "./unlikely.ts";
 
 function fewerFaults(piecesMax?: number): Pass {
   return removing(
@@ -184,18 +189,51 @@ const halvesIfSlow: Pass = (failing, then) =>
 const QUICK_EVENTS = 2000;
 
 export function everyPass(scenario: Scenario): Pass {
-  const [ofEpisodes, ofFaults] = [inTurn([ownEpisodes, fewerOperations()]), passesOfFaults(scenario)];
+  const usual = usualPasses(scenario);
+  const search = inTurn([unlikelyParts, untilNothingChanges(inTurn([idleTimes(true), singleParts])), idleTimes(false)]);
+  const onTape = inTurn([
+    stage("usual", marked(search, { isHasty: true })),
+    stage("usual", afterTape(scenario)),
+    stage("thorough", usual),
+  ]);
+  const ofLarge = pinning(onTape, stage("usual", usual));
+  const ofFaults = inTurn([
+    stage("first", usual),
+    (failing, then) => (isReadable(failing) ? then(failing) : ofLarge(failing, then)),
+    stage("usual", inTurn([simplerFaults("harm", milderFaults), schedules])),
+    stage("last", inTurn([lessTape, singleMessages])),
+  ]);
+  const ofEpisodes = inTurn([ownEpisodes, fewerOperations()]);
+  return (failing, then) => (failing.details.result.episodes === undefined ? ofFaults : ofEpisodes)(failing, then);
+}
+
+/** A tape keeps the faults that only set the timing. These passes change the schedule, and so find out about them. */
+function afterTape(scenario: Scenario): Pass {
+  const least = leastSettings(scenario);
+  return inTurn([
+    clients,
+    fewerNodes(least),
+    plainSettings,
+    where(({ plan }) => plan.faults.length > 2, bluntFault(scenario)),
+    lowerLimits(least),
+    untilNothingChanges(inTurn([stubbornly(faults), fewerOperations()])),
+  ]);
+}
+
+function usualPasses(scenario: Scenario): Pass {
+  const ofFaults = passesOfFaults(scenario);
   const isLong = ({ workload }: WholeInput): boolean => workload.length > MANY;
   const endings = [ownKey, lastMoments, lately].map((pass) => stubbornly(pass, () => FEW));
   const shorter = inTurn([...endings.map((pass) => where(isLong, pass)), calmerStorm]);
-  const ofGuests = inTurn([asFirstStep(inTurn([where(isLong, untilFailure), byEvidence])), shorter, halves, ofFaults]);
+  const firstStep = marked(inTurn([where(isLong, untilFailure), byEvidence]), { isFirstStep: true });
+  const ofGuests = inTurn([firstStep, shorter, halves, ofFaults]);
   const thinner = where(isLong, inTurn([allPlain, fewerOperations(1)]));
   const firstCuts = where(isLong, inTurn([untilFailure, noFaults]));
   const ofLong = inTurn([firstCuts, shorter, thinner, halvesIfSlow, ofFaults]);
   return (failing, then) => {
-    const { episodes, events, programs = {} } = failing.details.result;
+    const { events, programs = {} } = failing.details.result;
     const ofHosts = events > QUICK_EVENTS ? ofLong : inTurn([calmerStorm, ofFaults]);
-    return (episodes !== undefined ? ofEpisodes : Object.keys(programs).length > 0 ? ofGuests : ofHosts)(failing, then);
+    return (Object.keys(programs).length > 0 ? ofGuests : ofHosts)(failing, then);
   };
 }
 
@@ -227,8 +265,5 @@ function passesOfFaults(scenario: Scenario): Pass {
     stubbornly(sooner),
     inTurn([chaos, plainSettings]),
     untilNothingChanges(inTurn([...fine.map((pass) => stubbornly(pass)), pairs])),
-    simplerFaults("harm", milderFaults),
-    schedules,
-    singleMessages,
   ]);
 }

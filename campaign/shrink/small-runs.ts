@@ -4,6 +4,7 @@ import type { RunInput } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { Signature } from "../failures/signature.ts";
 import { failingIn } from "./candidates.ts";
+import { costOf } from "./cost.ts";
 import { calledIn, type Failing } from "./failing.ts";
 import type { Laboratory, RunsAs } from "./laboratory.ts";
 import { switchesOf } from "../../run/resolve.ts";
@@ -11,6 +12,8 @@ import { switchesOf } from "../../run/resolve.ts";
 /** A failure with fewer calls is cut at once. */
 const LARGE_CALLS = 150;
 const RUNS_MAX = 24;
+/** No further small run is tried after this cost (cost.ts). */
+const COST_MAX = 100_000;
 
 /** Other seeds with the settings of the failure, such as its storm, at each smaller size in turn. */
 export function smallInputs(scenario: Scenario, failing: Failing): RunInput[] {
@@ -48,10 +51,13 @@ export async function firstFailing(
   inputs: readonly RunInput[],
   { kept, hasTime }: { readonly kept: readonly Signature[]; readonly hasTime: () => boolean },
 ): Promise<Failing | null> {
-  for (let i = 0; i < inputs.length && hasTime(); i += laboratory.workers) {
-    const results = await laboratory.run(as, inputs.slice(i, i + laboratory.workers));
-    const found = results.map((result) => result && failingIn(result, kept)).find(Boolean);
-    if (found) return found;
-  }
+  let cost = 0;
+  for (let i = 0; i < inputs.length && hasTime(); i += laboratory.workers)
+    for (const result of await laboratory.run(as, inputs.slice(i, i + laboratory.workers))) {
+      const found = result && failingIn(result, kept);
+      if (found) return found;
+      cost += result?.type === "done" ? costOf(result.summary) : COST_MAX;
+      if (cost >= COST_MAX) return null;
+    }
   return null;
 }

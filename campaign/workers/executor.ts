@@ -6,7 +6,7 @@ import type { StopReason } from "../summary/campaign-report.ts";
 import { Pool, type PoolOptions, type PoolResult } from "./pool.ts";
 import type { Job, RunSummary } from "./protocol.ts";
 import type { PlannedRun } from "../runs/run-plan.ts";
-import { RESIDENT_MB_MAX } from "../../runtime/capacity.ts";
+import { processorMs, RESIDENT_MB_MAX } from "../../runtime/capacity.ts";
 import { jobOf } from "./job.ts";
 import type { Laboratory } from "../shrink/laboratory.ts";
 
@@ -40,7 +40,7 @@ export type Runners = Omit<PoolOptions, keyof ExecutorOptions | "onResult">;
 export type LaboratoryOptions = Runners & { readonly onRun?: ((summary: RunSummary) => void) | undefined };
 
 export type OpenLaboratory = Laboratory & {
-  /** How long the runs so far would have taken if each had had a processor to itself. */
+  /** The processor time of its runners and of this process, since it was opened. */
   processorMs(): number;
   close(): void;
 };
@@ -70,7 +70,7 @@ export class Executor {
   /** For the variants of a failure. All of them go to the same processes, until the caller closes the laboratory. */
   laboratory({ onRun, ...runners }: LaboratoryOptions): OpenLaboratory {
     let results: (PoolResult | undefined)[] = [];
-    let processorMs = 0;
+    let runnersMs = -processorMs();
     const pool = this.open(runners, ({ id }, result) => {
       results[id] = result;
       if (result.type === "done") onRun?.(result.summary);
@@ -82,10 +82,10 @@ export class Executor {
         results = inputs.map(() => undefined);
         await pool.run(inputs.map((input, id) => ({ id, ...jobOf(as, input) })));
         const wallMs = performance.now() - startMs;
-        processorMs += Math.max(0, ...results.map((result) => (result?.type === "done" ? result.cpuMs : wallMs)));
+        for (const result of results) runnersMs += result?.type === "done" ? (result.spentMs ?? result.cpuMs) : wallMs;
         return results;
       },
-      processorMs: () => processorMs,
+      processorMs: () => runnersMs + processorMs(),
       close: () => pool.close(),
     };
   }

@@ -42,6 +42,7 @@ export type Job = {
   readonly knownLoop?: string;
   readonly isSerial?: boolean;
   readonly untilUs?: number;
+  readonly patienceUs?: number;
   readonly disk?: HostDiskOptions;
 };
 
@@ -97,6 +98,8 @@ export type FromRunner =
       readonly wallMs: number;
       /** Processor time of the runner: unlike `wallMs` it does not depend on what else the machine does. */
       readonly cpuMs: number;
+      /** All its processor time since its last "done", which includes starting, loading and sending. */
+      readonly spentMs?: number;
       readonly details: FailureDetails | null;
     }
   /** An error of ours, or of the user's input. */

@@ -84,6 +84,7 @@ export async function shrinkOpened(target: string, opened: OpenedRepro, options:
   // A file may be saved during the search.
   const provenance = new Provenance();
   provenance.sources(entry.ref.file);
+  const untilMs = performance.now() + (timeLimitMs ?? Infinity);
   const signals = [options.signal, timeLimitMs === undefined ? undefined : AbortSignal.timeout(timeLimitMs)];
   const signal = AbortSignal.any(signals.filter((each) => each !== undefined));
   const loop = recorded.property === ENDLESS_LOOP_PROPERTY ? "possible" : undefined;
@@ -98,7 +99,7 @@ export async function shrinkOpened(target: string, opened: OpenedRepro, options:
       return { kind: found.kind, reason: `${recorded.scenario}: ${unshrunkText(found, recorded.property)}` };
     }
     const onProgress = (progress: ShrinkProgress): void => options.onProgress?.(shrinkingText(progress));
-    const limits = { attemptsMax, pass: everyPass(entry.scenario), onProgress };
+    const limits = { attemptsMax, untilMs, pass: everyPass(entry.scenario), onProgress };
     const { smallest, record } = await shrink(
       laboratory,
       as,

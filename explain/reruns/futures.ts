@@ -4,6 +4,7 @@
  */
 import type { PropertyResult, RunInput } from "../../run/result.ts";
 import { seeking } from "../../campaign/shrink/candidates.ts";
+import { COST_OF_RUN, factorOf } from "../../campaign/shrink/cost.ts";
 import type { Failing } from "../../campaign/shrink/failing.ts";
 import type { Laboratory, RunsAs } from "../../campaign/shrink/laboratory.ts";
 import type { PoolResult } from "../../campaign/workers/pool.ts";
@@ -41,17 +42,8 @@ const WAITING_BUDGETS_MAX = 16;
 const CERTAIN_COST_MAX = 12_000;
 /** A failure at the first boot comes after almost no time, so a multiple of that would cut every rerun short. */
 const RERUN_US_MIN = 100_000;
-/** To set up and judge a run takes as long as this many events. */
-const COST_OF_RUN = 400;
-/** To recognize an endless loop does too. */
+/** To recognize an endless loop takes as long as this many events. */
 const COST_OF_LOOP = 5_000;
-/** Guests load their program at every boot, and run each event through Node's own library. */
-const GUEST_FACTOR = 10;
-/** By the name of a guest: an application boots several large programs, and Postgres takes over a second to start. */
-const PROGRAM_FACTORS: readonly (readonly [RegExp, number])[] = [
-  [/postgres\/emulator\//, 83],
-  [/redis\/emulator\/|default-client\/http-client\.|sql\/node\/guest\./, 13],
-];
 
 export const UNMEASURED: Share = { failed: 0, of: 0 };
 
@@ -78,8 +70,8 @@ export class Futures {
     const { costMax = COST_MAX, waitingEvents = 0, onRerun } = options;
     this.#laboratory = laboratory;
     this.#failing = failing;
-    const { events, programs = {} } = failing.details.result;
-    const usual = costMax / factorOf(Object.keys(programs));
+    const { events } = failing.details.result;
+    const usual = costMax / factorOf(failing.details.result);
     // A run that is long only because it waits still gets its first questions.
     const isShort = waitingEvents > 0 && costOf(1, events - waitingEvents) * FUTURES_MIN * 2 <= usual;
     const needed = isShort ? costOf(1, events) * WAITING_RERUNS : 0;
@@ -157,11 +149,6 @@ export class Futures {
     this.#onRerun?.(this.#reruns, Math.min(1, this.#cost / this.#costMax));
     return failed;
   }
-}
-
-function factorOf(programs: readonly string[]): number {
-  const found = PROGRAM_FACTORS.find(([pattern]) => programs.some((name) => pattern.test(name)));
-  return found?.[1] ?? (programs.length === 0 ? 1 : GUEST_FACTOR);
 }
 
 function costOf(runs: number, events: number): number {

@@ -150,7 +150,9 @@ export class Workload {
     const halfLeftUs = Math.max(0, Math.floor(((this.#deadlineUs ?? Number.POSITIVE_INFINITY) - nowUs) / 2));
     const pauseUs = isRetry
       ? Math.min(operation.afterUs, halfLeftUs) + retryPauseUs(this.#stage, slot.retries, this.#backOffUntilUs)
-      : operation.afterUs;
+      : operation.atUs === undefined
+        ? operation.afterUs
+        : Math.max(0, operation.atUs - nowUs);
     const isFinal = this.#deadlineUs !== undefined;
     slot.dueUs = isRetry ? 0 : nowUs + pauseUs;
     this.#stage.schedule(slot.host, pauseUs, () => {

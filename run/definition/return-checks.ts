@@ -29,7 +29,7 @@ export function requireFunction(value: unknown, part: string, expected: string):
   if (typeof value !== "function") complain(part, expected, value);
 }
 
-const OPERATION_FIELDS = ["process", "afterUs", "f", "key", "value", "isShared", "isConcurrent"];
+const OPERATION_FIELDS = ["process", "afterUs", "atUs", "f", "key", "value", "isShared", "isConcurrent"];
 
 /** The workload, liveness or final operations for this many processes; values are copied. */
 export function requireOperations(value: unknown, part: string, processes: number): readonly PlannedOperation[] {
@@ -59,6 +59,8 @@ function requireOperation(value: unknown, part: string, processes: number): Plan
   if (typeof isShared !== "boolean") complain(`${part}.isShared`, "true or false", isShared);
   if (typeof isConcurrent !== "boolean") complain(`${part}.isConcurrent`, "true or false", isConcurrent);
   const own = key === undefined ? { process, afterUs, f, value: copy } : { process, afterUs, f, key, value: copy };
+  if (found["atUs"] !== undefined)
+    Object.assign(own, { atUs: requireInteger(found["atUs"], `${part}.atUs`, 0, AFTER_US_MAX) });
   return isShared || isConcurrent
     ? { ...own, ...(isShared && { isShared: true }), ...(isConcurrent && { isConcurrent: true }) }
     : own;

@@ -21,7 +21,7 @@ export function seeds(): Arbitrary<string> {
  * Inputs shrink to fewer faults and operations, with the same seed. `held` fixes the settings, or the plan or workload
  * from which the subsets are taken.
  */
-export function inputs(scenario: Scenario, held: InputsOptions = {}): Arbitrary<Required<ResolvedInput>> {
+export function inputs(scenario: Scenario, held: InputsOptions = {}): Arbitrary<Required<Omit<ResolvedInput, "tape">>> {
   const fc = fastCheck();
   return seeds().chain((seed) => {
     const whole = resolveInput(scenario, { ...held, seed });

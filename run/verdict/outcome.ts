@@ -157,7 +157,7 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Endi
     costs: costsOf(run, history, windows),
     ...(validation === null ? {} : { specification: validation.result() }),
     ...(world.programs.size === 0 ? {} : { programs: Object.fromEntries(world.programs) }),
-    input: { ...input, plan },
+    input: { ...input, plan, ...(world.tape && { tape: world.tape.resolved }) },
   };
 }
 
@@ -177,6 +177,7 @@ function unusedIn({ control }: Run): Pick<RunResult, "unused"> {
   const unused = [
     ...choices.map((at) => `choices: the run made no random choice at ${JSON.stringify(at)}`),
     ...reseeds.map((atEvent) => `reseeds: the run ended before event ${atEvent}`),
+    ...(control.world.tape?.unused ?? []),
   ];
   return unused.length === 0 ? {} : { unused };
 }

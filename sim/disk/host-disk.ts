@@ -418,9 +418,20 @@ export class HostDisk {
   #latencyUs(operation: Operation): number {
     const { options } = this;
     const range = latencyOf(options, operation.kind);
-    const us = drawLatencyUs(this.#kernel, this.#consumer, operation.ordinal, range);
+    const us =
+      this.#kernel.tape === undefined
+        ? drawLatencyUs(this.#kernel, this.#consumer, operation.ordinal, range)
+        : this.#latencyOnTapeUs(operation, range);
     const wholeUs = options.bytesPerUs === 0 ? us : us + Math.ceil(operation.length / options.bytesPerUs);
     return this.#faults.active.isEmpty ? wholeUs : this.#faults.slow(wholeUs);
+  }
+
+  #latencyOnTapeUs({ kind, pathHash, ordinal }: Operation, range: LatencyRange): number {
+    const tape = this.#kernel.tape!;
+    const allowed = { minUs: range.minUs, maxUs: range.tailPerMillion > 0 ? range.tailMaxUs : range.maxUs };
+    return tape.within(`${this.#consumer.name} ${kind.name}`, pathHash, this.#kernel.nowUs, () =>
+      tape.shifted(drawLatencyUs(this.#kernel, this.#consumer, ordinal, range), allowed),
+    );
   }
 
   #complete(operation: Operation): void {

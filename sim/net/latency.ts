@@ -45,6 +45,15 @@ export function threshold(perMillion: number): number {
   return Math.floor((perMillion * TWO_32) / 1_000_000);
 }
 
+/** The least and the most that `drawLatencyUs` can return. */
+export function rangeOf({ minUs, spanUs, isExponential, tailSpanUs }: CompiledLatency): {
+  minUs: number;
+  maxUs: number;
+} {
+  const usualUs = isExponential ? exponentialUs(0, spanUs) : spanUs - 1;
+  return { minUs, maxUs: minUs + Math.max(usualUs, tailSpanUs - 1) };
+}
+
 export function drawLatencyUs(
   kernel: Kernel,
   latency: CompiledLatency,

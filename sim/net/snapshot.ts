@@ -44,6 +44,11 @@ export class Snapshot {
     this.sizeBytes = codec.sizeOf?.(message) ?? bytes.length;
   }
 
+  /** The message as text or bytes, if that is known without encoding it. */
+  get content(): string | Uint8Array | null {
+    return typeof this.#frozen === "string" || this.#frozen instanceof Uint8Array ? this.#frozen : null;
+  }
+
   /** The name by which its codec describes it. */
   name(): string | undefined {
     return this.#shortcut === undefined ? this.#name : this.#codec.describe?.(this.#shortcut.thaw(this.#frozen)).name;

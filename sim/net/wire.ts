@@ -11,10 +11,12 @@
 import { FATE_LOST } from "../fates.ts";
 import { scale } from "../hash.ts";
 import { type ActiveFault, type Kernel, PURPOSE } from "../kernel.ts";
-import { drawLatencyUs, type LatencyPurposes } from "./latency.ts";
+import { printOf } from "../tape.ts";
+import { drawLatencyUs, type LatencyPurposes, rangeOf } from "./latency.ts";
 import { addToFlight, copyPacket, credit, type Link, type Packet, removeFromFlight } from "./link.ts";
 import type { NetHost } from "./net-host.ts";
 import { type CompiledOdds, type Effective, hits, type Rule } from "./rule.ts";
+import type { Segment } from "./segment.ts";
 import type { Topology } from "./topology.ts";
 import { delayUsBy } from "./delays.ts";
 
@@ -66,6 +68,25 @@ export class Wire {
 
   /** Sends a packet: it is dropped now, or its arrival is scheduled. */
   transmit(packet: Packet): void {
+    if (this.#kernel.tape === undefined) this.#transmit(packet);
+    else this.#transmitOnTape(packet);
+  }
+
+  #transmitOnTape(packet: Packet): void {
+    const { sender, payload, snapshot, flow } = packet;
+    const type = sender === null ? (payload as Segment).kind : (snapshot?.type ?? sender.codec.typeOf(payload));
+    const print = printOf((sender === null ? (payload as Segment).bytes : snapshot?.content) ?? "");
+    const kind = `net/${flow.link.from.name}>${flow.link.to.name} ${type}`;
+    this.#kernel.tape!.within(kind, print, this.#kernel.nowUs, () => this.#transmit(packet));
+  }
+
+  #latencyUs({ flow, ordinal, isCopy }: Packet, { latency }: Effective, purposes: LatencyPurposes): number {
+    const { tape } = this.#kernel;
+    const us = drawLatencyUs(this.#kernel, latency, flow.consumer, ordinal, purposes);
+    return tape === undefined || isCopy ? us : tape.shifted(us, rangeOf(latency));
+  }
+
+  #transmit(packet: Packet): void {
     const { link } = packet.flow;
     const { effective } = link;
     packet.sentUs = this.#kernel.nowUs;
@@ -79,9 +100,7 @@ export class Wire {
       return;
     }
     if (link.inFlight.length >= effective.capacity && !this.#makeRoom(packet, effective)) return;
-    const { flow } = packet;
-    const latencyUs = drawLatencyUs(this.#kernel, effective.latency, flow.consumer, packet.ordinal, LATENCY);
-    this.#depart(packet, this.#kernel.nowUs + latencyUs, 0);
+    this.#depart(packet, this.#kernel.nowUs + this.#latencyUs(packet, effective, LATENCY), 0);
   }
 
   /** The packet is at its target: true when it goes on to the protocol. A block drops it here, a hold keeps it. */
@@ -246,7 +265,7 @@ export class Wire {
   #departJudged(packet: Packet, effective: Effective, delayUs: number, purposes: LatencyPurposes): void {
     const { flow } = packet;
     const queuedUs = this.#queue(packet, effective);
-    const latencyUs = drawLatencyUs(this.#kernel, effective.latency, flow.consumer, packet.ordinal, purposes);
+    const latencyUs = this.#latencyUs(packet, effective, purposes);
     if (effective.stretching !== null) {
       const ownUs = drawLatencyUs(this.#kernel, effective.ownLatency, flow.consumer, packet.ordinal, purposes);
       if (latencyUs > ownUs) credit(packet, effective.stretching.fault);
