@@ -56,6 +56,8 @@ export class Tape {
   readonly #entries: Map<string, number[][]> = new Map();
   readonly #reseeds: string[] = [];
   readonly #used: Set<TapeEntry> = new Set();
+  /** The open entry was taken at its own time, so its shift is the stored one. */
+  #isExact = false;
   #limited = 0;
 
   constructor(data: TapeData) {
@@ -96,6 +98,7 @@ export class Tape {
     // The outcomes of a fault that is absent now are kept as well: it may reach this packet in a later attempt.
     const [timeUs = nowUs, shiftUs = 0, , ...draws] = this.#take(kind, print, nowUs) ?? [];
     const dueUs = timeUs + shiftUs - nowUs;
+    this.#isExact = timeUs === nowUs;
     this.#open = [nowUs, draws.length > 0 && Math.abs(dueUs) <= SHIFT_US_MAX ? dueUs : 0, print, ...draws];
     if (!this.#entries.has(kind)) this.#entries.set(kind, []);
     this.#entries.get(kind)!.push(this.#open);
@@ -110,7 +113,7 @@ export class Tape {
   shifted(drawnUs: number, { minUs, maxUs }: { readonly minUs: number; readonly maxUs: number }): number {
     const entry = this.#open!;
     const us = Math.max(minUs, Math.min(maxUs, drawnUs + entry[1]!));
-    if (us !== drawnUs + entry[1]!) this.#limited++;
+    if (this.#isExact && us !== drawnUs + entry[1]!) this.#limited++;
     entry[1] = us - drawnUs;
     return us;
   }

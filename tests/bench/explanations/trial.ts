@@ -100,8 +100,9 @@ async function shrinkFound(): Promise<object> {
   const start = seconds();
   const failing = failingIn(await execute(scenario, found.input));
   if (failing?.details.result.digest !== found.digest) throw new Error(`${id}: the stored failure does not repeat`);
-  const run = (...args: unknown[]) => (seconds() - start < trial.shrinkSeconds ? laboratory.run(...args) : []);
-  const { smallest, record } = await shrink({ workers: 1, run }, as, failing, kindsOf(failing.details), { pass });
+  const clock = { nowMs: () => seconds() * 1000, untilMs: (start + trial.shrinkSeconds) * 1000 };
+  const limits = { ...clock, pass, endsEarly: true, isBrief: scenario.limits?.hasBriefFollowUp === true };
+  const { smallest, record } = await shrink(laboratory, as, failing, kindsOf(failing.details), limits);
   return { ...record, seconds: seconds() - start, input: smallest.details.result.input };
 }
 
