@@ -29,7 +29,7 @@ export type EndpointContext = {
   /** In place of `options.sendBufferBytes`, for an endpoint that follows Linux. */
   readonly linuxSendBufferBytes: number;
   readonly meter?: Meter | null;
-  transmit(endpoint: Endpoint, kind: SegmentKind, seq: number, bytes: Uint8Array | null): void;
+  transmit(endpoint: Endpoint, kind: SegmentKind, seq: number, bytes: Uint8Array | null, writes?: Unit["writes"]): void;
   /** The handshake is done. */
   opened(endpoint: Endpoint): void;
   /** There may be something to tell the process. */
@@ -520,7 +520,7 @@ export class Endpoint {
 
   #send(unit: Unit): void {
     this.#noteAcked();
-    this.#context.transmit(this, unit.kind, unit.seq, unit.bytes);
+    this.#context.transmit(this, unit.kind, unit.seq, unit.bytes, unit.writes);
   }
 
   #answer(kind: "ack" | "probe"): void {

@@ -16,6 +16,8 @@ export type NetworkMessage = {
   readonly content: unknown;
   /** The encoded message, read as UTF-8. With `jsonCodec` or `rpc` it contains the JSON. */
   readonly text: string;
+  /** The same for all of each write that a segment has a part of, however TCP has split it. For a datagram, its `text`. */
+  readonly wholeText: string;
 };
 
 /** A message that waits for a decision. A second decision throws. */
@@ -70,7 +72,10 @@ function messageOf(packet: Packet): NetworkMessage {
   const bytes = snapshot?.bytes() ?? sender?.codec.encode(payload) ?? segment?.bytes ?? new Uint8Array();
   const type = segment?.kind ?? String(protocol.describe(packet)["type"]);
   const text = new TextDecoder().decode(bytes);
-  return { from: flow.link.from.name, to: flow.link.to.name, type, content: segment ? bytes : contentOf(packet), text };
+  const { from, to } = flow.link;
+  const decoder = new TextDecoder();
+  const wholeText = segment?.writes?.map((write) => decoder.decode(write, { stream: true })).join("") ?? text;
+  return { from: from.name, to: to.name, type, content: segment ? bytes : contentOf(packet), text, wholeText };
 }
 
 function contentOf({ payload, snapshot, sender }: Packet): unknown {

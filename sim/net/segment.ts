@@ -11,6 +11,8 @@ export type Segment = {
   readonly kind: SegmentKind;
   readonly seq: number;
   readonly bytes: Uint8Array | null;
+  /** For a script: the writes that `bytes` are a part of, unless they are exactly one. */
+  readonly writes?: readonly Uint8Array[] | null | undefined;
   /** The next sequence number that the sender of this segment expects; -1 in a first SYN and in a RST. */
   readonly ack: number;
   readonly windowBytes: number;

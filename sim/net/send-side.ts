@@ -11,6 +11,8 @@ export type Unit = {
   readonly seq: number;
   readonly length: number;
   readonly bytes: Uint8Array | null;
+  /** The writes that `bytes` are a part of; null if they are exactly one. */
+  readonly writes: readonly Uint8Array[] | null;
   readonly sentUs: number;
   isRetransmitted: boolean;
 };
@@ -105,9 +107,11 @@ export class SendSide {
     if (this.#unsentBytes > 0) {
       const length = Math.min(bytesMax, room, this.#unsentBytes);
       if (length <= 0) return null;
-      const bytes = this.#take(length === 1 ? 1 : cut(length));
+      const taken = length === 1 ? 1 : cut(length);
+      const writes = this.#writesOf(taken);
+      const bytes = this.#take(taken);
       this.#inFlightBytes += bytes.length;
-      return this.#launch("data", bytes.length, bytes, nowUs);
+      return this.#launch("data", bytes.length, bytes, nowUs, writes);
     }
     if (!this.#isEnding || this.#isFinSent) return null;
     this.#isFinSent = true;
@@ -142,11 +146,24 @@ export class SendSide {
     assertInvariant(unsent === this.#unsentBytes, `${this.#unsentBytes} bytes wait to be sent, and not ${unsent}`);
   }
 
-  #launch(kind: Unit["kind"], length: number, bytes: Uint8Array | null, nowUs: number): Unit {
-    const unit: Unit = { kind, seq: this.#nextSeq, length, bytes, sentUs: nowUs, isRetransmitted: false };
+  #launch(
+    kind: Unit["kind"],
+    length: number,
+    bytes: Uint8Array | null,
+    nowUs: number,
+    writes: Unit["writes"] = null,
+  ): Unit {
+    const unit: Unit = { kind, seq: this.#nextSeq, length, bytes, writes, sentUs: nowUs, isRetransmitted: false };
     this.#nextSeq += length;
     this.#inFlight.push(unit);
     return unit;
+  }
+
+  #writesOf(length: number): Unit["writes"] {
+    if (this.#unsentStart === 0 && this.#unsent[0]!.length === length) return null;
+    let count = 0;
+    for (let left = length + this.#unsentStart; left > 0; count++) left -= this.#unsent[count]!.length;
+    return this.#unsent.slice(0, count);
   }
 
   /** The next `length` unsent bytes, out of as many writes as it takes. */

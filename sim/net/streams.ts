@@ -210,7 +210,13 @@ export class Streams implements Protocol, EndpointContext {
 
   // ---- EndpointContext ----
 
-  transmit(endpoint: Endpoint, kind: SegmentKind, seq: number, bytes: Uint8Array | null): void {
+  transmit(
+    endpoint: Endpoint,
+    kind: SegmentKind,
+    seq: number,
+    bytes: Uint8Array | null,
+    writes?: Segment["writes"],
+  ): void {
     const { flow, connection, localPort, remotePort } = endpoint.start;
     this.#send(flow, {
       connection,
@@ -219,6 +225,7 @@ export class Streams implements Protocol, EndpointContext {
       kind,
       seq,
       bytes,
+      writes,
       ack: kind === "rst" ? -1 : endpoint.ack,
       windowBytes: endpoint.receiveSide.windowBytes,
     });
