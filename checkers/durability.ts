@@ -13,7 +13,7 @@
 import { type Operation, type PlainJson, show } from "./history.ts";
 import { casArgument, isRead, isWrite, writtenBy } from "./linearizability/models/register.ts";
 import { compareText, isSameValue } from "./values.ts";
-import type { Evidence, Verdict } from "./verdict.ts";
+import { type Evidence, namedLoss, type Verdict } from "./verdict.ts";
 
 export type FinalContents = {
   /** The final value of each key. A missing key is null. */
@@ -92,7 +92,9 @@ function explainLoss(key: string, writes: readonly Write[], possible: readonly W
   ];
   const proof = [...acked, ...source].map(({ operation }) => operation);
   proof.sort((left, right) => left.call - right.call);
-  return { property: "durability", lines, proof, details: { key, final } };
+  const lost = acked.at(-1);
+  const named = lost && { named: namedLoss(lost.value, key, [lost.operation.call]) };
+  return { property: "durability", lines, proof, ...named, details: { key, final } };
 }
 
 function tell(write: Write): string {

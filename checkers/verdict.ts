@@ -70,6 +70,8 @@ export type Evidence = {
   readonly designRule?: string;
   /** The objects that the violation is about. */
   readonly about?: readonly string[];
+  /** What the first of `lines` names, as data. An explanation shows these calls, and follows a lost value. */
+  readonly named?: Named;
   /** The fields of those objects that differ from what was expected. Their texts follow the first of `lines`. */
   readonly differences?: readonly FieldDifference[];
   /** The line of a script that failed, or the function of a loop that never ends. */
@@ -79,6 +81,24 @@ export type Evidence = {
   /** The evidence as structured data. */
   readonly details?: PlainJson;
 };
+
+/** The values, keys and calls of a violation. */
+export type Named = {
+  /** Each as it appears in messages and files: a text without its quotes, and any other value as JSON. */
+  readonly values: readonly string[];
+  /** Their keys, in the same form. */
+  readonly keys: readonly string[];
+  /** The indexes of the invocations in the history. */
+  readonly calls: readonly number[];
+  /** The first of the calls wrote the values, and the others should have found them. */
+  readonly isLost?: boolean;
+};
+
+/** `calls` begins with the one that wrote the value. */
+export function namedLoss(value: unknown, key: unknown, calls: readonly number[]): Named {
+  const textOf = (each: unknown): string => (typeof each === "string" ? each : JSON.stringify(each));
+  return { values: [textOf(value)], keys: key === undefined ? [] : [textOf(key)], calls, isLost: true };
+}
 
 /**
  * With `isThin`, there was too little to check. A campaign tolerates one such run in ten. `unexplained` has the call

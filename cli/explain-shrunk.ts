@@ -7,7 +7,7 @@ import { runsEpisodes } from "../run/episodes/episodes.ts";
 import { shellPath } from "../runtime/shell.ts";
 import { isReproFile } from "./input.ts";
 import type { Notice } from "./library/options.ts";
-import { explainAs, type ExplainOptions, type ExplainResult } from "./library/explain.ts";
+import { type CommandOptions, explainAs, type ExplainResult } from "./library/explain.ts";
 import { shrinkRepro } from "./library/shrink.ts";
 import { shrunkLines } from "./report/shrunk.ts";
 import { BUDGET_MS } from "./shrink-flags.ts";
@@ -18,7 +18,7 @@ const FOLDER = path.join(".seedbed", "shrunk");
 /** Null if the original is to be explained. A campaign's failure, which has a `number`, is stored as `shrink` does it. */
 export async function explainShrunk(
   given: string | ExplainableRun,
-  options: ExplainOptions,
+  options: CommandOptions,
   number: string | false = false,
 ): Promise<ExplainResult | null> {
   const isFile = typeof given === "string";
@@ -42,7 +42,11 @@ export async function explainShrunk(
   }
   // An explanation of the original would repeat them.
   const notices: Notice[] = [];
-  const { hasAllSteps: _, ...common } = { ...options, out, onNotice: (each: Notice) => void notices.push(each) };
+  const {
+    hasAllSteps: _,
+    writesStory: __,
+    ...common
+  } = { ...options, out, onNotice: (each: Notice) => void notices.push(each) };
   const shrunk = await shrinkRepro(isFile ? given : out!, { ...common, timeLimitMs: BUDGET_MS });
   if (shrunk.kind !== "shrunk") return shrunk.kind === "held" ? null : giveUp(shrunk.reason);
   for (const notice of notices) options.onNotice?.(notice);

@@ -43,6 +43,8 @@ export type AskOptions = {
   readonly onProgress?: ((text: string) => void) | undefined;
   /** The story has every step, instead of a selection. */
   readonly hasAllSteps?: boolean | undefined;
+  /** Gets the recording of the failing run. */
+  readonly onRecorded?: ((recording: Recording) => void) | undefined;
   /** Gets the runs that are traced, for use elsewhere: the failing one, and then each without a suspect. */
   readonly onTraced?: (outcome: RunOutcome, without?: Suspect) => void;
 };
@@ -67,30 +69,41 @@ export async function explainRun(run: ExplainableRun, options: AskOptions): Prom
   }
 }
 
+/** Executes the run again, with the contents and the source lines of its steps. */
+export function recordWhole({
+  outcome,
+  scenario,
+  execute,
+  as: { scenario: _, ...how },
+}: ExplainableRun): Promise<Recording> {
+  const { events, input } = outcome.result;
+  return record(
+    (variant) => execute(variant, input, { ...how, isTracing: true, isTracingContents: true }),
+    scenario,
+    kindsIn(outcome),
+    events - SITE_EVENTS_MAX,
+    // The findings of a service say what a crash lost.
+    new Set(scenario.service === undefined ? storingHosts(outcome) : []),
+  );
+}
+
 export async function explainIn(
   laboratory: Laboratory,
   { outcome, scenario, execute, as: recordedAs, controls = [] }: ExplainableRun,
-  { signal, onProgress, hasAllSteps, onTraced }: Omit<AskOptions, "workers">,
+  { signal, onProgress, hasAllSteps, onRecorded, onTraced }: Omit<AskOptions, "workers">,
 ): Promise<Explanation | null> {
   // Only the first violation is explained, so a run that was recorded past it ends there.
   const { goesOnAfterMonitors: _, ...as } = { ...recordedAs, ...knownLoopOf(outcome.result) };
   const { scenario: __, ...how } = as;
-  const { events, input } = outcome.result;
-  // The findings of a service say what a crash lost.
-  const storing = scenario.service === undefined ? storingHosts(outcome) : [];
-  const recorded = (each: RunInput, more: RunOptions, sitesFrom?: number): Promise<Recording> =>
-    record(
-      (variant) => execute(variant, each, { ...how, isTracing: true, ...more }),
-      scenario,
-      kindsIn(outcome),
-      sitesFrom,
-      new Set(sitesFrom === undefined ? [] : storing),
-    );
+  const { events } = outcome.result;
+  const recorded = (each: RunInput, more: RunOptions): Promise<Recording> =>
+    record((variant) => execute(variant, each, { ...how, isTracing: true, ...more }), scenario, kindsIn(outcome));
   onProgress?.(`explaining: recording the state changes in ${counted(events, "event")}`);
-  const recording = await recorded(input, { isTracingContents: true }, events - SITE_EVENTS_MAX);
+  const recording = await recordWhole({ outcome, scenario, execute, as });
   const failing = failingIn(recording.outcome);
   if (failing === null) throw new Error(`${scenario.name} did not fail when it was run again: it is not deterministic`);
   onTraced?.(recording.outcome);
+  onRecorded?.(recording);
   const onRerun = (reruns: number, spent: number): void =>
     onProgress?.(`explaining: ${counted(reruns, "rerun")}, ${Math.round(spent * 100)}% of the budget`);
   const explanation = await explain(laboratory, { scenario, as, failing, trace: recording.outcome.trace }, { onRerun });

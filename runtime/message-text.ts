@@ -1,4 +1,5 @@
 /** What a program sent without a known protocol, as one line for the trace. */
+import { withEnds, withShortLists } from "../sim/short-text.ts";
 
 const TEXT_MAX = 2_000;
 const NAME = /^[\w .:/-]{1,40}$/;
@@ -37,5 +38,5 @@ export function describeText(text: string): { readonly text: string; readonly na
 
 function shortLine(text: string): string {
   const line = text.replace(/\s+/g, " ").trim();
-  return line.length > TEXT_MAX ? `${line.slice(0, TEXT_MAX - 1)}…` : line;
+  return withEnds(withShortLists(line, TEXT_MAX), TEXT_MAX);
 }

@@ -11,7 +11,7 @@ export class Agreement {
   readonly firsts: Map<string, { readonly text: string; readonly origin: string }> = new Map();
 
   /** Gets the first value of each key, as JSON. */
-  onFirst: ((text: string) => void) | null = null;
+  onFirst: ((text: string, key: string) => void) | null = null;
 
   /** Returns the details of a violation, or null. */
   conflictOf(key: string | number, value: unknown, host: string, timeUs: number): PlainData {
@@ -21,7 +21,7 @@ export class Agreement {
     const first = this.firsts.get(about);
     if (first === undefined) this.firsts.set(about, own);
     else this.compared++;
-    if (first === undefined) this.onFirst?.(own.text);
+    if (first === undefined) this.onFirst?.(own.text, about);
     if (first === undefined || first.text === own.text) return null;
     const [was, is] = [first, own].map(
       ({ text, origin }) => `${text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}...` : text} ${origin}`,

@@ -48,6 +48,8 @@ export const TIES = "ties";
 export const RANDOM = "random/";
 
 export class Tape {
+  /** The latencies that the entries of a stored tape have set so far. */
+  readonly latencies: { readonly kind: string; readonly timeUs: number; readonly us: number }[] = [];
   readonly #data: TapeData;
   /** Undefined while the seed decides. */
   #given: TapeData["entries"];
@@ -58,6 +60,7 @@ export class Tape {
   readonly #used: Set<TapeEntry> = new Set();
   /** The open entry was taken at its own time, so its shift is the stored one. */
   #isExact = false;
+  #kind = "";
   #limited = 0;
 
   constructor(data: TapeData) {
@@ -99,6 +102,7 @@ export class Tape {
     const [timeUs = nowUs, shiftUs = 0, , ...draws] = this.#take(kind, print, nowUs) ?? [];
     const dueUs = timeUs + shiftUs - nowUs;
     this.#isExact = timeUs === nowUs;
+    this.#kind = kind;
     this.#open = [nowUs, draws.length > 0 && Math.abs(dueUs) <= SHIFT_US_MAX ? dueUs : 0, print, ...draws];
     if (!this.#entries.has(kind)) this.#entries.set(kind, []);
     this.#entries.get(kind)!.push(this.#open);
@@ -115,6 +119,8 @@ export class Tape {
     const us = Math.max(minUs, Math.min(maxUs, drawnUs + entry[1]!));
     if (this.#isExact && us !== drawnUs + entry[1]!) this.#limited++;
     entry[1] = us - drawnUs;
+    if (this.#data.recording === undefined && entry.length > DRAWS_AT)
+      this.latencies.push({ kind: this.#kind, timeUs: entry[0]!, us });
     return us;
   }
 

@@ -4,6 +4,7 @@
  */
 import type { PlainData } from "./host.ts";
 import type { Omittable } from "./omittable.ts";
+import { withEnds, withShortLists } from "./short-text.ts";
 
 export type TraceRecord = {
   /** The number of the event during which this happened, from 1; 0 is the set-up. */
@@ -27,14 +28,14 @@ const BYTES_SHOWN_MAX = 64;
 
 const CONTENT_MAX = 400;
 
-/** What is in a message, as JSON cut at 400 characters: a snapshot in every chunk of a trace would be most of it. */
+/** What is in a message, as JSON of at most 400 characters: a snapshot in every chunk of a trace would be most of it. */
 export function contentText(message: unknown, lengthMax: number = CONTENT_MAX): string {
   const text = JSON.stringify(message, (_key, value: unknown) => {
     if (value instanceof Uint8Array) return hex(value);
     if (value instanceof Map || value instanceof Set) return [...value];
     return typeof value === "bigint" ? value.toString() : value;
   });
-  return text === undefined ? "" : text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text;
+  return withEnds(withShortLists(text ?? "", lengthMax), lengthMax);
 }
 
 /** One line of JSON with keys in a fixed order; bytes as lower-case hexadecimal, cut at 64 bytes. */

@@ -34,11 +34,17 @@ export class Traces {
 
   add(task: Task, input: RunInput, line: RunLine): void {
     const { digest, programs, properties } = line;
-    // Only a run that traces contents knows where a rejected promise was created.
-    const isTracingContents = properties.some(({ name }) => name === "no-uncaught-error");
+    const isUncaught = properties.some(({ name }) => name === "no-uncaught-error");
     // The trace and the digest end at a missed deadline, and a run that may be stopped has no overtime after it.
-    const how = isTracingContents ? { isTracingContents } : { untilUs: Number.MAX_SAFE_INTEGER };
-    const job = { ...task.job, input, isTracing: true, ...how, ...knownLoopOf({ properties }) };
+    const how = isUncaught ? {} : { untilUs: Number.MAX_SAFE_INTEGER };
+    const job = {
+      ...task.job,
+      input,
+      isTracing: true,
+      isTracingContents: true,
+      ...how,
+      ...knownLoopOf({ properties }),
+    };
     if (this.#isBrief(task)) this.#kinds.add(line);
     const examples = new Set(this.#kinds.list().map(({ first }) => first));
     this.#wanted = [...this.#wanted, { task: { ...task, job, digest, programs }, line }]

@@ -111,6 +111,7 @@ class Search {
     const isCut = this.#cuts.has("time") || (this.#cuts.has("idle") && !isReadable(smallest));
     const record = {
       signatures: kept,
+      reason: reasonOf(smallest, kept[0]!), // what failed has a signature
       attempts: this.#attempts,
       isComplete: hasEnded && isLast && !isCut,
       before: sizeOf(this.#first.input),
@@ -231,6 +232,11 @@ async function smallestProved(
     if (proved !== null) return { proved, isLast: back === 1 };
   }
   return { proved: runs[0]!, isLast: runs.length === 1 };
+}
+
+function reasonOf({ details }: Failing, { property }: Signature): string {
+  const failed = details.result.properties.find(({ name, verdict }) => name === property && verdict === "invalid");
+  return failed?.reason.split("\n")[0] ?? "";
 }
 
 function withStoredTape(failing: Failing): Failing {

@@ -25,6 +25,11 @@ export const FAILURE_FILES = {
   page: "report.html",
 } as const;
 
+/** The file with every step of a repro's run, which `explain` writes. */
+export function storyFileOf(repro: string): string {
+  return `${repro.replace(/\.json$/, "")}.story.txt`;
+}
+
 export const FAILURES_FOLDER = "failures";
 export const COVERAGE_FOLDER = "coverage";
 

@@ -1,13 +1,27 @@
 /** Names the plainest cause of an anomaly of lists. It changes no verdict: many models allow a stale final read. */
 import { show } from "../history.ts";
-import { APPEND, describeKey, listOf, READ, scalarOf, type TransactionRecords, title } from "./records.ts";
+import { type Named, namedLoss } from "../verdict.ts";
+import {
+  APPEND,
+  describeKey,
+  keyName,
+  listOf,
+  operationOf,
+  READ,
+  scalarOf,
+  type TransactionRecords,
+  title,
+} from "./records.ts";
 import { OK } from "./types.ts";
 
 /**
  * The sentence about an acknowledged append that a transaction of the `proof` made or read, and that the final read of
  * its key lacks, as do all reads that overlap that one. Null if there is none.
  */
-export function lostAppendIn(records: TransactionRecords, proof: readonly number[]): string | null {
+export function lostAppendIn(
+  records: TransactionRecords,
+  proof: readonly number[],
+): { readonly sentence: string; readonly named: Named } | null {
   const { opKind, opKey, opRow, status, invokedAt, completedAt } = records;
   const keys = new Set(proof.flatMap((row) => [...opKey.subarray(records.opsStart[row], records.opsEnd[row])]));
   const byKey = new Map([...keys].map((key): [number, number[]] => [key, []]));
@@ -26,7 +40,11 @@ export function lostAppendIn(records: TransactionRecords, proof: readonly number
       const element = scalarOf(records, op);
       if (kept.has(element) || !(isInProof(op) || seen.has(element))) continue;
       const append = `${title(records, opRow[op]!)} appended ${show(element)} to ${describeKey(records, op)}`;
-      return `lost append: ${append} and was acknowledged, but the final read (${title(records, final)}) lacks it.`;
+      const calls = [opRow[op]!, final].map((row) => operationOf(records, row).call);
+      return {
+        sentence: `lost append: ${append} and was acknowledged, but the final read (${title(records, final)}) lacks it.`,
+        named: namedLoss(element, keyName(records, op), calls),
+      };
     }
   }
   return null;

@@ -27,7 +27,9 @@ export function toVerdict(checker: string, analysis: Analysis, words: CycleWords
   const rows = proofRows(analysis, types);
   const proof = rows.map((row) => operationOf(analysis.records, row));
   const lost = lostAppendIn(analysis.records, rows);
-  const told = lost === null ? { lines } : { lines: lines.with(0, `${lost} ${lines[0]}`), signatureLine: lines[0]! };
+  const heading = `${lost?.sentence ?? headingOf(analysis, types, words)} ${lines[0]}`;
+  const rest = lines.slice(1).filter((line) => !heading.startsWith(line));
+  const told = { lines: [heading, ...rest], signatureLine: lines[0]!, ...(lost && { named: lost.named }) };
   return { kind: "invalid", checker, operations, evidence: { property, ...told, kinds: types, proof, details } };
 }
 
@@ -53,6 +55,16 @@ export function guarded(checker: string, operations: number, run: () => Verdict)
     if (error instanceof BudgetSpent) return unknownVerdict(checker, error.message, 0, operations);
     throw error;
   }
+}
+
+/** The first anomaly, with its first case. */
+function headingOf(analysis: Analysis, types: readonly string[], words: CycleWords): string {
+  const cycle = analysis.cycles.get(types[0]!)?.cases[0];
+  const finding = analysis.findings.get(types[0]!)?.cases[0];
+  const first = finding
+    ? `${types[0]}: ${finding.sentence}`
+    : cycle && tellCycleBriefly(analysis.records, cycle, words);
+  return first ?? `${types[0]}: a cycle exists in a component of the graph.`;
 }
 
 function tell(analysis: Analysis, types: readonly string[], words: CycleWords): readonly string[] {

@@ -88,6 +88,7 @@ function checkTotal(calls: readonly Call[], isExactlyOnce: boolean): Verdict {
     violations.push({
       sentence: `${text} was enqueued and acknowledged, but never dequeued: it is lost.`,
       calls: puts,
+      lost: puts[0]!.invoke.value,
     });
   }
   let duplicated = 0;

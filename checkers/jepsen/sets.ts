@@ -38,7 +38,7 @@ function checkFinalSet(calls: readonly Call[]): Verdict {
     if (call.completion!.index > last.invoke.index || seen.has(textOf(call.invoke.value))) continue;
     lost.push(call.invoke.value);
     const sentence = `${textOf(call.invoke.value)} was added and acknowledged at entry ${call.completion!.index}, and is lost.`;
-    violations.push({ kind: "lost element", sentence, calls: [call, last] });
+    violations.push({ kind: "lost element", sentence, calls: [call, last], lost: call.invoke.value });
   }
   const unexpected = listRead(last).filter((element) => !attempted.has(textOf(element)));
   for (const element of unexpected) {
@@ -107,7 +107,12 @@ function checkSetFull(calls: readonly Call[], isLinearizable: boolean): Verdict 
     if (isLost(element)) {
       lost.push(element.value);
       const sentence = `lost element: ${describeMiss(element, element.lastAbsent!)}, and neither did any later read.`;
-      violations.push({ kind: "lost element", sentence, calls: [element.add, element.lastAbsent!] });
+      violations.push({
+        kind: "lost element",
+        sentence,
+        calls: [element.add, element.lastAbsent!],
+        lost: element.add.invoke.value,
+      });
     } else if (element.lastPresent !== undefined) {
       stable += 1;
       if (element.staleRead === undefined) continue;

@@ -7,7 +7,7 @@ import { numberOf } from "../marked-values.ts";
 import type { NamedChecker } from "../named-checker.ts";
 import { isQuery } from "../results.ts";
 import { canonicalText } from "../values.ts";
-import { thin, type Verdict } from "../verdict.ts";
+import { namedLoss, thin, type Verdict } from "../verdict.ts";
 
 export type Outcome = "ok" | "fail" | "info";
 
@@ -99,6 +99,8 @@ export type Violation = {
   readonly kind?: string;
   /** Calls that prove it. */
   readonly calls: readonly Call[];
+  /** The element that the first of the calls wrote, and that is lost. */
+  readonly lost?: PlainJson;
 };
 
 export type Conclusion = {
@@ -127,7 +129,11 @@ export function conclude({ checker, property, calls, violations, unknown, detail
     const inOrder = [...proof.values()].sort((left, right) => left.id - right.id);
     const kinds = [...new Set(violations.flatMap(({ kind }) => kind ?? []))];
     const named = violations.every(({ kind }) => kind !== undefined) && { kinds };
-    return { kind: "invalid", checker, operations, evidence: { property, lines, ...named, proof: inOrder, details } };
+    const { lost, calls: own } = violations[0]!;
+    const entries = own.map(({ invoke }) => invoke.index);
+    const loss = lost !== undefined && { named: namedLoss(lost, own[0]?.invoke.key, entries) };
+    const evidence = { property, lines, ...named, ...loss, proof: inOrder, details };
+    return { kind: "invalid", checker, operations, evidence };
   }
   if (unknown !== undefined) return thin(unknownOf(checker, operations, unknown));
   return { kind: "valid", checker, operations, details };

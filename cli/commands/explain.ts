@@ -5,7 +5,7 @@ import { abortOnSignals } from "../abort-on-signals.ts";
 import { workerCount } from "../arguments.ts";
 import { explainShrunk } from "../explain-shrunk.ts";
 import { targetOf } from "../latest-campaign.ts";
-import { explainAs, explainOutcome, type ExplainOptions, type ExplainResult } from "../library/explain.ts";
+import { explainAs, type CommandOptions, explainOutcome, type ExplainResult } from "../library/explain.ts";
 import { noticePrinter } from "../print-notice.ts";
 import { withProgress } from "../report/progress.ts";
 import { makeTerminal } from "../terminal.ts";
@@ -42,6 +42,7 @@ export async function explainCommand(args: ExplainArguments): Promise<number> {
           scenarioFile: args.scenario,
           workers: workerCount(args.workers),
           hasAllSteps: args.all,
+          writesStory: !args.json,
           signal: interrupt.signal,
           onNotice: noticePrinter(terminal, clear),
           onProgress,
@@ -69,7 +70,7 @@ export async function explainCommand(args: ExplainArguments): Promise<number> {
 
 type Request = TracedArguments & { readonly shrinks: boolean; readonly isNumbered: boolean };
 
-async function explain(name: string, args: Request, options: ExplainOptions): Promise<ExplainResult> {
+async function explain(name: string, args: Request, options: CommandOptions): Promise<ExplainResult> {
   const { target, seed } = args;
   if ((seed ?? args.plan ?? args.set[0] ?? args.strategy) === undefined)
     return (

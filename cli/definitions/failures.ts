@@ -83,6 +83,9 @@ export const DEBUGGING: CommandGroup = {
         scenario: SCENARIO_FILE,
         ...RUN_INPUT,
         around: text("print the causes of this event number, and the events near it"),
+        follow: list(
+          "print every step that carries, stores or replaces this value or key, or those of an operation (op7)",
+        ),
         host: list("print only the records of this host"),
         type: list("print only messages of this type"),
         only: text("print only these kinds of records: client, net, disk, host, nemesis, log, observe, …"),

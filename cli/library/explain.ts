@@ -12,6 +12,8 @@ import { type ExplainableRun, explainRun, failingIn } from "../../explain/explai
 import { describing, differencesOfNode, recordedOptions } from "../open-repro.ts";
 import { debugLine, explanationLines } from "../report/explanation.ts";
 import { failedIn } from "../../explain/story/violation.ts";
+import type { Recording } from "../../explain/reruns/recording.ts";
+import { writeStory } from "../story-file.ts";
 import { toolCommand } from "../tool-command.ts";
 import { demandOptions, demandPath, openReproFile, REPRO_OPTIONS, type ReproOptions, workersOf } from "./options.ts";
 
@@ -19,6 +21,9 @@ export type ExplainOptions = ReproOptions & {
   /** Lists every step up to the violation, instead of a selection. Default: false. */
   readonly hasAllSteps?: boolean | undefined;
 };
+
+/** The command also writes the story of the whole run. `repro` is the file next to which it belongs. */
+export type CommandOptions = ExplainOptions & { readonly writesStory?: boolean; readonly repro?: string };
 
 export type ExplainResult =
   | {
@@ -49,7 +54,7 @@ export async function explainRepro(target: string, options: ExplainOptions = {})
 }
 
 /** `name`: how the printed commands refer to the repro. */
-export async function explainAs(name: string, target: string, options: ExplainOptions): Promise<ExplainResult> {
+export async function explainAs(name: string, target: string, options: CommandOptions): Promise<ExplainResult> {
   options.signal?.throwIfAborted();
   options.onProgress?.("explaining: running the failure");
   const opened = await openReproFile(target, options);
@@ -65,7 +70,8 @@ export async function explainAs(name: string, target: string, options: ExplainOp
     for (const message of differencesOfNode(opened.repro)) options.onNotice?.({ kind: "differs", message });
   const at = options.scenarioFile === undefined ? "" : ` ${shellFlag("--scenario", options.scenarioFile)}`;
   const run = { outcome, scenario, as: { scenario: ref, ...how }, execute, runnerEntry: opened.runnerEntry };
-  return explainOutcome({ ...run, controls: controlsOf(target) }, `${toolCommand()} replay ${name}${at}`, options);
+  const replay = `${toolCommand()} replay ${name}${at}`;
+  return explainOutcome({ ...run, controls: controlsOf(target) }, replay, { ...options, repro: target });
 }
 
 /** A campaign keeps each repro in a folder below `failures`. One that has not ended has no report. */
@@ -78,7 +84,7 @@ function controlsOf(repro: string): readonly ControlFinding[] {
 export async function explainOutcome(
   run: ExplainableRun,
   replay: string,
-  options: ExplainOptions,
+  options: CommandOptions,
 ): Promise<ExplainResult> {
   const { signal = new AbortController().signal, onProgress, hasAllSteps } = options;
   const { outcome, scenario } = run;
@@ -88,9 +94,21 @@ export async function explainOutcome(
     return explanationOfFindings(findings, scenario.realTime === undefined ? replay : null);
   if (failingIn(outcome) === null)
     return { kind: "unexplained", verdict, reason: `${scenario.name}: ${REASONS[verdict]}.` };
-  const explanation = await explainRun(run, { workers: workersOf(options), signal, onProgress, hasAllSteps });
+  const { evidence } = failedIn(outcome);
+  const pointers: string[] = [];
+  const onRecorded = (recording: Recording): void => {
+    const show = replay.replace(`${toolCommand()} replay`, () => `${toolCommand()} show`);
+    if (options.writesStory) pointers.push(...writeStory(recording, options.repro, show));
+  };
+  const explanation = await explainRun(run, {
+    workers: workersOf(options),
+    signal,
+    onProgress,
+    hasAllSteps,
+    onRecorded,
+  });
   if (explanation === null) throw signal.reason;
-  const lines = [...explanationLines(explanation, outcome), debugLine(explanation, replay, failedIn(outcome).evidence)];
+  const lines = [...explanationLines(explanation, outcome), ...pointers, debugLine(explanation, replay, evidence)];
   return { kind: "explained", explanation, lines };
 }
 

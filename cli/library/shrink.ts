@@ -9,6 +9,7 @@ import { everyPass } from "../../campaign/shrink/passes.ts";
 import { keptFirst, reproduce, type Reproduced, unshrunkText } from "../../campaign/shrink/recorded.ts";
 import { type ShrinkProgress, shrink } from "../../campaign/shrink/shrink.ts";
 import { writeWhole } from "../../campaign/store/store.ts";
+import { storyFileOf } from "../../campaign/store/store-files.ts";
 import { StoredFailure } from "../../campaign/store/stored-failure.ts";
 import { demandInput, reproPlaces } from "../../run/definition/demand-input.ts";
 import { demandSimulated } from "../../run/real-time/real-time.ts";
@@ -109,6 +110,7 @@ export async function shrinkOpened(target: string, opened: OpenedRepro, options:
     );
     const repro = { ...failureRepro(as, smallest.details, provenance, recorded.bug), shrunk: record };
     writing(file, () => writeWhole(file, `${JSON.stringify(repro, null, 1)}\n`));
+    fs.rmSync(storyFileOf(file), { force: true });
     return { kind: "shrunk", file, repro, details: smallest.details };
   } finally {
     laboratory.close();

@@ -1,17 +1,19 @@
 /** An explanation as the terminal shows it: the violated property with its proof, and the story below it. */
 import type { Explanation, StoryLine } from "../../explain/reruns/explain.ts";
+import type { Operation } from "../../checkers/history.ts";
+import { readable } from "../../checkers/marked-values.ts";
+import { brief } from "../../explain/story/brief.ts";
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { RunOutcome } from "../../run/result.ts";
-import { clientsOf, withClientNames } from "./client-names.ts";
+import { type ClientNames, clientsOf, withClientNames } from "./client-names.ts";
 import { noteLines, operationLines } from "./failure.ts";
-import { failedIn } from "../../explain/story/violation.ts";
+import { failedIn, shownProof } from "../../explain/story/violation.ts";
 import { cut, ms } from "../../explain/story/words.ts";
 import { FIRST_WRONG } from "../../explain/story/required.ts";
 import { wrapped } from "./style.ts";
 
 const WIDTH_MAX = 100;
 const LINES_OF_ONE_MAX = 6;
-const OPERATIONS_MAX = 3;
 const TIME_WIDTH = 14;
 
 /** The line above the first one of a part. */
@@ -37,9 +39,7 @@ export function explanationLines({ story = [], wrong }: Explanation, outcome: Ru
   return [
     ...paragraph("", withClientNames(`${failed.name} fails: ${sentenceOf(evidence)}`, clients)),
     ...(evidence.differences ?? []).flatMap(({ text }) => wrapped("  ", text, WIDTH_MAX, "    ")),
-    ...operationLines(shownProof(evidence), OPERATIONS_MAX).map((line) =>
-      cut(`  ${withClientNames(line.trimStart(), clients)}`, WIDTH_MAX),
-    ),
+    ...shownProof(evidence).flatMap((each) => operationParagraph(each, clients, evidence.named?.values ?? [])),
     ...[...earlier, ...noteLines(outcome.result)].flatMap((line) => paragraph("", line)),
     ...story.flatMap((line, i) => {
       const heading = line.part === story[i - 1]?.part ? undefined : HEADINGS[line.part];
@@ -48,14 +48,22 @@ export function explanationLines({ story = [], wrong }: Explanation, outcome: Ru
   ];
 }
 
-/** The call that a model rejects, and the latest others. Those that have its first argument are preferred. */
-function shownProof({ proof, details }: Evidence): Evidence["proof"] {
-  const { failing } = Object(details) as { readonly failing?: number };
-  const [key = null] = [proof.find(({ id }) => id === failing)?.input].flat();
-  const hasKey = ({ input }: Evidence["proof"][number]): number => Number(key !== null && [input].flat().includes(key));
-  const others = proof.filter(({ id }) => id !== failing);
-  const last = others.sort((x, y) => hasKey(x) - hasKey(y)).slice(1 - OPERATIONS_MAX);
-  return failing === undefined ? proof : proof.filter((each) => each.id === failing || last.includes(each));
+/** A long operation has a paragraph, in which its lists keep their ends. */
+function operationParagraph(operation: Operation, clients: ClientNames, values: readonly string[]): readonly string[] {
+  const line = `  ${withClientNames(operationLines([operation], 1)[0]!.trimStart(), clients)}`;
+  if (line.length <= WIDTH_MAX) return [line];
+  const { process, f, key, input, output, isPending, callUs, returnUs } = operation;
+  const textOf = (value: unknown): string => brief(readable(value)!, WIDTH_MAX + WIDTH_MAX / 2, values);
+  // The result of a transaction repeats its steps.
+  const isRepeated = f === "txn" && !isPending;
+  const what = [
+    f,
+    key,
+    input !== null && !isRepeated && textOf(input),
+    isPending ? "(no response)" : `-> ${textOf(output)}`,
+  ];
+  const when = `${(callUs / 1000).toFixed(1)} - ${isPending ? "?" : (returnUs / 1000).toFixed(1)} ms`;
+  return paragraph("  ", withClientNames(`process ${process} ${what.filter(Boolean).join(" ")}, ${when}`, clients));
 }
 
 /** The last line of an explanation. `replay`: the command that runs the failure again. */
@@ -105,7 +113,15 @@ function sentenceOf({ lines }: Evidence): string {
 
 /** Lines after the first are indented by two more columns than the text behind `lead`. */
 function paragraph(lead: string, text: string): readonly string[] {
-  const lines = wrapped(lead, text.replace(/\s+/g, " "), WIDTH_MAX, " ".repeat(lead.length + 2));
+  // A list that no line can hold may break at its commas.
+  const spaced = (word: string): string =>
+    lead.length + 2 + word.length > WIDTH_MAX ? word.replaceAll(",", ", ") : word;
+  const lines = wrapped(
+    lead,
+    text.replace(/\S+/g, spaced).replace(/\s+/g, " "),
+    WIDTH_MAX,
+    " ".repeat(lead.length + 2),
+  );
   const last = lines.slice(LINES_OF_ONE_MAX - 1).map((line, i) => (i === 0 ? line : line.trim()));
   return [...lines.slice(0, LINES_OF_ONE_MAX - 1), ...(last.length === 0 ? [] : [last.join(" ")])].map((line) =>
     cut(line, WIDTH_MAX),

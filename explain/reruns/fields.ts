@@ -29,8 +29,8 @@ function textOf(value: unknown, depth: number): string | null {
   if (depth >= DEPTH_MAX) return "…";
   if (Array.isArray(value) || value instanceof Set) {
     const items = Array.isArray(value) ? value : [...value];
-    const shown = items.slice(0, ITEMS_MAX).map((item) => textOf(item, depth + 1) ?? "…");
-    return `[${[...shown, ...(items.length > ITEMS_MAX ? [`${items.length - ITEMS_MAX} more`] : [])].join(" ")}]`;
+    const shown = items.slice(-ITEMS_MAX).map((item) => textOf(item, depth + 1) ?? "…");
+    return `[${[...(items.length > ITEMS_MAX ? [`…${items.length - ITEMS_MAX}`] : []), ...shown].join(" ")}]`;
   }
   const entries = value instanceof Map ? [...value] : isPlainObject(value) ? Object.entries(value) : null;
   if (entries === null) return null;

@@ -10,7 +10,8 @@ type Caller = { readonly source?: string | undefined; readonly stack?: readonly 
 /** It comes before the record at `at`. */
 type Step = Caller & { readonly at: number; readonly event: number; readonly timeUs: number; readonly host: string };
 
-export type FileChange = (Change | Read) & Step & { readonly boot: number };
+/** `isKept`: it is one of the last writes before a crash, and the next boot has its bytes. */
+export type FileChange = (Change | Read) & Step & { readonly boot: number; isKept?: boolean };
 
 /** The beginning of an asynchronous call. `doneAt` is the length of the trace at its end, or infinity. */
 export type FileCall = Step & { readonly name: string; readonly path: string; doneAt: number };
@@ -19,6 +20,9 @@ export type FileSteps = { readonly fileChanges?: readonly FileChange[]; readonly
 
 /** Bounds the memory. The latest changes are kept. */
 const BYTES_MAX = 64 * 1024 * 1024;
+
+/** So many writes before a crash are looked for afterwards. */
+const KEPT_MAX = 16;
 
 /** The result grows while the run goes on. */
 export function followFiles({ world, hosts }: Control, names: ReadonlySet<string | null>): FileSteps {
@@ -51,5 +55,29 @@ export function followFiles({ world, hosts }: Control, names: ReadonlySet<string
     };
     machine.disk.recordChanges(Object.assign(new ChangeRecorder([], add, locate), { onRead: add, onCall }));
   }
+  const trace = world.trace.bind(world);
+  world.trace = (action, host, data) => {
+    const machine = action === "host.boot" && names.has(host) && hosts.find(({ name }) => name === host);
+    if (machine)
+      markKept(
+        changes.filter((each) => each.host === host && each.verb === "write"),
+        machine,
+      );
+    trace(action, host, data);
+  };
   return { fileChanges: changes, fileCalls };
+}
+
+/** Any file counts, because the written one may have been renamed. */
+function markKept(writes: readonly FileChange[], { disk }: Control["hosts"][number]): void {
+  const last = writes
+    .slice(-KEPT_MAX)
+    .filter(({ boot, isKept }) => boot === writes.at(-1)!.boot && isKept === undefined);
+  const files = last.length === 0 ? [] : disk.visibleFiles().map(({ bytes }) => bytes);
+  for (const write of last)
+    write.isKept =
+      write.verb === "write" &&
+      files.some(
+        (file) => Buffer.compare(file.subarray(write.offset, write.offset + write.bytes.length), write.bytes) === 0,
+      );
 }

@@ -7,7 +7,9 @@ import type { Scenario } from "../../run/scenario.ts";
 import type { Sentence } from "../../run/definition/sentences.ts";
 import { libraryCalls } from "../../runtime/event-hooks.ts";
 import { followLibraries, type LibraryCall, type Waiting } from "../../runtime/library-calls.ts";
+import { AGREE } from "../../sim/agreement.ts";
 import type { Control } from "../../sim/control.ts";
+import type { Tape } from "../../sim/tape.ts";
 import { contentText } from "../../sim/trace.ts";
 import { type TypedRecord, typed } from "../../sim/trace-records.ts";
 import { type Fields, fieldsOf } from "./fields.ts";
@@ -39,7 +41,7 @@ export type Site = {
   readonly callers: readonly string[];
 };
 
-/** A step of `openJournal`. Its `fields` are `verb`, `folder` and `json`. */
+/** A step of `openJournal`, with the `fields` `verb`, `folder` and `json`, or a call of `agree`, with `key` and `json`. */
 type JournalStep = Report & { readonly fields: Fields };
 
 export type Recording = FileSteps & {
@@ -51,6 +53,10 @@ export type Recording = FileSteps & {
   /** By the index of its `net.send`, the JSON of a datagram, of which a trace has at most the beginning. */
   readonly contents?: ReadonlyMap<number, string>;
   readonly journal?: readonly JournalStep[];
+  /** The first call of `host.agree` for each key. */
+  readonly agreed?: readonly JournalStep[];
+  /** The latencies that its tape has set. */
+  readonly latencies?: Tape["latencies"] | undefined;
   /** By host, its goroutines at the end of the run. */
   readonly waiting?: ReadonlyMap<string, readonly Waiting[]> | undefined;
 };
@@ -85,20 +91,22 @@ export async function record(
   const reports: Report[] = [];
   const sites: Site[] = [];
   const calls = new Map<number, readonly LibraryCall[]>();
-  const tapped = { contents: new Map<number, string>(), journal: [] };
+  const tapped = { contents: new Map<number, string>(), journal: [], agreed: [] };
   let waiting: Recording["waiting"];
   let files: FileSteps = {};
+  let latencies: Recording["latencies"];
   const narrator = await narratorOf(scenario);
   const watch: Scenario["watch"] = (control, context, options) => {
     if (Number.isFinite(sitesFrom)) waiting = followLibraries();
     files = followFiles(control, storing);
+    latencies = control.world.tape?.latencies;
     listen(control, kinds, narrator, reports, followSites(control, sitesFrom, sites, calls, tapped));
     return scenario.watch?.(control, context, options) ?? {};
   };
   const outcome = await execute({ ...scenario, watch });
   const all = new Set([...kinds, ...kindsIn(outcome)]);
   if (all.size > kinds.size) return record(execute, scenario, all, sitesFrom, storing);
-  return { outcome, reports, sites, libraryCalls: calls, ...files, waiting, ...tapped };
+  return { outcome, reports, sites, libraryCalls: calls, ...files, waiting, latencies, ...tapped };
 }
 
 function listen(
@@ -128,7 +136,7 @@ function followSites(
   from: number,
   sites: Site[],
   calls: Map<number, readonly LibraryCall[]>,
-  { contents, journal }: { contents: Map<number, string>; journal: JournalStep[] },
+  { contents, journal, agreed }: { contents: Map<number, string>; journal: JournalStep[]; agreed: JournalStep[] },
 ): (report: Report) => void {
   const hasSite = (): boolean => world.eventCount >= from || (from < Infinity && world.eventCount < SITE_EVENTS_MAX);
   const { callSite } = world;
@@ -150,10 +158,16 @@ function followSites(
       journal.push({ ...place, kind: what, fields: value as Fields, sentences: [] });
       add(journal.at(-1)!, what);
     } else {
-      const text = contentText(value, Infinity);
-      const half = (hasSite() ? CONTENT_MAX.withSite : CONTENT_MAX.without) / 2;
-      contents.set(place.at, text.length > 2 * half ? [text.slice(0, half), text.slice(-half)].join("…") : text);
+      contents.set(place.at, contentText(value, hasSite() ? CONTENT_MAX.withSite : CONTENT_MAX.without));
     }
+  };
+  const { agreement } = world.properties;
+  const { onFirst } = agreement;
+  agreement.onFirst = (json, key) => {
+    onFirst?.(json, key);
+    const place = { at: world.traceRecords.length, event: world.eventCount, timeUs: world.nowUs };
+    agreed.push({ ...place, host: world.runningHost ?? "", kind: AGREE, fields: { key, json }, sentences: [] });
+    add(agreed.at(-1)!, AGREE);
   };
   const trace = world.trace.bind(world);
   const addSiteOf = ({ action, host, data }: TypedRecord): void => {

@@ -1,9 +1,10 @@
 /** A message or a record within a given length. */
+import { withEnds, withShortLists } from "../../sim/short-text.ts";
 import { cutAround } from "./exchanges.ts";
 import { hasName } from "./line.ts";
-import { unquoted } from "./words.ts";
+import { WHOLE_MAX } from "./words.ts";
 
-const QUOTED_MAX = 64;
+const UNSPACED_MAX = 64;
 /** The beginning says what kind of message it is. */
 const HEAD = 30;
 /** A shorter part is kept, since the mark of its absence would save little. */
@@ -11,21 +12,23 @@ const GAP_MIN = 12;
 
 /** `values` stay visible. A text that is too long first loses what an `earlier` one of its kind has too. */
 export function brief(text: string, length: number, values: readonly string[], earlier?: string): string {
-  const plain = plainOf(text, values);
+  if (length === WHOLE_MAX) return withEnds(withShortLists(text, length, values), length);
+  const plain = plainOf(withShortLists(text, length, values), values);
   const isCut = plain.length > length && earlier !== undefined;
   return cutAround(isCut ? withoutSame(plain, plainOf(earlier, values), length, values) : plain, length, values);
 }
 
-/** The newest records of a long journal or file say the most about its state, unless it has a value of the violation. */
+/** The newest records of a long journal or file say the most about its state. The `values` stay visible too. */
 export function latestOf(text: string, length: number, values: readonly string[]): string {
-  const whole = brief(text, Infinity, values);
-  const isEnd = whole.length > length && !values.some((value) => hasName(whole, value));
-  return isEnd
-    ? `${/^[[{]/.exec(whole)?.[0] ?? ""}… ${whole.slice(-length).replace(/^\S* /, "")}`
-    : brief(text, length, values);
+  const whole = length === WHOLE_MAX ? text : plainOf(withShortLists(text, length, values), values);
+  if (whole.length <= length) return whole;
+  const endOf = (kept: number): string => whole.slice(-kept).replace(/^\S{0,40} /, "");
+  const earlier = values.filter((value) => hasName(whole, value) && !hasName(endOf(length), value));
+  if (earlier.length === 0) return `${/^[[{]/.exec(whole)?.[0] ?? ""}… ${endOf(length)}`;
+  return `${cutAround(whole.slice(0, -length / 2), length / 2, earlier).replace(/…$/, "")}… ${endOf(length / 2)}`;
 }
 
-/** Long ids are cut. Long JSON loses its quotes, and gets spaces at which its line can break. */
+/** Long ids are cut. Long JSON gets spaces at which its line can break. */
 function plainOf(text: string, values: readonly string[]): string {
   const isLongId = (word: string): boolean => /[a-z].*\d.*[a-z].*\d|^\d+$/i.test(word) && !values.includes(word);
   // A time in microseconds has 16 digits, and differs from others in the last ones.
@@ -33,8 +36,8 @@ function plainOf(text: string, values: readonly string[]): string {
   const short = text.replace(/[\w-]{16,}/g, (word, at) =>
     isLongId(word) && !isTime(word, at) ? `${word.slice(0, 8)}…` : word,
   );
-  const isJson = /[[{]\\?"|\{\w+:/.test(short) && short.length > QUOTED_MAX;
-  return isJson ? unquoted(short.replaceAll('\\"', '"')).replace(/,(?=\S+:|[[{])/g, ", ") : short;
+  const isJson = /[[{]\\?"|\{\w+:/.test(short) && short.length > UNSPACED_MAX;
+  return isJson ? short.replaceAll('\\"', '"').replace(/,(?="?[\w.-]+"?:|\{)|(?<=\]),(?=\[)/g, ", ") : short;
 }
 
 /** Takes out the longest unchanged parts, until the text fits. */

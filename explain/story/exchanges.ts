@@ -97,8 +97,8 @@ export function idOf({ request }: Exchange): string | undefined {
 /** A long text is cut so that the `values` in it stay visible. */
 export function exchangeText({ record, request, response }: Exchange, values: readonly string[] = []): string {
   const { to, code } = record.data;
-  const from = code === undefined ? record.host : `${record.host} (${code})`;
-  return `${from} to ${to}: ${cutAround(request, 190, values)} -> ${response === null ? "no response" : cutAround(response, 90, values)}`;
+  const reply = response === null ? "no response" : cutAround(response, 90, values);
+  return `${record.host} to ${to}: ${cutAround(request, 190, values)} -> ${reply}${code === undefined ? "" : `  at ${code}`}`;
 }
 
 export function cutAround(text: string, length: number, values: readonly string[]): string {

@@ -30,7 +30,6 @@ type Strike = RecordOf<"nemesis.strike">;
 /** A trace has this many effects of a fault at most. */
 const EFFECTS_TRACED_MAX = 1_000;
 const FRAGILE = 0.25;
-const FRAGILE_FAULTS = 3;
 
 /** The records of the message faults, or those with which the faults of the plan begin. */
 export function strikesOf(suspect: Suspect, trace: readonly TraceRecord[]): readonly TypedRecord[] {
@@ -63,7 +62,7 @@ function effectsOf(fault: number, trace: Trace): TypedRecord[] {
 }
 
 /** "Needs the partition of n3 at 250.000 ms for 1,200 ms, which dropped …. Reruns: 20 of 20 fail with it, 0 without." */
-export function neededSentence(suspect: Suspect, explanation: Explanation, outcome: RunOutcome): string {
+function neededSentence(suspect: Suspect, explanation: Explanation, outcome: RunOutcome): string {
   const { faults, redundant, messages } = explanation;
   if (suspect === "messages") return `Needs ${describeFates(outcome.result.input.choices)}. ${evidenceText(messages!)}`;
   const texts = plannedStrikes(suspect, outcome.trace).map((strike) => faultText(strike, outcome));
@@ -74,26 +73,25 @@ export function neededSentence(suspect: Suspect, explanation: Explanation, outco
   return `Needs ${isEnough ? "any one" : "more than one"} of these faults: ${texts.slice(0, 3).join("; ")}${texts.length > 3 ? `; and ${texts.length - 3} more` : ""}. ${evidence}`;
 }
 
-/**
- * One rerun without a fault also shifts the timing. If the run passes without any one of many faults, or if a control
- * run of the campaign failed without all of them, such a rerun shows only that the run is fragile.
- */
+/** One rerun without a fault also shifts the timing, so only reruns under several schedules show that a fault is needed. */
 export function neededSentences(suspects: readonly Suspect[], explanation: Explanation, outcome: RunOutcome): string[] {
   const isOfOneRun = (suspect: Suspect): boolean => {
     const parts = suspect === "messages" ? [explanation.messages!] : suspect.map((i) => explanation.faults[i]!);
     return parts.every((part) => !isTelling(part.with, part.without));
   };
   const { controlSeed } = explanation;
-  const isFragile = suspects.length >= FRAGILE_FAULTS && struckBeforeFailure(outcome).length > suspects.length;
-  if (suspects.length === 0 || !suspects.every(isOfOneRun) || (!isFragile && controlSeed === undefined))
-    return suspects.map((each) => neededSentence(each, explanation, outcome));
-  const texts = suspects.flatMap((each) =>
-    each === "messages"
-      ? describeFates(outcome.result.input.choices)!
-      : plannedStrikes(each, outcome.trace).map((strike) => faultText(strike, outcome)),
-  );
+  const needed = suspects.filter((each) => !isOfOneRun(each)).map((each) => neededSentence(each, explanation, outcome));
+  if (needed.length === suspects.length) return needed;
+  const texts = suspects
+    .filter(isOfOneRun)
+    .flatMap((each) =>
+      each === "messages"
+        ? describeFates(outcome.result.input.choices)!
+        : plannedStrikes(each, outcome.trace).map((strike) => faultText(strike, outcome)),
+    );
   const which = texts.length === 1 ? "this fault" : "any one of these faults";
   return [
+    ...needed,
     ...(controlSeed === undefined
       ? []
       : [`The campaign violated this property without any fault (seed ${JSON.stringify(controlSeed)}).`]),
@@ -159,7 +157,6 @@ function rerunsText({ failed, of }: Share): string {
 }
 
 function evidenceText(part: { readonly with: Share; readonly without: Share }): string {
-  if (!isTelling(part.with, part.without)) return "The same run without it does not fail in this way.";
   return `${rerunsText(part.with)} fail with it, ${part.without.failed} without.`;
 }
 

@@ -8,7 +8,7 @@ import { brief, latestOf } from "./brief.ts";
 import { outsideJournals } from "./journal-lines.ts";
 import { hasName, type Line, placeOf, shapeOf } from "./line.ts";
 import { isDatabaseServer } from "./lost-data.ts";
-import { cut, listed, TEXT_MAX } from "./words.ts";
+import { cut, listed, TEXT_MAX, WHOLE_MAX } from "./words.ts";
 
 /** A system with more kinds of observation is better explained by those than by its traffic and its files. */
 export const KINDS_MAX = 3;
@@ -53,7 +53,7 @@ function changeLine(change: FileChange & { readonly opened?: string }, values: r
   if (text !== undefined) {
     const contents = text || (bytes.length > 0 ? "white space" : "nothing");
     const shortened = verb === "read" && bytes.length <= BYTES_MAX ? latestOf : brief;
-    const words = (): string => `${host} ${verb}s ${shortened(contents, TEXT_MAX, values)} ${where}`;
+    const words = (length = TEXT_MAX): string => `${host} ${verb}s ${shortened(contents, length, values)} ${where}`;
     const changes = verb === "write" ? host : undefined;
     return { ...fileLine(change, `${verb}s ${contents} ${where}`), sort: "stored", words, changes };
   }
@@ -65,7 +65,9 @@ function changeLine(change: FileChange & { readonly opened?: string }, values: r
   const name = opened === path ? "" : ` (opened as ${opened})`;
   const offset = verb === "write" ? ` at offset ${change.offset}` : "";
   const line = fileLine(change, `${verb}s ${what} ${where}${name}${offset}`, [...carried, path].join(" "));
-  return { ...line, shape: shapeOf(`${verb} ${path}`) };
+  const words = (length?: number): string =>
+    length === WHOLE_MAX ? `${host} ${verb}s ${messageText(bytes)} ${where}${name}${offset}` : line.words();
+  return { ...line, words, shape: shapeOf(`${verb} ${path}`) };
 }
 
 /** Binary formats need no separators, so a value such as "v12" may have any neighbours but a further digit. */

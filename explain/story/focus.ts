@@ -45,7 +45,7 @@ export function focusOf(
   end: number | null,
   objects: readonly string[] = [],
 ): Focus {
-  const { about = [], differences = [], proof, timeUs } = evidence;
+  const { about = [], differences = [], named, proof, timeUs } = evidence;
   const names = new Set(trace.map(({ host }) => host));
   const namesIn = (text: string): string[] => [
     ...objects.filter((object) => !names.has(object) && hasName(text.toLowerCase(), object.toLowerCase())),
@@ -56,8 +56,10 @@ export function focusOf(
   const differing = [...actual, ...expected].filter((word) => actual.has(word) !== expected.has(word));
   const missing = differing.filter((word) => names.has(word) && expected.has(word));
   const { key, operations, expectedValues } = proofOf(evidence, trace, end);
-  const ownKeys = key === undefined ? operations.flatMap((each) => each.key ?? []) : [key];
+  const ofProof = key === undefined ? operations.flatMap((each) => each.key ?? []) : [key];
+  const ownKeys = named?.keys.length ? named.keys : ofProof;
   const stated = [
+    ...(named?.values ?? []),
     ...namesIn([...about, ...differences.map(({ field }) => field)].join("\n")),
     ...ownKeys,
     ...namesIn(differing.join(" ")),

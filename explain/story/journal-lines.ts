@@ -9,7 +9,8 @@ export function journalLines({ journal = [] }: Recording, values: readonly strin
     ...placeOf(step),
     peers: [],
     sort: "stored",
-    words: () => `${step.host} ${verb} ${(verb === "loads" ? latestOf : brief)(contents, TEXT_MAX, values)} ${where}`,
+    words: (length = TEXT_MAX) =>
+      `${step.host} ${verb} ${(verb === "loads" ? latestOf : brief)(contents, length, values)} ${where}`,
     data: `${contents} ${where}`,
     shape: `${verb} ${shapeOf(`${contents} ${where}`)}`,
     changes: step.host,
@@ -30,7 +31,7 @@ export function journalLines({ journal = [] }: Recording, values: readonly strin
     const appended = line(step, "appends", json, `to ${folder}`);
     return {
       ...appended,
-      words: () => appended.words() + fate,
+      words: (length) => appended.words(length) + fate,
       data: appended.data + fate,
       doneAt: fate === "" ? journal[next]!.at : Infinity,
       isTrouble: fate !== "",

@@ -13,8 +13,8 @@ export type Line = Place & {
   /** The hosts that it addresses. */
   readonly peers: readonly string[];
   readonly sort: Sort;
-  /** The text is only displayed, so it is made only for the lines that are shown. */
-  readonly words: () => string;
+  /** The text is only displayed, so it is made only for the lines that are shown. Default length: TEXT_MAX. */
+  readonly words: (length?: number) => string;
   /** What the program sent, stored, logged or observed, uncut. */
   readonly data: string;
   /** Lines with one shape differ only in their hosts, numbers and ids. */

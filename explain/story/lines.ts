@@ -14,9 +14,10 @@ import { journalLines } from "./journal-lines.ts";
 import { type Line, lineAt, placeOf, shapeOf } from "./line.ts";
 import { messageLines } from "./message-lines.ts";
 import { isChange, type Step, stepsOf } from "./steps.ts";
-import { cut, ms, stepText, TEXT_MAX } from "./words.ts";
+import { cut, ms, stepText, TEXT_MAX, WHOLE_MAX } from "./words.ts";
 
-type Named = Pick<Focus, "values"> & Partial<Pick<Focus, "orderedAt">>;
+/** With `isWhole`, operations have lines even if sentences describe them. */
+type Named = Pick<Focus, "values"> & Partial<Pick<Focus, "orderedAt">> & { readonly isWhole?: boolean };
 
 /** An error, or an operation without a known outcome. A host that aborts its own connection has no trouble. */
 const TROUBLE = /\bE(?!CONNABORTED)[A-Z]{5,}\b|[Ee]rror|^client\.info/;
@@ -47,10 +48,21 @@ export function linesOf(recording: Recording, focus: Named, isNarrated = false):
   const messages = (isNarrated ? [] : messageLines(recording, focus)).map((line) =>
     reporting.has(line.changes) ? { ...line, changes: undefined } : line,
   );
-  const others = clientLines(typed(outcome.trace), focus.values, worded.size > 0);
+  const others = clientLines(typed(outcome.trace), focus.values, worded.size > 0 && focus.isWhole !== true);
   return [...own, ...others.filter(({ sort }) => !isNarrated || sort !== "connection"), ...messages].sort(
     (x, y) => x.at - y.at,
   );
+}
+
+/** The first value that `host.agree` got for each key, or for this one. */
+export function agreedLines({ agreed = [] }: Recording, key?: unknown): Line[] {
+  return agreed
+    .filter(({ fields }) => key === undefined || fields["key"] === key)
+    .map((step) => {
+      const data = `agree(${JSON.stringify(step.fields["key"])}, ${step.fields["json"]})`;
+      const words = (length = TEXT_MAX): string => `${step.host} is the first to call ${brief(data, length, [])}`;
+      return { ...placeOf(step), peers: [], sort: "finding", words, data, shape: "agree", origin: { worded: step } };
+    });
 }
 
 /** If a host gives the values of its objects, only the sentences that change one are changes. */
@@ -70,7 +82,7 @@ function sentenceLines({ reports }: Recording): Line[] {
         ...placeOf(report),
         peers: about.filter((name) => name !== host && hosts.has(name)),
         sort: "sentence",
-        words: () => cut(`${host} ${text}`, 2 * TEXT_MAX),
+        words: (length = TEXT_MAX) => cut(`${host} ${text}`, 2 * length),
         data: [text, ...about].join("\n"),
         shape: shapeOf(text),
         changes: changed.length > 0 || !valued.has(host) ? host : undefined,
@@ -100,7 +112,8 @@ function stepLine(whole: Step, values: readonly string[]): Line | null {
   return {
     ...{ at: facts[0]!.at!, event, timeUs, host, peers: step.received === null ? [] : [step.received.from] },
     sort,
-    words: () => brief(stepText(step, values), TEXT_MAX, values),
+    words: (length = TEXT_MAX) =>
+      brief(length === WHOLE_MAX ? wholeText(step) : stepText(step, values), length, values),
     data,
     shape: observed.length > 0 ? `${[...new Set(facts.map(({ label }) => label))]}` : shapeOf(data),
     changes: isChange({ facts: observed.filter(({ isInput }) => !isInput) }) ? host : undefined,
@@ -108,6 +121,15 @@ function stepLine(whole: Step, values: readonly string[]): Line | null {
     isTrouble: TROUBLE.test(data),
     origin: { named: observed.flatMap(({ report }) => report ?? []) },
   };
+}
+
+/** All fields of its observations, and not only those that changed. */
+function wholeText({ host, facts }: Step): string {
+  const texts = facts.map(({ head, report }) => {
+    const fields = Object.entries(report?.fields ?? {}).map(([name, value]) => `${name} ${value}`);
+    return report?.fields ? `reports ${report.kind} (${fields.join(", ")})` : head;
+  });
+  return `${host} ${texts.join("; ")}`;
 }
 
 /** Operations and connections. Sentences say what an operation did, but not that it failed. */
@@ -118,7 +140,8 @@ function clientLines(trace: Trace, values: readonly string[], hasSentences: bool
     const { action, host, timeUs } = record;
     const line = (sort: Line["sort"], parts: readonly unknown[], remark = ""): Line => {
       const data = parts.map((part) => (typeof part === "object" ? JSON.stringify(part) : part)).join(" ");
-      const words = (): string => brief(`${host} ${describeRecord(record)}${remark}`, TEXT_MAX, values);
+      const words = (length = TEXT_MAX): string =>
+        brief(`${host} ${describeRecord(record, Infinity)}${remark}`, length, values);
       return { ...lineAt(trace, at, sort, "", {}), words, data, shape: shapeOf(data), isTrouble: TROUBLE.test(data) };
     };
     if (isOfClient(record)) {

@@ -12,15 +12,18 @@ import { changesNothing } from "./exchanges.ts";
 import type { Focus } from "./focus.ts";
 import { groupedBy } from "./habits.ts";
 import { type Line, lineAt, shapeOf } from "./line.ts";
-import { listed, ms, TEXT_MAX } from "./words.ts";
+import { listed, ms, TEXT_MAX, WHOLE_MAX } from "./words.ts";
 
 /** What became of the messages of a run. */
 type Fates = {
   readonly of: (message: Message) => "lost" | "late" | null;
-  /** " (never arrives: partition)", or "" for a message that was on time. */
-  readonly text: (message: Message, subject?: string) => string;
+  /** " (never arrives: partition)", or "" for a message that was on time, unless the line has the length WHOLE_MAX. */
+  readonly text: (message: Message, length: number, subject?: string) => string;
   readonly isLate: (message: Message, arrival: number) => boolean;
 };
+
+/** Cuts a text where it is like the last one of its kind. */
+type Briefly = (text: string, kind: string) => (length: number) => string;
 
 const HEAD_MAX = 60;
 const REPLY_MAX = 110;
@@ -47,10 +50,10 @@ export function messageLines(
     isRequest ? `${requests++}` : `${record.timeUs} ${from} ${text}`,
   );
   const latest = new Map<string, string>();
-  const briefly = (text: string, length: number, kind: string): (() => string) => {
+  const briefly: Briefly = (text, kind) => {
     const earlier = latest.get(kind);
     latest.set(kind, text);
-    return () => brief(text, length, values, earlier);
+    return (length) => brief(text, length, values, earlier);
   };
   // A late datagram acts long after the line of its sending. If the violation is one of order, every arrival matters.
   const receipts = shown.flatMap((message) =>
@@ -58,8 +61,8 @@ export function messageLines(
       const { from, to, text, record } = message;
       const isTrouble = record.action === "net.send" && (i > 0 || fates.isLate(message, at));
       if (!isTrouble && !orderedAt?.has(to)) return [];
-      const words = (): string =>
-        `${to} receives ${brief(text!, TEXT_MAX, values)}${i > 0 ? " again" : ""}, which ${from} sent at ${ms(record.timeUs)}`;
+      const words = (length = TEXT_MAX): string =>
+        `${to} receives ${brief(text!, length, values)}${i > 0 ? " again" : ""}, which ${from} sent at ${ms(record.timeUs)}`;
       const facts = {
         peers: [from],
         data: text!,
@@ -90,9 +93,10 @@ function fatesOf(trace: readonly TraceRecord[], sent: readonly Message[]): Fates
   };
   const whyLost = lossReasons(trace);
   const overtaken = overtakenAmong(sent);
-  const text: Fates["text"] = (message, subject = "") => {
+  const text: Fates["text"] = (message, length, subject = "") => {
     const times = listed(message.arrivals.map((each) => ms(trace[each]!.timeUs)));
     if (of(message) !== null) return ` (${subject}${times === "" ? whyLost(message) : `arrives at ${times}`})`;
+    if (length === WHOLE_MAX && times !== "") return ` (${subject}arrives at ${times})`;
     // Without a library's protocol, the program itself has to cope with chunks and with reordering.
     if (message.isRequest || message.isReply || times === "") return "";
     return message.isBegun
@@ -104,36 +108,37 @@ function fatesOf(trace: readonly TraceRecord[], sent: readonly Message[]): Fates
   return { of, text, isLate };
 }
 
-/** `group`: a message and its copies. `briefly` cuts a text where it is like the last one of its kind. */
+/** `group`: a message and its copies. */
 function sendingLine(
   trace: readonly TraceRecord[],
   group: readonly Message[],
   fatesOfRun: Fates,
-  briefly: (text: string, length: number, kind: string) => () => string,
+  briefly: Briefly,
 ): Line {
   const first = group[0]!;
   const { at, from, to, isRequest, reply, record } = first;
   const text = first.text!;
   const { code } = record.data;
   const callers = record.action === "net.send" && record.data.content !== undefined ? code?.split(" < ") : undefined;
-  const sender = code === undefined || callers ? from : `${from} (${code})`;
   const all = reply === null ? group : [...group, reply];
   const fates = all.flatMap((each) => fatesOfRun.of(each) ?? []);
   const kind = shapeOf(text.slice(0, HEAD_MAX / 2));
-  const said = briefly(text, TEXT_MAX, kind);
+  const said = briefly(text, kind);
   const answer = reply?.text?.replace(/^\S+ reply /, "");
-  const answered = briefly(answer ?? "", REPLY_MAX, `${kind} ->`);
-  const replyText = (): string => {
+  const answered = briefly(answer ?? "", `${kind} ->`);
+  const replyText = (length: number): string => {
     if (reply === null)
       return fates.length === 0 && trace.at(-1)!.timeUs - record.timeUs > LATE_US ? " -> no reply" : "";
     const waitedUs = reply.record.timeUs - trace[first.arrivals[0] ?? at]!.timeUs;
     const isSlow = waitedUs > (record.action === "net.send" && record.data.type === RPC_HELLO ? LATE_US / 10 : LATE_US);
-    return ` -> ${answered()}${isSlow ? ` (the reply is sent at ${ms(reply.record.timeUs)})` : ""}${fatesOfRun.text(reply, "the reply ")}`;
+    const sent = isSlow ? ` (the reply is sent at ${ms(reply.record.timeUs)})` : "";
+    return ` -> ${answered(length === WHOLE_MAX ? length : REPLY_MAX)}${sent}${fatesOfRun.text(reply, length, "the reply ")}`;
   };
-  const words = (): string =>
-    isRequest
-      ? `${sender} to ${to}: ${said()}${fatesOfRun.text(first)}${replyText()}`
-      : `${sender} sends ${said()} to ${listed(group.map((each) => each.to + fatesOfRun.text(each)))}`;
+  const words = (length = TEXT_MAX): string => {
+    if (isRequest) return `${from} to ${to}: ${said(length)}${fatesOfRun.text(first, length)}${replyText(length)}`;
+    const receivers = group.map((each) => each.to + fatesOfRun.text(each, length));
+    return `${from} sends ${said(length)} to ${listed(receivers, length === WHOLE_MAX ? Infinity : undefined)}`;
+  };
   const shape = shapeOf(text);
   // Scripts and commands report success and failure as 1 and 0.
   const outcome = isRequest ? ` -> ${answer === "0" || answer === undefined ? answer : shapeOf(answer)}` : "";
@@ -147,7 +152,8 @@ function sendingLine(
   });
   return {
     // A decoded request names its sender's line if that is known. Other lines of its event sent other things.
-    ...lineAt(trace, at, "message", "", callers || (!isRequest && sender === from) ? { callers } : undefined),
+    ...lineAt(trace, at, "message", "", callers || (!isRequest && code === undefined) ? { callers } : undefined),
+    source: callers ? undefined : code,
     peers: group.map((each) => each.to),
     words,
     data: `${text} ${answer ?? ""}`,

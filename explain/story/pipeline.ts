@@ -66,7 +66,7 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
   const causal = causalTrace(outcome.trace);
   const { lines, required, endings, focus, isEnough } = requiredIn(all, faults, stated, failure, causal, isNarrated);
   const marked = (line: Line): TracedLine => {
-    const marks = [required.get(line), line.isUnsynced && NOT_SYNCED, latenessOf(line, focus, causal)];
+    const marks = [line.isUnsynced && NOT_SYNCED, required.get(line), latenessOf(line, focus, causal)];
     return stepOf(line, marks.filter(Boolean).join(", "));
   };
   if (hasAllSteps) return lines.map(marked);
@@ -144,7 +144,7 @@ function answerersOf(
   return new Set(all.length > 0 ? all : lines.flatMap(({ changes }) => changes ?? []));
 }
 
-function stepOf(line: Line, mark: string): TracedLine {
+export function stepOf(line: Line, mark: string, length?: number): TracedLine {
   const { at, event, timeUs, origin, source, stack, echoes = [], repeats = [] } = line;
   const likewise = echoes.length === 0 ? "" : ` (likewise ${listed(echoes.map(({ host }) => host))})`;
   const lastUs = repeats.at(-1)?.timeUs ?? timeUs;
@@ -153,7 +153,7 @@ function stepOf(line: Line, mark: string): TracedLine {
       ? ""
       : ` (and ${repeats.length} more like it${lastUs === timeUs ? "" : ` until ${ms(lastUs)}`})`;
   const step = { event, timeUs, mark, ...(source && { source }) };
-  return { part: "step", text: line.words() + likewise + again, step, origin, at, ...(stack && { stack }) };
+  return { part: "step", text: line.words(length) + likewise + again, step, origin, at, ...(stack && { stack }) };
 }
 
 /** The legends of the sentences, the code of the short scripts that the steps call, and what is left out. */
@@ -168,6 +168,6 @@ function notesOn({ outcome }: Recording, shown: readonly Line[], left: number, i
   return [
     ...new Set(shown.flatMap(({ sentence }) => sentence?.legend ?? [])),
     ...scripts.slice(-SCRIPTS_MAX).map(([label, code]) => `${label} is: ${code}`),
-    ...(omitted.length === 0 ? [] : [`Left out: ${omitted.join(", and ")}. \`explain --all\` lists them.`]),
+    ...(omitted.length === 0 ? [] : [`Left out: ${omitted.join(", and ")}.`]),
   ];
 }

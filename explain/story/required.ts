@@ -7,6 +7,10 @@ import { isRecord, typed } from "../../sim/trace-records.ts";
 import type { Report } from "../reruns/recording.ts";
 import type { CausalTrace } from "../trace/causes.ts";
 import { describeRecord } from "../trace/describe.ts";
+import { linksOf } from "./calls.ts";
+import { lossLines } from "./follow.ts";
+import { survivalIn } from "./survival.ts";
+import { failedIn, shownProof } from "./violation.ts";
 import { brief } from "./brief.ts";
 import {
   chainTo,
@@ -24,6 +28,7 @@ import { fileLines } from "./file-lines.ts";
 import { crashLines, folderLines } from "./file-steps.ts";
 import type { Focus } from "./focus.ts";
 import { hasName, type Line, lineAt } from "./line.ts";
+import { agreedLines } from "./lines.ts";
 import { folded } from "./merge.ts";
 import { messageLines } from "./message-lines.ts";
 import type { Failure } from "./pipeline.ts";
@@ -92,8 +97,16 @@ export function requiredIn(
   const untilFlaw = trace.slice(0, Math.ceil(flaws[0]?.at ?? focus.until));
   add(folderLines(untilFlaw, flaws[0]?.host ?? last?.host, folders, files));
   add(crashLines(files, failure, focus, isNarrated));
+  for (const [line, mark] of findings ? [] : survivalIn(before, recording, focus.until)) add([line], mark);
+  for (const [line, mark] of findings ? [] : namedLines(all, failure, flaws.length === 0))
+    add([line.at === end && violation ? violation : line], mark);
 
   if (violation) add(startOf(end ?? trace.findIndex(({ event }) => event === violation.event), traffic, causal));
+  const disputed = last?.action === "property.violated" && Object(last.data.details).about;
+  for (const line of disputed ? agreedLines(recording, disputed) : []) {
+    const at = trace.findIndex(({ event }) => event === line.event);
+    add([line, ...(at < 0 ? [] : startOf(at, traffic, causal))]);
+  }
   // Wrong sentences and the findings of a service have their own account of the values and the files.
   const followed = flaws.length > 0 || findings !== undefined ? [] : before;
   const trails = trailsOf(followed, focus, causal);
@@ -113,10 +126,29 @@ export function requiredIn(
   // The beginning of a file call says nothing unless it is required.
   const isOptional = (line: Line): boolean => !numerous.has(line) && (line.sort !== "file" || line.file !== undefined);
   const rest = before.filter((line) => required.has(line) || isOptional(line));
-  const isLast = (line: Line): number => Number(line === violation && line.at === end);
+  const isLast = (line: Line): number =>
+    line === violation && line.at === end ? 1 : line.event > (last?.event ?? Infinity) ? 2 : 0;
   const lines = [...new Set([...rest, ...required.keys()])];
   lines.sort((x, y) => isLast(x) - isLast(y) || x.timeUs - y.timeUs || x.at - y.at);
   return { lines, required, endings: trails.flatMap(({ ending }) => ending ?? []), focus, isEnough: flaws.length > 0 };
+}
+
+/** The operations that the heading names or lists, marked with the numbers that it gives them, and the way of a lost value. */
+function namedLines(all: readonly Line[], { recording: { outcome } }: Failure, followsLoss: boolean): [Line, string][] {
+  const { evidence } = failedIn(outcome);
+  const links = linksOf(outcome, all);
+  const numbers = [...(evidence.lines[0]?.matchAll(/\b(?:transaction|entry) (\d+)/g) ?? [])];
+  const entries = shownProof(evidence)
+    .map(({ call }) => call)
+    .concat(evidence.named?.calls ?? []);
+  const named = links.calls.flatMap((call): [Line, string][] => {
+    const [mark] =
+      numbers.find(([, number]) => evidence.proof.length > 0 && call.entries.includes(Number(number))) ?? [];
+    const isNamed = mark !== undefined || entries.includes(call.entries[0]!);
+    const line = isNamed && all.find(({ at, sort }) => at === call.to && sort === "operation");
+    return line ? [[line, mark ?? ""]] : [];
+  });
+  return [...named, ...(followsLoss ? lossLines(evidence, all, links) : []).map((line): [Line, string] => [line, ""])];
 }
 
 /** The step of the violation, and the focus with the objects and the calls that this step adds. */
@@ -214,7 +246,7 @@ function violationLine(lines: readonly Line[], focus: Focus, failure: Failure): 
   // The completion of a read may have its result in the place of its argument.
   const call = record.data?.["result"] === undefined ? undefined : trace[focus.wrong[0]?.from ?? -1];
   const shown = call ? { ...record, data: { ...record.data, value: call.data!["value"] } } : record;
-  const text = brief(`${record.host} ${describeRecord(shown)}${more}`, TEXT_MAX, focus.values);
+  const text = brief(`${record.host} ${describeRecord(shown, Infinity)}${more}`, TEXT_MAX, focus.values);
   return lineAt(
     trace,
     end,

@@ -9,7 +9,7 @@ import type { Scenario } from "../../run/scenario.ts";
 import { failsLike } from "../../run/script/records.ts";
 import type { Settings } from "../../run/settings.ts";
 import { chaosEndUs } from "../../run/timeline.ts";
-import { counted } from "../../runtime/numbers.ts";
+import { counted, grouped } from "../../runtime/numbers.ts";
 import { GO_PROGRAM, SQLITE_STATEMENT, WITHOUT_DISK } from "../../runtime/undecided.ts";
 import { typed } from "../../sim/trace-records.ts";
 import type { Explanation, StoryLine } from "../reruns/explain.ts";
@@ -48,9 +48,11 @@ export function storyOf(
 ): readonly TracedLine[] {
   const { outcome } = recording;
   const { trace, result } = outcome;
+  const { named } = failedIn(outcome).evidence;
   const evidence = {
     sort: failedIn(outcome).evidence.sort ?? "safety",
     ...(explanation.wrong ?? failedIn(outcome)).evidence,
+    ...(named && { named }),
   };
   const { clients, nodes, settings } = contextOf(result.input.settings as Settings, scenario);
   const needed = contrasts.filter((each) => isNeeded(each, explanation, outcome)).slice(0, FAULTS_TOLD_MAX);
@@ -62,6 +64,7 @@ export function storyOf(
   const ofFaults = part("fault", [
     ...neededSentences(suspects, explanation, outcome),
     otherFaultsSentence(suspects, explanation, outcome),
+    tapeSentence(recording, trace[end ?? -1]?.timeUs),
   ]);
   if (hasAllSteps) return [...ofFaults, ...stepsTo({ ...failure, hasAllSteps })];
 
@@ -93,6 +96,21 @@ export function storyOf(
     ...part("note", steps.some(({ step }) => step?.mark.includes(DECISIVE)) ? decision.texts : []),
     ...part("note", [...effortNotes(explanation), isSilent ? ADVICE : null]),
   ];
+}
+
+const LATENCIES_MAX = 3;
+
+/** The latencies that a tape sets before the violation. */
+function tapeSentence({ latencies = [] }: Recording, untilUs = Infinity): string | null {
+  const own = latencies.filter(({ timeUs }) => timeUs <= untilUs).sort((x, y) => y.us - x.us);
+  const texts = own.slice(0, LATENCIES_MAX).map(({ kind, timeUs, us }) => {
+    const [, sort, hosts = "", name] = /^(\w+)\/(\S+) (.*)$/.exec(kind) ?? [];
+    const what = sort === "disk" ? `a ${name} on the disk of ${hosts}` : `a packet from ${hosts.replace(">", " to ")}`;
+    return `${ms(us)} for ${what} at ${ms(timeUs)}`;
+  });
+  const count = `${grouped(own.length)} ${own.length === 1 ? "latency" : "latencies"}`;
+  const which = own.length > LATENCIES_MAX ? ", of which the longest are" : ":";
+  return own.length === 0 ? null : `Its tape sets ${count}${which} ${texts.join("; ")}. All others are the median.`;
 }
 
 /** A program without observations is explained by its requests. Those of its database do not count. */

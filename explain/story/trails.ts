@@ -67,7 +67,15 @@ function wayOf(value: string, lines: readonly Line[], { until }: Focus, causal: 
     const fetched = entries.findLast(({ at }) => answer.has(at));
     steps.push(first?.line, stores[0], last?.line, stores.at(-1), fetched?.line);
     for (const hop of [first, fetched]) if (hop) senders.add(hop);
-    if (first !== undefined || hops.length === 0 || (sentAt < until && causal.clients.has(host))) continue;
+    const isArgument = causal.trace.some(
+      (each, at) =>
+        at < sentAt &&
+        each.host === host &&
+        each.action === "client.invoke" &&
+        hasName(JSON.stringify(each.data), value),
+    );
+    if (first !== undefined || isArgument || hops.length === 0 || (sentAt < until && causal.clients.has(host)))
+      continue;
     steps.push(own[0]);
     ending ??= `The trace first shows ${value} at ${host}: no earlier message brings it there.`;
   }
@@ -116,7 +124,7 @@ function lossOf(
   const steps = [place.line, loss, load, change, ...fates];
   const last = places.reduce((x, y) => (y.to === x.to && y.at > x.at ? y : x), place);
   const seen = `The trace last shows ${value} at ${last.to} (#${last.line.event})`;
-  if (answerer && places.every(({ to }) => to !== answerer))
+  if (answerer && places.every(({ to }) => !answerers.includes(to)))
     return { steps, ending: `${seen}, and never at ${answerer}, which answered.` };
   return loss || change || fates.length > 0 || !answerer ? { steps } : { steps, ending: `${seen}.` };
 }

@@ -13,6 +13,21 @@ export function failedIn({ verdicts }: RunOutcome): { readonly name: string; rea
   throw new RangeError("only a run that failed can be explained");
 }
 
+const OPERATIONS_MAX = 3;
+
+/**
+ * The operations below the heading: those that it names, or the call that a model rejects, and then the latest others.
+ * Those with the first argument of that call are preferred.
+ */
+export function shownProof({ proof, details, named }: Evidence): Evidence["proof"] {
+  const { failing } = Object(details) as { readonly failing?: number };
+  const [key = null] = [proof.find(({ id }) => id === failing)?.input].flat();
+  const rankOf = ({ id, call, input }: Evidence["proof"][number]): number =>
+    id === failing || named?.calls.includes(call) ? 2 : Number(key !== null && [input].flat().includes(key));
+  const best = proof.toSorted((x, y) => rankOf(x) - rankOf(y)).slice(-OPERATIONS_MAX);
+  return proof.filter((each) => best.includes(each));
+}
+
 /**
  * The record with which the run became wrong: an answer to a client, a violation, or an uncaught error. Null
  * where something should have happened and did not.

@@ -9,7 +9,9 @@ export const DECISIVE = "timing decides";
 /** The steps that a reader gets, unless more than these must be shown. */
 export const STEPS_MAX = 25;
 
-export const TEXT_MAX = 200;
+export const TEXT_MAX = 220;
+/** The same for a message, a reply or a record in the story of the whole run. */
+export const WHOLE_MAX = 4000;
 
 const DETAIL_MAX = 48;
 const FACTS_MAX = 40;
@@ -27,11 +29,6 @@ export function ms(us: number): string {
 export function listed(names: readonly string[], max: number = HOSTS_MAX): string {
   const distinct = [...new Set(names)];
   return `${distinct.slice(0, max).join(", ")}${distinct.length > max ? ` and ${distinct.length - max} more` : ""}`;
-}
-
-/** JSON without the quotes around plain names and values. */
-export function unquoted(text: string): string {
-  return text.replace(/"([\w.#/:-]+)"/g, "$1");
 }
 
 /** "n1 gets append from n2: receive-append (lastIndex 5→4)". Details with the `values` are the last to be left out. */

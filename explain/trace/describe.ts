@@ -1,5 +1,7 @@
 /** Records of a trace in words: who did what, to whom. */
 import { show } from "../../checkers/history.ts";
+import { readable } from "../../checkers/marked-values.ts";
+import { withEnds, withShortLists } from "../../sim/short-text.ts";
 import { STALL, SQLITE } from "../../runtime/undecided.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import type { Action, DataOf } from "../../sim/trace-records.ts";
@@ -9,7 +11,7 @@ type Data = { readonly [key: string]: unknown };
 
 const DROP_REASONS: { readonly [reason: string]: string } = { choice: "message fault", broken: "broken connection" };
 
-const WORDS: { readonly [A in Action]?: (data: DataOf<A>, host: string | null) => string } = {
+const WORDS: { readonly [A in Action]?: (data: DataOf<A>, host: string | null, length: number) => string } = {
   "net.send": ({ type, to, content, messages }) =>
     messages !== undefined
       ? `sends ${messages} to ${to}`
@@ -49,11 +51,11 @@ const WORDS: { readonly [A in Action]?: (data: DataOf<A>, host: string | null) =
   "disk.unlink": (data) => `removes ${fileIn(data)}`,
   "disk.interrupted": ({ operation, path }) => `crashes before its ${operation} of ${path} has completed`,
   "disk.harm": ({ kind, what }) => `has disk fault ${kind}: ${what}`,
-  "client.invoke": (data) => `invokes ${operation(data)}`,
-  "client.ok": (data) =>
-    `completes ${operation(data)}${data.value === null && data.result === undefined ? " -> null" : ""}`,
-  "client.fail": (data) => `fails ${operation(data)}`,
-  "client.info": (data) => `has no known outcome for ${operation(data)}`,
+  "client.invoke": (data, _, length) => `invokes ${operation(data, length)}`,
+  "client.ok": (data, _, length) =>
+    `completes ${operation(data, length)}${data.value === null && data.result === undefined ? " -> null" : ""}`,
+  "client.fail": (data, _, length) => `fails ${operation(data, length)}`,
+  "client.info": (data, _, length) => `has no known outcome for ${operation(data, length)}`,
   "host.boot": ({ incarnation, version }) => {
     const on = version === undefined ? "" : ` on the ${version} version`;
     return incarnation === 1 ? `boots${on}` : `restarts${on} (boot ${incarnation})`;
@@ -86,10 +88,13 @@ const WORDS: { readonly [A in Action]?: (data: DataOf<A>, host: string | null) =
   "nemesis.miss": ({ kind, reason }) => `skips ${kind}: ${reason}`,
 };
 
-export function describeRecord(record: TraceRecord): string {
+/** `length` bounds each value of an operation. */
+export function describeRecord(record: TraceRecord, length: number = CONTENT_MAX): string {
   const data: Data = record.data ?? {};
-  const words = WORDS[record.action as Action] as ((data: Data, host: string | null) => string) | undefined;
-  if (words !== undefined) return words(data, record.host);
+  const words = WORDS[record.action as Action] as
+    | ((data: Data, host: string | null, length: number) => string)
+    | undefined;
+  if (words !== undefined) return words(data, record.host, length);
   const { path, result, ...others } = data;
   const outcome = result === undefined || result === "ok" ? "" : ` -> ${result}`;
   return `${record.action}${path === undefined ? "" : ` ${path}`}${outcome}${rest(others)}`;
@@ -113,7 +118,8 @@ function because(reason: unknown): string {
   return reason === undefined ? "" : ` (${reason})`;
 }
 
-function operation({ f, key, value, result, error }: Data): string {
+function operation({ f, key, value, result, error }: Data, length: number): string {
+  const show = (each: unknown): string => shortened(readable(each) ?? "nothing", length);
   const answer = result === undefined ? "" : ` -> ${show(result)}`;
   const why = error === undefined ? "" : `: ${show(error)}`;
   // A read may have its result in both fields.
@@ -131,8 +137,8 @@ function rest(fields: Data): string {
 
 const CONTENT_MAX = 90;
 
-function shortened(text: string): string {
-  return text.length > CONTENT_MAX ? `${text.slice(0, CONTENT_MAX - 1)}…` : text;
+function shortened(text: string, length = CONTENT_MAX): string {
+  return withEnds(withShortLists(text, length), length);
 }
 
 function targets(...lists: readonly unknown[]): string {

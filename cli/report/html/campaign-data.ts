@@ -131,17 +131,21 @@ function failuresOf(report: StoredReport, scenario: StoredScenario, stored: Stor
   return kinds.map((each) => {
     const { kind, property, reason, count, share, known, repro } = each;
     const runs = [each, ...each.failures.filter((other) => other.seed !== each.seed || other.repro !== repro)];
+    const smallest = runs.map((run) => stored.smallestOf(run.repro)).find((found) => found !== null) ?? null;
+    const names = stored.clientsOf?.(repro);
+    // The terminal quotes the shrunk run too. It may have fewer clients.
+    const shrunkNames = { get: (process: number) => names?.get(process % (smallest?.clients ?? Infinity)) };
     return {
       scenario: scenario.name,
       property,
       kind,
       verdict: known === undefined ? "failed" : "known",
-      reason: withClientNames(reason, stored.clientsOf?.(repro)),
+      reason: withClientNames(smallest?.reason ?? reason, shrunkNames),
       runs: count,
       remarks: [`${shareText(share)} of all`, ...remarksOf(each)],
       seeds: runs.slice(0, SEEDS_MAX).map((run) => ({ seed: run.seed, page: stored.pageOf(run.repro) })),
       replay: each.replay ?? (repro === null ? null : (stored.replayOf?.(repro) ?? null)),
-      smallest: runs.map((run) => stored.smallestOf(run.repro)).find((found) => found !== null) ?? null,
+      smallest,
     };
   });
 }

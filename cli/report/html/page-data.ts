@@ -222,7 +222,13 @@ export type CampaignPageFinding = {
   /** The first of them, each with the page of its run where there is one. */
   readonly seeds: readonly { readonly seed: string; readonly page: string | null }[];
   /** The smallest run that fails in this way; null where none was shrunk. */
-  readonly smallest: { readonly faults: number; readonly operations: number; readonly replay: string } | null;
+  readonly smallest: {
+    readonly faults: number;
+    readonly operations: number;
+    readonly replay: string;
+    readonly reason?: string;
+    readonly clients?: number;
+  } | null;
 };
 
 /** The episodes of one scenario. `Finding` of run/episodes/episodes.ts describes the fields of a finding. */

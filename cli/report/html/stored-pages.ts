@@ -75,11 +75,11 @@ function linkTo(file: string, folder: string): string {
 
 /** What the failure was shrunk to; null if it was not. */
 function smallestOf(failure: StoredFailure, repro: string, replayOf: ReplayOf): CampaignPageFinding["smallest"] {
-  const after = failure.shrunk()?.shrunk?.after;
+  const { after, reason } = failure.shrunk()?.shrunk ?? {};
   if (after === undefined) return null;
   const { faults, messages = 0, operations } = after;
   const replay = replayOf(new StoredFailure(path.dirname(repro)).path("shrunk"));
-  return { faults: faults + messages, operations, replay };
+  return { faults: faults + messages, operations, replay, ...(reason && { reason, clients: after.clients }) };
 }
 
 function sourceOf(failure: StoredFailure): PageSource {

@@ -1,0 +1,45 @@
+/** The file with every step of a run, which `explain` writes. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { hashJson } from "../campaign/failures/repro.ts";
+import { writeWhole } from "../campaign/store/store.ts";
+import { FAILURE_FILES, storyFileOf } from "../campaign/store/store-files.ts";
+import type { Recording } from "../explain/reruns/recording.ts";
+import { focusOf } from "../explain/story/focus.ts";
+import { failedIn, wrongRecord } from "../explain/story/violation.ts";
+import { COLUMNS, wholeStory } from "../explain/story/whole.ts";
+import { shellPath, shellWord } from "../runtime/shell.ts";
+import { clientsOf, withClientNames } from "./report/client-names.ts";
+import { shortPath } from "./terminal.ts";
+
+const FOLDER = path.join(".seedbed", "stories");
+
+/**
+ * Writes the story, and returns the lines that lead a reader to it. `repro` is undefined for a seed. `show` is the
+ * command that shows the run.
+ */
+export function writeStory(recording: Recording, repro: string | undefined, show: string): string[] {
+  const { result, trace } = recording.outcome;
+  const { name, evidence } = failedIn(recording.outcome);
+  // Any other folder is the user's, such as that of the corpus.
+  const isOwn = (file: string): boolean =>
+    [FAILURE_FILES.repro, FAILURE_FILES.shrunk].some((each) => each === path.basename(file)) ||
+    path.resolve(file).split(path.sep).includes(".seedbed");
+  const file = storyFileOf(repro && isOwn(repro) ? repro : path.join(FOLDER, hashJson(result.input).slice(0, 8)));
+  const heading = withClientNames(`${name} fails: ${evidence.lines.join("\n  ")}`, clientsOf(trace));
+  const [value = "VALUE"] =
+    evidence.named?.values ?? focusOf(evidence, trace, wrongRecord(recording.outcome, null)).values;
+  const follow = `Follow a value, key or operation: ${show} --follow ${shellWord(value)}`;
+  try {
+    fs.mkdirSync(path.dirname(file), { recursive: true });
+    writeWhole(
+      file,
+      `${[heading, `Digest ${result.digest}. Columns: ${COLUMNS}.`, ...wholeStory(recording)].join("\n")}\n`,
+    );
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === undefined) throw error;
+    return [`The story of the whole run cannot be written to ${file}: ${code}.`, follow];
+  }
+  return [`Every step with its contents, for grep: ${shellPath(shortPath(file))}`, follow];
+}

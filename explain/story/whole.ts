@@ -1,0 +1,64 @@
+/** A whole run as text to search: one line for each step, with its contents, its parent event and its operation. */
+import { grouped } from "../../runtime/numbers.ts";
+import { recordsOf } from "../../sim/trace-records.ts";
+import type { Recording } from "../reruns/recording.ts";
+import { describeRecord } from "../trace/describe.ts";
+import { linksOf } from "./calls.ts";
+import { following } from "./follow.ts";
+import { type Line, lineAt } from "./line.ts";
+import { agreedLines, linesOf } from "./lines.ts";
+import { withRepeats } from "./merge.ts";
+import { stepOf } from "./pipeline.ts";
+import { withSources } from "./sources.ts";
+import { ms, WHOLE_MAX } from "./words.ts";
+
+/** A longer story keeps its first tenth and its end. */
+const LINES_MAX = 20_000;
+
+export const COLUMNS = "time, event, the earlier event that caused it, the operation that caused it, step";
+
+/** With `words`, only the steps that follow one of them (follow.ts). Empty if there is none. */
+export function wholeStory(recording: Recording, words: readonly string[] = []): string[] {
+  const { outcome } = recording;
+  const { trace } = outcome;
+  const others = recordsOf(trace, "nemesis.strike", "nemesis.heal", "nemesis.script", "property.violated").map(
+    (record) => {
+      const { details } = record.action === "property.violated" ? record.data : {};
+      const more = details ? `: ${typeof details === "string" ? details : JSON.stringify(details)}` : "";
+      return lineAt(trace, record.at, "fault", `${record.host ?? "nemesis"} ${describeRecord(record)}${more}`);
+    },
+  );
+  const own = linesOf(recording, { values: words, isWhole: true });
+  const all = [...own, ...agreedLines(recording), ...others].sort((x, y) => x.at - y.at);
+  const links = linksOf(outcome, all);
+  const followed = new Set(words.flatMap((word) => following(word, all, links, (line) => line.words(WHOLE_MAX))));
+  const faults = others.map(({ at }) => at);
+  const isApart = (line: Line): boolean => line.sort === "fault" || line.sort === "operation";
+  // A step repeats another only if the same operation caused both, or none.
+  const chosen = all
+    .filter((line) => words.length === 0 || followed.has(line))
+    .map((line) => ({ ...line, data: `${line.data} ${links.callOf(line)?.name}` }));
+  const lines = withRepeats(chosen, faults, isApart);
+  const left = Math.max(0, lines.length - LINES_MAX);
+  const shown = lines.toSpliced(LINES_MAX / 10, left);
+  const steps = withSources(
+    shown.map((line) => stepOf(line, "", WHOLE_MAX)),
+    recording,
+  );
+  const width = `<#${outcome.result.events}`.length;
+  const texts = shown.map((line, i) => {
+    const { text, step } = steps[i]!;
+    const call = links.callOf(line);
+    const parent = links.parentOf(line);
+    const entry = line.sort === "operation" ? call?.entries[Number(line.at !== call.from)] : undefined;
+    const columns = [
+      ms(line.timeUs).padStart(13),
+      `#${line.event}`.padEnd(width - 1),
+      (parent === undefined ? "-" : `<#${parent}`).padEnd(width),
+      (call?.name ?? "-").padEnd(`op${links.calls.length}`.length),
+      `${text.replace(/\s+/g, " ")}${entry === undefined ? "" : ` (entry ${entry})`}`,
+    ];
+    return [...columns, ...(step?.source ? [`at ${step.source}`] : [])].join("  ");
+  });
+  return left === 0 ? texts : texts.toSpliced(LINES_MAX / 10, 0, `… ${grouped(left)} steps are left out here`);
+}
