@@ -36,7 +36,9 @@ export function lossLines({ named, proof }: Evidence, lines: readonly Line[], li
   const followed = [...new Set([...others, ...readers])].slice(0, OTHER_CALLS_MAX);
   const until = Math.max(writer.to, followed[0]?.to ?? 0);
   const carriers = lines.filter(({ data }) => has(data, values));
-  const replacing = replacingLines(carriers, keys, lines);
+  // Nothing can replace a value before it is stored.
+  const firstStore = carriers.findIndex(({ changes }) => changes !== undefined);
+  const replacing = replacingLines(carriers.slice(Math.max(0, firstStore)), keys, lines);
   const stores = new Map(carriers.toReversed().map((line) => [`${line.host} ${line.changes} ${line.sort}`, line]));
   const firsts = new Set([...stores.values()].filter(({ changes }) => changes !== undefined));
   const steps = lines.filter((line) => {
