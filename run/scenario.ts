@@ -33,7 +33,10 @@ export type PlannedOperation = {
   readonly process: number;
   /** How long the client waits before invoking this operation, in microseconds. */
   readonly afterUs: number;
-  /** In place of `afterUs`: the true time of the invocation, or as soon after that as the client is free. */
+  /**
+   * Shrinking sets it in place of `afterUs`: the true time of the invocation, or as soon after that as the client is
+   * free. Generated faults are aimed by `afterUs` alone.
+   */
   readonly atUs?: number;
   /** The name of the operation (Jepsen's "function"), such as "read" or "write". */
   readonly f: string;

@@ -2,12 +2,14 @@
  * The failures of a campaign, made smaller after its end: one example of each kind, all within one budget of
  * time.
  */
+import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Cataloged } from "../catalog.ts";
 import type { FailureKind } from "../failures/kinds.ts";
 import type { FailureDetails } from "../workers/protocol.ts";
 import { failureRepro, Provenance, readRepro, type Repro, type ShrinkRecord } from "../failures/repro.ts";
 import { writeWhole } from "../store/store.ts";
+import { storyFileOf } from "../store/store-files.ts";
 import { StoredFailure } from "../store/stored-failure.ts";
 import { describeSignature } from "../failures/signature.ts";
 import type { Failing } from "./failing.ts";
@@ -81,6 +83,7 @@ export async function shrinkFailures(
       const store = ({ details }: Failing, record: ShrinkRecord): void => {
         const shrunk = { ...failureRepro(as, details, provenance), sources: repro.sources, shrunk: record };
         writeWhole(file, `${JSON.stringify(shrunk, null, 1)}\n`);
+        fs.rmSync(storyFileOf(file), { force: true });
         results.shrunk.push({ ...kind, file, record, details });
       };
       const before = earlier.find((each) => each.kind === kind.kind && isShrunkFrom(each.shrunk, repro))?.shrunk;

@@ -211,7 +211,7 @@ const VERDICTS: readonly Row[] = [
     LOST_NONE,
     { model: "rw-register" },
     "invalid",
-    /^Ruled out: read-committed, .*\nfuture-read: (?![\s\S]*lost-update)/,
+    /^future-read: (?![\s\S]*lost-update).* Ruled out: read-committed, /,
   ],
   [
     "a lost update",

@@ -134,7 +134,8 @@ export function requiredIn(
 }
 
 /** The operations that the heading names or lists, marked with the numbers that it gives them, and the way of a lost value. */
-function namedLines(all: readonly Line[], { recording: { outcome } }: Failure, followsLoss: boolean): [Line, string][] {
+function namedLines(all: readonly Line[], failure: Failure, followsLoss: boolean): [Line, string][] {
+  const { outcome } = failure.recording;
   const { evidence } = failedIn(outcome);
   const links = linksOf(outcome, all);
   const numbers = [...(evidence.lines[0]?.matchAll(/\b(?:transaction|entry) (\d+)/g) ?? [])];
@@ -148,7 +149,9 @@ function namedLines(all: readonly Line[], { recording: { outcome } }: Failure, f
     const line = isNamed && all.find(({ at, sort }) => at === call.to && sort === "operation");
     return line ? [[line, mark ?? ""]] : [];
   });
-  return [...named, ...(followsLoss ? lossLines(evidence, all, links) : []).map((line): [Line, string] => [line, ""])];
+  // The evidence of the failure ends with the first wrong result, which may come before the one in the heading.
+  const ofLoss = followsLoss ? lossLines(failure.evidence, all, links) : [];
+  return [...named, ...ofLoss.map((line): [Line, string] => [line, ""])];
 }
 
 /** The step of the violation, and the focus with the objects and the calls that this step adds. */

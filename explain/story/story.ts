@@ -51,8 +51,8 @@ export function storyOf(
   const { named } = failedIn(outcome).evidence;
   const evidence = {
     sort: failedIn(outcome).evidence.sort ?? "safety",
-    ...(explanation.wrong ?? failedIn(outcome)).evidence,
     ...(named && { named }),
+    ...(explanation.wrong ?? failedIn(outcome)).evidence,
   };
   const { clients, nodes, settings } = contextOf(result.input.settings as Settings, scenario);
   const needed = contrasts.filter((each) => isNeeded(each, explanation, outcome)).slice(0, FAULTS_TOLD_MAX);

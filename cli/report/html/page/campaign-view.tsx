@@ -168,7 +168,7 @@ function Marks({ page }: { readonly page: CampaignPage }): JSX.Element | null {
   if (marks.length === 0) return null;
   return (
     <details>
-      <summary>Marks: how often each of {marks.length} marked code paths was reached</summary>
+      <summary>Marks: how often each marked code path was reached ({marks.length} in all)</summary>
       <Matrix
         title="Marks"
         page={page}
