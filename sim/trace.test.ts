@@ -8,7 +8,7 @@ test("the content of any message has a text of bounded length", () => {
   expect(contentText({ term: 2, data: new Uint8Array([1, 255]) })).toBe('{"term":2,"data":"01ff"}');
   expect(contentText(new Map([["a", new Set([1n])]]))).toBe('[["a",["1"]]]');
   expect(contentText(undefined)).toBe("");
-  expect(contentText("x".repeat(1000))).toHaveLength(401);
+  expect(contentText("x".repeat(1000))).toHaveLength(400);
 });
 
 const codec: Codec<{ readonly n: number }> = {

@@ -148,11 +148,12 @@ test("held messages are chosen by content, and delivered or dropped", async () =
 
 test("a predicate sees the whole of a write that TCP has split", async () => {
   const line = `${"x".repeat(3_000)} "word" ${"é".repeat(3_000)}`;
-  const pair = cluster({ a: (h) => h, b: (h) => void h.net.listen(1, () => ({})) });
+  const deaf = () => ({ onData: () => {} });
+  const pair = cluster({ a: (h) => h, b: (h) => void h.net.listen(1, deaf) });
   await play(pair, async (t) => {
     const hold = t.hold(({ wholeText }) => wholeText.includes('"word"'));
     await t.on("a", async (h) => {
-      const connection = await h.net.connect({ host: "b", port: 1 }, () => ({}));
+      const connection = await h.net.connect({ host: "b", port: 1 }, deaf);
       connection.write(new TextEncoder().encode(line));
     });
     await t.until("two segments", () => hold.messages.length >= 2);

@@ -13,6 +13,7 @@ import { detailsOf, localLaboratory } from "./local-laboratory.fixture.ts";
 import { type Reproduced, reproduce } from "./recorded.ts";
 import { everyPass } from "./passes.ts";
 import { type Shrunk, shrink } from "./shrink.ts";
+import { stage } from "./stages.ts";
 
 const AS = { scenario: { name: "x", file: null } };
 
@@ -76,41 +77,33 @@ test("a brief search tries no other schedules for a small run, with any number o
   expect((await briefly(3)).record).toEqual(record);
 });
 
-/** Shrinks with 60 attempts, of which only the one at `gainAt` keeps the failure. Each run takes `runMs`. */
-async function fruitless({ operations = 30, faults = 0, gainAt = -1, runMs = 0, workers = 1, isBrief = true }) {
+/** Shrinks with a stage of 300 attempts, of which only the one at `gainAt` keeps the failure. */
+async function fruitless({ kind = "usual", operations = 30, faults = 0, gainAt = -1, workers = 1, endsEarly = true }) {
   const subject = writes([failsWhen("seven", (run) => wrote(run, 7))]);
   const workload = Array.from({ length: operations }, (_, value) => ({ process: 0, afterUs: 1000, f: "write", value }));
   const pause = { kind: "pause", hosts: ["n1"], atUs: 500_000, forUs: 1000 };
   const plan = { format: 1, faults: Array(faults).fill(pause) };
   const failing = failingOf(await detailsOf(execute, subject, { ...SEED, workload, plan }))!;
-  const pass = trying("operations", ({ input }) =>
-    Array.from({ length: 60 }, (_, i) => {
+  const attempts = trying("operations", ({ input }) =>
+    Array.from({ length: 300 }, (_, i) => {
       const isGain = i === gainAt && input.workload.length === operations;
       return { ...input, seed: `${input.seed}/${i}`, workload: workload.slice(0, isGain ? -1 : 1) };
     }),
   );
-  let runs = 0;
-  const counted: typeof execute = (...args) => {
-    runs++;
-    return execute(...args);
-  };
-  const laboratory = localLaboratory(counted, subject, workers);
-  const limits = { pass, isBrief, nowMs: () => runs * runMs };
-  const { record } = await shrink(laboratory, AS, failing, kindsOf(failing.details), limits);
-  return { ...record, runs };
+  const laboratory = localLaboratory(execute, subject, workers);
+  const limits = { pass: stage(kind, attempts), endsEarly };
+  return (await shrink(laboratory, AS, failing, kindsOf(failing.details), limits)).record;
 }
 
 test.each([
-  ["stops when it is stuck", {}, { attempts: 40, isComplete: false }],
-  ["stops at the same attempt with more workers", { workers: 7 }, { attempts: 40 }],
-  ["waits longer with more faults", { faults: 5 }, { attempts: 45 }],
-  ["counts from its last gain, which takes one run", { gainAt: 9 }, { attempts: 50, runs: 50 }],
-  ["stops sooner if runs are slow", { runMs: 500 }, { attempts: 15 }],
-  ["makes ten attempts, however slow", { runMs: 9000 }, { attempts: 10 }],
-  ["makes one attempt for each fault, however slow", { runMs: 9000, faults: 14 }, { attempts: 14 }],
-  ["finishes a readable run", { operations: 10 }, { attempts: 60, isComplete: true }],
-  ["is the only one that gives up", { isBrief: false, runMs: 500 }, { attempts: 60, isComplete: true }],
-])("a brief search %s", async (_, given, expected) => {
+  ["ends when it removes nothing", {}, { attempts: 200, isComplete: false }],
+  ["ends at the same attempt with more workers", { workers: 7 }, { attempts: 200 }],
+  ["counts from its last gain", { gainAt: 9 }, { attempts: 210 }],
+  ["is complete if it leaves a readable run", { operations: 10 }, { attempts: 200, isComplete: true }],
+  ["goes on with a budget that the user chose", { endsEarly: false }, { attempts: 300, isComplete: true }],
+  ["leaves a large run to the tape if it is the first", { kind: "first" }, { attempts: 40 }],
+  ["waits longer for that with more faults", { kind: "first", faults: 5 }, { attempts: 45 }],
+])("a stage %s", async (_, given, expected) => {
   expect(await fruitless(given)).toMatchObject(expected);
 });
 

@@ -16,5 +16,5 @@ test("an acknowledged append that the final read lacks is called lost, and keeps
 });
 
 test("an append that a later read has is not called lost", () => {
-  expect(evidenceOf("ax1", "ax2ay3", "rx1ry3", "rx12").lines[0]).toMatch(/^Ruled out: /);
+  expect(evidenceOf("ax1", "ax2ay3", "rx1ry3", "rx12").lines[0]).toMatch(/^G[\w-]+: .* Ruled out: /);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { execute } from "../../run/execute.ts";
 import { organizer } from "../../scenarios/organizer/organizer.ts";
-import { neededSentence, neededSentences, variantOf } from "./faults.ts";
+import { neededSentences, variantOf } from "./faults.ts";
 
 test.each([
   ["reset", /^Needs the reset on n2>n1 at 700.000 ms, which ended 1 connection \(n2 to n1\)\./],
@@ -11,9 +11,9 @@ test.each([
   const input = { seed: "1", settings: { topology: "hub", pingUs: 100_000 }, plan: { format: 1, faults } };
   const outcome = await execute(organizer, input, { isTracing: true });
   const explanation = { faults: [{ with: { failed: 9, of: 9 }, without: { failed: 0, of: 9 } }], redundant: null };
-  expect(neededSentence([0], explanation, outcome)).toMatch(sentence);
+  expect(neededSentences([[0]], explanation, outcome)[0]).toMatch(sentence);
   const once = { faults: [{ with: { failed: 1, of: 9 }, without: { failed: 0, of: 0 } }], redundant: null };
-  expect(neededSentences([[0]], once, outcome)[0]).toMatch(/^Needs/);
+  expect(neededSentences([[0]], once, outcome).join(" ")).toMatch(/^The same run does not fail without this fault/);
   // One rerun does not outweigh the campaign's control run.
   expect(neededSentences([[0]], { ...once, controlSeed: "s" }, outcome).join(" ")).toMatch(
     /^The campaign violated this property without any fault \(seed "s"\)\. The same run does not fail without this/,

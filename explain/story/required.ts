@@ -102,15 +102,10 @@ export function requiredIn(
     add([line.at === end && violation ? violation : line], mark);
 
   if (violation) add(startOf(end ?? trace.findIndex(({ event }) => event === violation.event), traffic, causal));
-  const disputed = last?.action === "property.violated" && Object(last.data.details).about;
-  for (const line of disputed ? agreedLines(recording, disputed) : []) {
-    const at = trace.findIndex(({ event }) => event === line.event);
-    add([line, ...(at < 0 ? [] : startOf(at, traffic, causal))]);
-  }
   // Wrong sentences and the findings of a service have their own account of the values and the files.
   const followed = flaws.length > 0 || findings !== undefined ? [] : before;
   const trails = trailsOf(followed, focus, causal);
-  add(trails.flatMap(({ steps }) => steps));
+  add([...disputedLines(failure, traffic, causal), ...trails.flatMap(({ steps }) => steps)]);
   const numerous = new Set([
     ...focus.wrong.flatMap((call) => firstRequestOf(call, before) ?? []),
     ...(end === null ? [] : chainTo(end, followed, causal)),
@@ -126,11 +121,22 @@ export function requiredIn(
   // The beginning of a file call says nothing unless it is required.
   const isOptional = (line: Line): boolean => !numerous.has(line) && (line.sort !== "file" || line.file !== undefined);
   const rest = before.filter((line) => required.has(line) || isOptional(line));
-  const isLast = (line: Line): number =>
-    line === violation && line.at === end ? 1 : line.event > (last?.event ?? Infinity) ? 2 : 0;
+  const isLater = (line: Line): boolean => line.event > (last?.event ?? Infinity);
+  const isLast = (line: Line): number => (line === violation && line.at === end ? 1 : isLater(line) ? 2 : 0);
   const lines = [...new Set([...rest, ...required.keys()])];
   lines.sort((x, y) => isLast(x) - isLast(y) || x.timeUs - y.timeUs || x.at - y.at);
   return { lines, required, endings: trails.flatMap(({ ending }) => ending ?? []), focus, isEnough: flaws.length > 0 };
+}
+
+/** For a disagreement: the first call of `agree` with its key, and what started that event. */
+function disputedLines({ recording, end }: Failure, traffic: readonly Line[], causal: CausalTrace): (Line | undefined)[] {
+  const trace = typed(recording.outcome.trace);
+  const last = trace[end ?? -1];
+  const key = last?.action === "property.violated" && Object(last.data.details).about;
+  return (key ? agreedLines(recording, key) : []).flatMap((line) => {
+    const at = trace.findIndex(({ event }) => event === line.event);
+    return [line, ...(at < 0 ? [] : startOf(at, traffic, causal))];
+  });
 }
 
 /** The operations that the heading names or lists, marked with the numbers that it gives them, and the way of a lost value. */

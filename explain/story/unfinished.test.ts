@@ -31,7 +31,7 @@ const LOST = ["POST /orders", null];
 test("a wrong sum is told by the write that a fault parted from its usual second write", () => {
   expect(told([...ORDER, ...ORDER, LOST, RESERVE, "kill"])).toEqual([
     "c1 to api: POST /orders -> no response",
-    `api (a.js:1) to db: ${RESERVE[0]} -> UPDATE 1 <- not followed by the usual INSERT (a.js:2)`,
+    `api to db: ${RESERVE[0]} -> UPDATE 1  at a.js:1 <- not followed by the usual INSERT (a.js:2)`,
     "fault 0",
   ]);
 });
@@ -51,7 +51,7 @@ test("the value in an assertion's message is followed, also deep in a long respo
     ["update outbox set sent = true", `UPDATE 12: ${rows}`, "relay.js:3"],
   ];
   const steps = told(lines, ["no event for w11w@example.com", 'the query returned {"email":"w1w@example.com"}']);
-  expect(steps).toEqual([expect.stringMatching(/^api \(relay.js:3\).*….*w11w@example.com.* <- wrong value written$/)]);
+  expect(steps).toEqual([expect.stringMatching(/^api .*….*w11w@example.com.* at relay.js:3 <- wrong value written$/)]);
 });
 
 test("a stale value is told by the read that fetched it and the write that brought it back", () => {
@@ -63,7 +63,7 @@ test("a stale value is told by the read that fetched it and the write that broug
   ];
   expect(told(lines, '"w2w" was lost', [{ input: "w2w" }, { output: ["w1w"] }])).toEqual([
     expect.stringContaining("select name"),
-    expect.stringMatching(/'w2w' -> UPDATE 1$/),
-    expect.stringMatching(/'w1w' -> UPDATE 1 <- wrong value written$/),
+    expect.stringMatching(/'w2w' -> UPDATE 1 {2}at a.js:5$/),
+    expect.stringMatching(/'w1w' -> UPDATE 1 {2}at a.js:2 <- wrong value written$/),
   ]);
 });
