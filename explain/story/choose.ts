@@ -64,28 +64,21 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
     .filter((line) => isNamed(line) || (!isOfOtherKey(line) && (line.at > started || line.isTrouble)))
     .filter(({ sort, host }) => sort !== "operation" || !senders.has(host))
     .reverse();
-  const [first = [], ...rest] = [...answerers].map((host) => changes.get(host)?.toReversed() ?? []);
-  const ofKey = first.filter(isNamed).slice(0, RECENT_MAX);
-  const ofKeyElsewhere = latestFirst(rest.flatMap((own) => own.filter(isNamed).slice(0, RECENT_MAX)));
-  const ofAnswerers = latestFirst([first, ...rest].flat());
-  const ofNoKey = ofAnswerers.filter((line) => !isNamed(line) && !isOfOtherKey(line) && line.at > started);
-  const general = ofNoKey.length > 0 || ofAnswerers.some(isNamed) ? ofNoKey : ofAnswerers;
+  const ofKey = [...answerers].flatMap((host) => changes.get(host)?.filter(isNamed).slice(-RECENT_MAX) ?? []);
   const changed = new Set([...changes.values()].flat());
   const hasSeveral = (line: Line): number => Number(valuesIn(line).length > 1);
   const named = relevant.filter(isNamed).sort((x, y) => hasSeveral(y) - hasSeveral(x));
   const isRead = (line: Line): boolean =>
     !changed.has(line) && line.sort !== "sentence" && (causal.clients.has(line.host) || !hasSeveral(line));
   const elsewhere = named.filter((line) => !isRead(line)).slice(0, 3 * RECENT_MAX);
-  const rare = rarestFirst(relevant, changed);
   const losses = relevant.filter(({ loses }) => loses);
-  const troubles = relevant.filter(({ isTrouble }) => isTrouble);
   const others = relevant.filter(({ sort, isTrouble }) => sort !== "connection" || isTrouble);
 
   const causesOf = (line: Line): Line[] => run.causes(line).filter((cause) => !isOfOtherKey(cause));
   // Two steps lead from a change to the message that caused it, and on to the change that its sender had made.
-  const causesAcross = (roots: readonly Line[]): Line[] =>
+  const causesAcross = (): Line[] =>
     [...chosen]
-      .filter((line) => roots.includes(line))
+      .filter((line) => ofKey.includes(line))
       .flatMap((root) =>
         causesOf(root).flatMap((cause) => [cause, ...causesOf(cause).filter(({ host }) => host !== root.host)]),
       );
@@ -98,39 +91,16 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
   if (run.isAnalysed) return [[{ max: 3, lines: nearby }], [{ max: Infinity, lines: () => named }]];
   return [
     [
-      { max: 4, lines: () => ofKey },
-      { max: 3, lines: () => ofKeyElsewhere },
-      { max: 4, lines: () => causesAcross([...ofKey, ...ofKeyElsewhere]) },
-      { max: 3, lines: () => general },
-      { max: 4, lines: () => causesAcross(general) },
+      { max: 4, lines: causesAcross },
       { max: 4, lines: () => elsewhere },
       { max: 3, lines: () => losses.flatMap((line) => [line, ...causesOf(line)]) },
-      { max: 2, lines: () => rare },
     ],
     [
       { max: 3, lines: () => latestFirst(nearestFirst(idle, chosen).slice(0, NEAREST_MAX).filter(isEffect)) },
       { max: Infinity, lines: () => named },
-      { max: 3, lines: () => nearestFirst(troubles, chosen) },
-      { max: Infinity, lines: () => [...chosen].flatMap(causesOf) },
     ],
-    [
-      { max: 1, lines: () => ofMetObjects(run, named) },
-      { max: Infinity, lines: nearby },
-    ],
+    [{ max: Infinity, lines: nearby }],
   ];
-}
-
-/** The sentences about the objects that those of the violation have met. */
-function ofMetObjects({ lines, changes, isNamed }: Run, named: readonly Line[]): Line[] {
-  const met = new Set(named.flatMap(({ sentence }) => sentence?.about.filter((name) => !changes.has(name)) ?? []));
-  return lines.filter((line) => !isNamed(line) && line.sentence?.about.some((name) => met.has(name))).reverse();
-}
-
-function rarestFirst(lines: readonly Line[], changed: ReadonlySet<Line>): Line[] {
-  const shapes = groupedBy([...changed], ({ shape }) => shape);
-  return lines
-    .filter((line) => changed.has(line))
-    .sort((x, y) => shapes.get(x.shape)!.length - shapes.get(y.shape)!.length);
 }
 
 function latestFirst(lines: readonly Line[]): Line[] {
