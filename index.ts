@@ -86,7 +86,7 @@ export {
 } from "./run/settings.ts";
 export type { Hold, Script, ScriptResponse } from "./run/script/script.ts";
 export { type Cluster, cluster, type ScriptOptions, type StartNode, scripted } from "./run/script/scripted.ts";
-export type { HeldMessage, NetworkMessage } from "./sim/net/held.ts";
+export type { HeldMessage, NetworkMessage, OfferedMessage } from "./sim/net/held.ts";
 export type { Control } from "./sim/control.ts";
 export * from "./sim/host.ts";
 export type { Random } from "./sim/random.ts";

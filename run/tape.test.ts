@@ -129,7 +129,9 @@ test("any JSON in a tape is either refused as bad input or runs", async () => {
     } catch (error) {
       return void expect(error).toBeInstanceOf(UsageError);
     }
-    expect((await run(lessonStaleRead, { seed: "1", settings: SETTINGS, workload: [], tape })).events).toBeGreaterThan(0);
+    expect((await run(lessonStaleRead, { seed: "1", settings: SETTINGS, workload: [], tape })).events).toBeGreaterThan(
+      0,
+    );
   });
   await fc.assert(property, { numRuns: 300 });
 });

@@ -11,7 +11,7 @@ export class Agreement {
   readonly firsts: Map<string, { readonly text: string; readonly origin: string }> = new Map();
 
   /** Gets the first value of each key, as JSON. */
-  onFirst: ((text: string, key: string) => void) | null = null;
+  onFirst: ((text: string, key?: string) => void) | null = null;
 
   /** Returns the details of a violation, or null. */
   conflictOf(key: string | number, value: unknown, host: string, timeUs: number): PlainData {

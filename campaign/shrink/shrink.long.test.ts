@@ -90,7 +90,11 @@ async function fruitless({ kind = "usual", operations = 30, faults = 0, gainAt =
       return { ...input, seed: `${input.seed}/${i}`, workload: workload.slice(0, isGain ? -1 : 1) };
     }),
   );
-  const laboratory = localLaboratory(execute, subject, workers);
+  // One run stands for all those that lack the failure.
+  const held = await execute(subject, { ...failing.input, workload: workload.slice(0, 1) });
+  const quick: typeof execute = async (scenario, input, options) =>
+    input.workload!.length === 1 ? held : execute(scenario, input, options);
+  const laboratory = localLaboratory(quick, subject, workers);
   const limits = { pass: stage(kind, attempts), endsEarly };
   return (await shrink(laboratory, AS, failing, kindsOf(failing.details), limits)).record;
 }

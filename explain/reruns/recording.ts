@@ -163,7 +163,7 @@ function followSites(
   };
   const { agreement } = world.properties;
   const { onFirst } = agreement;
-  agreement.onFirst = (json, key) => {
+  agreement.onFirst = (json, key = "") => {
     onFirst?.(json, key);
     const place = { at: world.traceRecords.length, event: world.eventCount, timeUs: world.nowUs };
     agreed.push({ ...place, host: world.runningHost ?? "", kind: AGREE, fields: { key, json }, sentences: [] });

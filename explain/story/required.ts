@@ -129,7 +129,11 @@ export function requiredIn(
 }
 
 /** For a disagreement: the first call of `agree` with its key, and what started that event. */
-function disputedLines({ recording, end }: Failure, traffic: readonly Line[], causal: CausalTrace): (Line | undefined)[] {
+function disputedLines(
+  { recording, end }: Failure,
+  traffic: readonly Line[],
+  causal: CausalTrace,
+): (Line | undefined)[] {
   const trace = typed(recording.outcome.trace);
   const last = trace[end ?? -1];
   const key = last?.action === "property.violated" && Object(last.data.details).about;

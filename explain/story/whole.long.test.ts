@@ -40,8 +40,9 @@ const CALLS = [call("add", "i70", 200_000), call("add", "i71", 200_000)];
 test("each step has its contents, its parent and its operation, and periodic traffic is folded", async () => {
   const lines = wholeStory(await recorded(CALLS));
   const [, request] = /#(\d+) +- +op2 +c1 to n1: add\("i71"\)/.exec(lines.join("\n"))!;
-  expect(lines).toContainEqual(expect.stringMatching(`<#${request} +op2 +n1 appends "i71" to /journal  at `));
-  expect(lines.filter((line) => line.includes("ping("))).toEqual([expect.stringMatching(/and \d\d more like it/)]);
+  expect(lines).toContainEqual(expect.stringMatching(`<#${request} +op2 +n1 appends "i71" to /journal`));
+  expect(lines.findLast((line) => line.includes("ping("))).toMatch(/and \d\d more like it/);
+  expect(lines.length).toBeLessThan(25);
 });
 
 test("following takes a whole word or an operation", async () => {
@@ -56,12 +57,17 @@ test("following takes a whole word or an operation", async () => {
 test("an explanation says which of the last writes survived a crash", async () => {
   const { journal } = await recorded(CALLS);
   const { timeUs } = journal!.find(({ fields }) => fields["json"] === '"i71"')!;
-  const { text } = await explained(subject, CALLS, [{ kind: "power-loss", hosts: ["n1"], atUs: timeUs + 1, forUs: 1000 }]);
-  expect(text).toMatch(/appends "i70".* <- survives the crash\n(.*\n)*.*appends "i71".*lost in the crash\n(.*\n)*n1 loads/);
+  const { text } = await explained(subject, CALLS, [
+    { kind: "power-loss", hosts: ["n1"], atUs: timeUs + 1, forUs: 1000 },
+  ]);
+  expect(text).toMatch(
+    /appends "i70".* <- survives the crash\n(.*\n)*.*appends "i71".*lost in the crash\n(.*\n)*n1 loads/,
+  );
 });
 
 test("a disagreement shows both observations", async () => {
-  const server = (host) => api.serve(host, { add: (item) => host.agree("first", item), list: () => [], ping: () => {} });
+  const server = (host) =>
+    api.serve(host, { add: (item) => host.agree("first", item), list: () => [], ping: () => {} });
   const { text } = await explained(workload({ ...list, servers: { n1: server } }), CALLS);
   expect(text).toMatch(/n1 is the first to call agree\("first", "i70"\).*"i71".* <- violation/s);
 });

@@ -3,14 +3,14 @@ import type { Injected } from "../../nemesis/execute/nemesis.ts";
 import { PlanError, parsePlan } from "../../nemesis/parse-plan.ts";
 import { shared } from "../../nemesis/kinds/fields.ts";
 import type { StartFault } from "../../nemesis/execute/stage.ts";
-import type { HeldMessage, NetworkMessage } from "../../sim/net/held.ts";
+import type { HeldMessage, OfferedMessage } from "../../sim/net/held.ts";
 import { planContext } from "../resolve.ts";
 import type { Run } from "../run.ts";
 import type { Hold, Script } from "./script.ts";
 import type { Steps } from "./steps.ts";
 
 export type FaultVerbs = Pick<Script, "fault" | "isolate" | "kill" | "powerLoss" | "restart" | "heal" | "hold">;
-type Filter = (message: NetworkMessage) => boolean;
+type Filter = (message: OfferedMessage) => boolean;
 type Given = Parameters<Script["fault"]>[0];
 
 /** A script ends its faults itself. The resolved plan has their real durations. */
@@ -79,7 +79,7 @@ export function faultsOf(run: Run, steps: Steps): FaultVerbs {
 }
 
 function holdOf({ control }: Run, steps: Steps, filter: Filter, begin: (start: StartFault) => () => void): Hold {
-  const [held, returned, types] = [new Set<HeldMessage>(), new Set<HeldMessage>(), new Set<string>()];
+  const [held, returned, types] = [new Set<HeldMessage & OfferedMessage>(), new Set<HeldMessage>(), new Set<string>()];
   const waiting: (() => void)[] = [];
   const matches: Filter = (message) => {
     types.add(message.type);

@@ -2,7 +2,7 @@
 import type { PlainJson } from "../../checkers/history.ts";
 import type { CommonFields, Fault } from "../../nemesis/plan.ts";
 import type { Host } from "../../sim/host.ts";
-import type { HeldMessage, NetworkMessage } from "../../sim/net/held.ts";
+import type { HeldMessage, OfferedMessage } from "../../sim/net/held.ts";
 import type { Settings } from "../settings.ts";
 
 type Untimed<F> = F extends unknown ? Omit<F, keyof CommonFields> : never;
@@ -61,7 +61,7 @@ export type Script<Handles = Record<string, unknown>> = {
   /** Ends all faults and holds of the script. */
   heal(): void;
   /** From now on, stops the matching messages as they arrive. Default: all messages between hosts. */
-  hold(matches?: (message: NetworkMessage) => boolean): Hold;
+  hold(matches?: (message: OfferedMessage) => boolean): Hold;
 };
 
 /** The messages that `hold` has stopped. */
@@ -69,7 +69,7 @@ export type Hold = {
   /** Those that are neither delivered nor dropped, oldest first. */
   readonly messages: readonly HeldMessage[];
   /** Waits for a matching message that `next` has not returned before, and resolves as soon as it is held. */
-  next(matches?: (message: NetworkMessage) => boolean): Promise<HeldMessage>;
+  next(matches?: (message: OfferedMessage) => boolean): Promise<HeldMessage>;
   /** Delivers the remaining messages, and ends the hold. */
   release(): void;
 };

@@ -16,7 +16,11 @@ export type NetworkMessage = {
   readonly content: unknown;
   /** The encoded message, read as UTF-8. With `jsonCodec` or `rpc` it contains the JSON. */
   readonly text: string;
-  /** The same for all of each write that a segment has a part of, however TCP has split it. For a datagram, its `text`. */
+};
+
+/** What the predicate of a hold gets. */
+export type OfferedMessage = NetworkMessage & {
+  /** The whole text of the writes that a segment is a part of, however TCP has split them. For a datagram, its `text`. */
   readonly wholeText: string;
 };
 
@@ -31,8 +35,8 @@ export type HeldMessage = NetworkMessage & {
 export type HoldOptions = {
   readonly fault: ActiveFault;
   /** The hold keeps its waiting messages here. */
-  readonly held: Set<HeldMessage>;
-  readonly matches: (message: NetworkMessage) => boolean;
+  readonly held: Set<HeldMessage & OfferedMessage>;
+  readonly matches: (message: OfferedMessage) => boolean;
   readonly onChoice: (text: string) => void;
   /** For an error of `matches`, which would otherwise crash the receiver. */
   readonly onError: (error: unknown) => void;
@@ -40,7 +44,7 @@ export type HoldOptions = {
 
 /** Returns the function that delivers the remaining messages, and ends the hold. */
 export function holdMessages(wire: Wire, { fault, held, matches, onChoice, onError }: HoldOptions): () => void {
-  const seen = new Map<Packet, HeldMessage>();
+  const seen = new Map<Packet, HeldMessage & OfferedMessage>();
   const filter = (packet: Packet): ActiveFault | null => {
     const message = messageOf(packet);
     try {
@@ -54,7 +58,7 @@ export function holdMessages(wire: Wire, { fault, held, matches, onChoice, onErr
       act();
     };
     const deliver = decide("deliver", () => wire.arriveNow(packet));
-    const entry: HeldMessage = { ...message, deliver, drop: decide("drop", () => wire.dropBy(packet, "loss", fault)) };
+    const entry = { ...message, deliver, drop: decide("drop", () => wire.dropBy(packet, "loss", fault)) };
     seen.set(packet, entry);
     held.add(entry);
     return fault;
@@ -66,7 +70,7 @@ export function holdMessages(wire: Wire, { fault, held, matches, onChoice, onErr
   };
 }
 
-function messageOf(packet: Packet): NetworkMessage {
+function messageOf(packet: Packet): OfferedMessage {
   const { flow, sender, payload, protocol, snapshot } = packet;
   const segment = sender === null ? (payload as Segment) : null;
   const bytes = snapshot?.bytes() ?? sender?.codec.encode(payload) ?? segment?.bytes ?? new Uint8Array();

@@ -56,7 +56,7 @@ async function seedbed(line: string, code: number): Promise<string> {
 
 beforeAll(async () => {
   write(FILE, scenarioWith(90_000));
-  await seedbed(`campaign ${FILE} --seeds 1..400 --bail -j 1 --shrink-attempts 500 --out found`, 1);
+  await seedbed(`campaign ${FILE} --seeds 1..400 --shard 1/1 --bail -j 1 --shrink-attempts 500 --out found`, 1);
   folder = `found/failures/${fs.readdirSync(path.join(cwd, "found/failures"))[0]}`;
   shrunk = `${folder}/shrunk.json`;
 });
@@ -102,7 +102,10 @@ test("the pages, a merge and the queue take the repro as it is", async () => {
 
 test("a damaged tape is refused with its place", async () => {
   const repro = JSON.parse(read(shrunk));
-  write("newer.json", JSON.stringify({ ...repro, input: { ...repro.input, tape: { ...repro.input.tape, format: 2 } } }));
+  write(
+    "newer.json",
+    JSON.stringify({ ...repro, input: { ...repro.input, tape: { ...repro.input.tape, format: 2 } } }),
+  );
   expect(await seedbed("replay newer.json", 64)).toContain("newer.json: input.tape.format: expected 1, found 2");
 });
 
