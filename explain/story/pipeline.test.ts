@@ -55,7 +55,7 @@ test("the steps are the calls and records with the violation's key, whoever made
   expect(recording.sites.flatMap(({ callers }) => callers).filter((it) => it.includes("systems/kit/"))).toEqual([]);
   expect(text).toMatch(/^n2 .*to n1: put\("k7"\) -> "done"/m);
   expect(text).toContain('n1 appends {"key":"k7"} to /journal');
-  expect(text).toMatch(/^n3 .*to n1: sweep\(\[old.*….*k7\]\) -> "done"/m);
+  expect(text).toMatch(/^n3 .*to n1: sweep\(\[….*"old","k7"\]\) -> "done"/m);
   expect(text).not.toMatch(/k[0-68]|\/journal\//);
 });
 

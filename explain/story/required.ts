@@ -250,9 +250,13 @@ function rejectedLine(ofEvent: readonly Line[], { values, hosts }: Focus, failur
 }
 
 function violationLine(lines: readonly Line[], focus: Focus, failure: Failure): Line | undefined {
-  const { recording, evidence, end } = failure;
-  if (end === null) return timedLine(lines, focus, failure);
+  const { recording, evidence } = failure;
   const { trace } = recording.outcome;
+  const timed = failure.end === null ? timedLine(lines, focus, failure) : undefined;
+  // A verdict may give only the time of the result that it names.
+  const end =
+    failure.end ?? trace.findLastIndex(({ action, timeUs }) => action === "client.ok" && timeUs === evidence.timeUs);
+  if (timed !== undefined || end < 0) return timed;
   const record = trace[end]!;
   const details = isRecord(record, "property.violated") ? (record.data.details ?? "") : "";
   const more = details === "" ? "" : `: ${typeof details === "string" ? details : JSON.stringify(details)}`;
