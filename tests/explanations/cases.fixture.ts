@@ -136,7 +136,7 @@ export const CASES: { readonly [name: string]: Case } = {
   },
   "http2-write-ignored": {
     subject: subjects.forgetful,
-    cause: [/c1 .*forgetful.cjs:12.* write/, /c1 .*forgetful.cjs:13.* read/],
+    cause: [/c1 to n1: write/, /c1 to n1: read/],
   },
   "member-announced-once": {
     subject: subjects.greeter,
