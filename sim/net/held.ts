@@ -35,7 +35,7 @@ export type HeldMessage = NetworkMessage & {
 export type HoldOptions = {
   readonly fault: ActiveFault;
   /** The hold keeps its waiting messages here. */
-  readonly held: Set<HeldMessage & OfferedMessage>;
+  readonly held: Set<HeldMessage>;
   readonly matches: (message: OfferedMessage) => boolean;
   readonly onChoice: (text: string) => void;
   /** For an error of `matches`, which would otherwise crash the receiver. */
@@ -44,7 +44,7 @@ export type HoldOptions = {
 
 /** Returns the function that delivers the remaining messages, and ends the hold. */
 export function holdMessages(wire: Wire, { fault, held, matches, onChoice, onError }: HoldOptions): () => void {
-  const seen = new Map<Packet, HeldMessage & OfferedMessage>();
+  const seen = new Map<Packet, HeldMessage>();
   const filter = (packet: Packet): ActiveFault | null => {
     const message = messageOf(packet);
     try {
