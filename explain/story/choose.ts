@@ -64,21 +64,26 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
     .filter((line) => isNamed(line) || (!isOfOtherKey(line) && (line.at > started || line.isTrouble)))
     .filter(({ sort, host }) => sort !== "operation" || !senders.has(host))
     .reverse();
-  const ofKey = [...answerers].flatMap((host) => changes.get(host)?.filter(isNamed).slice(-RECENT_MAX) ?? []);
+  const own = [...answerers].map((host) => changes.get(host) ?? []);
+  const ofKey = own.flatMap((each) => each.filter(isNamed).slice(-RECENT_MAX));
+  const ofAnswerers = latestFirst(own.flat());
+  const ofNoKey = ofAnswerers.filter((line) => !isNamed(line) && !isOfOtherKey(line) && line.at > started);
+  const general = ofNoKey.length > 0 || ofAnswerers.some(isNamed) ? ofNoKey : ofAnswerers;
   const changed = new Set([...changes.values()].flat());
   const hasSeveral = (line: Line): number => Number(valuesIn(line).length > 1);
   const named = relevant.filter(isNamed).sort((x, y) => hasSeveral(y) - hasSeveral(x));
   const isRead = (line: Line): boolean =>
     !changed.has(line) && line.sort !== "sentence" && (causal.clients.has(line.host) || !hasSeveral(line));
   const elsewhere = named.filter((line) => !isRead(line)).slice(0, 3 * RECENT_MAX);
+  const rare = rarestFirst(relevant, changed);
   const losses = relevant.filter(({ loses }) => loses);
   const others = relevant.filter(({ sort, isTrouble }) => sort !== "connection" || isTrouble);
 
   const causesOf = (line: Line): Line[] => run.causes(line).filter((cause) => !isOfOtherKey(cause));
   // Two steps lead from a change to the message that caused it, and on to the change that its sender had made.
-  const causesAcross = (): Line[] =>
+  const causesAcross = (roots: readonly Line[]): Line[] =>
     [...chosen]
-      .filter((line) => ofKey.includes(line))
+      .filter((line) => roots.includes(line))
       .flatMap((root) =>
         causesOf(root).flatMap((cause) => [cause, ...causesOf(cause).filter(({ host }) => host !== root.host)]),
       );
@@ -91,16 +96,27 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
   if (run.isAnalysed) return [[{ max: 3, lines: nearby }], [{ max: Infinity, lines: () => named }]];
   return [
     [
-      { max: 4, lines: causesAcross },
+      { max: 4, lines: () => causesAcross(ofKey) },
+      { max: 3, lines: () => general },
+      { max: 4, lines: () => causesAcross(general) },
       { max: 4, lines: () => elsewhere },
       { max: 3, lines: () => losses.flatMap((line) => [line, ...causesOf(line)]) },
+      { max: 2, lines: () => rare },
     ],
     [
       { max: 3, lines: () => latestFirst(nearestFirst(idle, chosen).slice(0, NEAREST_MAX).filter(isEffect)) },
       { max: Infinity, lines: () => named },
+      { max: Infinity, lines: () => [...chosen].flatMap(causesOf) },
     ],
     [{ max: Infinity, lines: nearby }],
   ];
+}
+
+function rarestFirst(lines: readonly Line[], changed: ReadonlySet<Line>): Line[] {
+  const shapes = groupedBy([...changed], ({ shape }) => shape);
+  return lines
+    .filter((line) => changed.has(line))
+    .sort((x, y) => shapes.get(x.shape)!.length - shapes.get(y.shape)!.length);
 }
 
 function latestFirst(lines: readonly Line[]): Line[] {
