@@ -37,6 +37,8 @@ export type Failure = {
   readonly clients?: readonly string[];
   /** The events that reruns or a stall single out. */
   readonly marks?: readonly Mark[];
+  /** The evidence of the whole history, if `evidence` ends with an earlier result. */
+  readonly heading?: Evidence;
   /** For a service. */
   readonly findings?: Findings | undefined;
   readonly hasAllSteps?: boolean;

@@ -10,7 +10,7 @@ import { describeRecord } from "../trace/describe.ts";
 import { linksOf } from "./calls.ts";
 import { lossLines } from "./follow.ts";
 import { survivalIn } from "./survival.ts";
-import { failedIn, shownProof } from "./violation.ts";
+import { shownProof } from "./violation.ts";
 import { brief } from "./brief.ts";
 import {
   chainTo,
@@ -146,7 +146,7 @@ function disputedLines(
 /** The operations that the heading names or lists, marked with the numbers that it gives them, and the way of a lost value. */
 function namedLines(all: readonly Line[], failure: Failure, followsLoss: boolean): [Line, string][] {
   const { outcome } = failure.recording;
-  const { evidence } = failedIn(outcome);
+  const evidence = failure.heading ?? failure.evidence;
   const links = linksOf(outcome, all);
   const numbers = [...(evidence.lines[0]?.matchAll(/\b(?:transaction|entry) (\d+)/g) ?? [])];
   const entries = shownProof(evidence)

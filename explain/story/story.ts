@@ -48,17 +48,17 @@ export function storyOf(
 ): readonly TracedLine[] {
   const { outcome } = recording;
   const { trace, result } = outcome;
-  const { named } = failedIn(outcome).evidence;
+  const heading = failedIn(outcome).evidence;
   const evidence = {
-    sort: failedIn(outcome).evidence.sort ?? "safety",
-    ...(named && { named }),
+    sort: heading.sort ?? "safety",
+    ...(heading.named && { named: heading.named }),
     ...(explanation.wrong ?? failedIn(outcome)).evidence,
   };
   const { clients, nodes, settings } = contextOf(result.input.settings as Settings, scenario);
   const needed = contrasts.filter((each) => isNeeded(each, explanation, outcome)).slice(0, FAULTS_TOLD_MAX);
   const suspects = needed.map(({ suspect }) => suspect);
   const end = wrongRecord(outcome, explanation.wrong);
-  const failure = { recording, evidence, end, suspects, clients };
+  const failure = { recording, evidence, heading, end, suspects, clients };
   const part = (name: StoryLine["part"], texts: readonly (string | null)[]): StoryLine[] =>
     texts.flatMap((text) => (text === null ? [] : { part: name, text, step: null }));
   const ofFaults = part("fault", [
