@@ -185,7 +185,7 @@ function violationAmong(
 
 /** An overlap becomes a violation only after its tolerance, so the step is the one with which it began. */
 function timedLine(lines: readonly Line[], { hosts }: Focus, { evidence, clients }: Failure): Line | undefined {
-  if (evidence.timeUs === undefined || evidence.about === undefined) return;
+  if (evidence.timeUs === undefined || (evidence.about === undefined && evidence.sort !== "safety")) return;
   const named = lines.filter(({ host }) => hosts.has(host));
   const timed = named.findLast(({ timeUs, sort }) => timeUs === evidence.timeUs && !/message|receipt/.test(sort));
   return timed ?? named.findLast(({ sentence, host }) => sentence && clients?.includes(host));
@@ -250,13 +250,9 @@ function rejectedLine(ofEvent: readonly Line[], { values, hosts }: Focus, failur
 }
 
 function violationLine(lines: readonly Line[], focus: Focus, failure: Failure): Line | undefined {
-  const { recording, evidence } = failure;
+  const { recording, evidence, end } = failure;
+  if (end === null) return timedLine(lines, focus, failure);
   const { trace } = recording.outcome;
-  const timed = failure.end === null ? timedLine(lines, focus, failure) : undefined;
-  // A verdict may give only the time of the result that it names.
-  const end =
-    failure.end ?? trace.findLastIndex(({ action, timeUs }) => action === "client.ok" && timeUs === evidence.timeUs);
-  if (timed !== undefined || end < 0) return timed;
   const record = trace[end]!;
   const details = isRecord(record, "property.violated") ? (record.data.details ?? "") : "";
   const more = details === "" ? "" : `: ${typeof details === "string" ? details : JSON.stringify(details)}`;
