@@ -101,11 +101,11 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
       { max: 4, lines: () => causesAcross(general) },
       { max: 4, lines: () => elsewhere },
       { max: 3, lines: () => losses.flatMap((line) => [line, ...causesOf(line)]) },
-      { max: 2, lines: () => rare },
     ],
     [
       { max: 3, lines: () => latestFirst(nearestFirst(idle, chosen).slice(0, NEAREST_MAX).filter(isEffect)) },
       { max: Infinity, lines: () => named },
+      { max: 2, lines: () => rare },
       { max: Infinity, lines: () => [...chosen].flatMap(causesOf) },
     ],
     [{ max: Infinity, lines: nearby }],
