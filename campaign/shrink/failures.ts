@@ -2,12 +2,14 @@
  * The failures of a campaign, made smaller after its end: one example of each kind, all within one budget of
  * time.
  */
+import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Cataloged } from "../catalog.ts";
 import type { FailureKind } from "../failures/kinds.ts";
 import type { FailureDetails } from "../workers/protocol.ts";
 import { failureRepro, Provenance, readRepro, type Repro, type ShrinkRecord } from "../failures/repro.ts";
 import { writeWhole } from "../store/store.ts";
+import { storyFileOf } from "../store/store-files.ts";
 import { StoredFailure } from "../store/stored-failure.ts";
 import { describeSignature } from "../failures/signature.ts";
 import type { Failing } from "./failing.ts";
@@ -51,9 +53,6 @@ export type FailureLimits = {
   readonly onRun?: LaboratoryOptions["onRun"];
 };
 
-/** The most that the search among small runs takes of a failure's time. */
-const SEARCH_SHARE = 1 / 3;
-
 /** Whether its first run violates this property. */
 export function isFailureOf({ first }: Pick<FailureKind, "first">, property: string | undefined): boolean {
   return first.properties.some(({ name, verdict }) => name === property && verdict === "invalid");
@@ -84,6 +83,7 @@ export async function shrinkFailures(
       const store = ({ details }: Failing, record: ShrinkRecord): void => {
         const shrunk = { ...failureRepro(as, details, provenance), sources: repro.sources, shrunk: record };
         writeWhole(file, `${JSON.stringify(shrunk, null, 1)}\n`);
+        fs.rmSync(storyFileOf(file), { force: true });
         results.shrunk.push({ ...kind, file, record, details });
       };
       const before = earlier.find((each) => each.kind === kind.kind && isShrunkFrom(each.shrunk, repro))?.shrunk;
@@ -109,14 +109,14 @@ export async function shrinkFailures(
         firstUntilMs,
         pass: everyPass(entry.scenario),
         // A budget that the user has chosen is for a thorough search.
+        endsEarly: isProcessorTime === true,
         isBrief: isProcessorTime === true && entry.scenario.limits?.hasBriefFollowUp === true,
         onProgress: (progress: ShrinkProgress) => onProgress?.(kind, progress),
         ...(attemptsMax === undefined ? {} : { attemptsMax }),
       };
       const kept = keptFirst(found.signatures, kind.kind);
-      const searchUntilMs = nowMs() + (untilMs - nowMs()) * SEARCH_SHARE;
       const inputs = smallInputs(entry.scenario, found.failing);
-      const small = await firstFailing(laboratory, as, inputs, { kept, hasTime: () => nowMs() < searchUntilMs });
+      const small = await firstFailing(laboratory, as, inputs, { kept, hasTime: () => nowMs() < untilMs });
       const { smallest, record } = await shrink(laboratory, as, small ?? found.failing, kept, limits);
       store(smallest, small === null ? record : { ...record, originalSeed: repro.input.seed });
     }

@@ -9,6 +9,7 @@ import { everyPass } from "../../campaign/shrink/passes.ts";
 import { keptFirst, reproduce, type Reproduced, unshrunkText } from "../../campaign/shrink/recorded.ts";
 import { type ShrinkProgress, shrink } from "../../campaign/shrink/shrink.ts";
 import { writeWhole } from "../../campaign/store/store.ts";
+import { storyFileOf } from "../../campaign/store/store-files.ts";
 import { StoredFailure } from "../../campaign/store/stored-failure.ts";
 import { demandInput, reproPlaces } from "../../run/definition/demand-input.ts";
 import { demandSimulated } from "../../run/real-time/real-time.ts";
@@ -84,6 +85,7 @@ export async function shrinkOpened(target: string, opened: OpenedRepro, options:
   // A file may be saved during the search.
   const provenance = new Provenance();
   provenance.sources(entry.ref.file);
+  const untilMs = performance.now() + (timeLimitMs ?? Infinity);
   const signals = [options.signal, timeLimitMs === undefined ? undefined : AbortSignal.timeout(timeLimitMs)];
   const signal = AbortSignal.any(signals.filter((each) => each !== undefined));
   const loop = recorded.property === ENDLESS_LOOP_PROPERTY ? "possible" : undefined;
@@ -98,7 +100,7 @@ export async function shrinkOpened(target: string, opened: OpenedRepro, options:
       return { kind: found.kind, reason: `${recorded.scenario}: ${unshrunkText(found, recorded.property)}` };
     }
     const onProgress = (progress: ShrinkProgress): void => options.onProgress?.(shrinkingText(progress));
-    const limits = { attemptsMax, pass: everyPass(entry.scenario), onProgress };
+    const limits = { attemptsMax, untilMs, pass: everyPass(entry.scenario), onProgress };
     const { smallest, record } = await shrink(
       laboratory,
       as,
@@ -108,6 +110,7 @@ export async function shrinkOpened(target: string, opened: OpenedRepro, options:
     );
     const repro = { ...failureRepro(as, smallest.details, provenance, recorded.bug), shrunk: record };
     writing(file, () => writeWhole(file, `${JSON.stringify(repro, null, 1)}\n`));
+    fs.rmSync(storyFileOf(file), { force: true });
     return { kind: "shrunk", file, repro, details: smallest.details };
   } finally {
     laboratory.close();

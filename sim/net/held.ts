@@ -18,6 +18,12 @@ export type NetworkMessage = {
   readonly text: string;
 };
 
+/** What the predicate of a hold gets. */
+export type OfferedMessage = NetworkMessage & {
+  /** The whole text of the writes that a segment is a part of, however TCP has split them. For a datagram, its `text`. */
+  readonly wholeText: string;
+};
+
 /** A message that waits for a decision. A second decision throws. */
 export type HeldMessage = NetworkMessage & {
   /** Lets it arrive now, unless another fault stops it. */
@@ -30,7 +36,7 @@ export type HoldOptions = {
   readonly fault: ActiveFault;
   /** The hold keeps its waiting messages here. */
   readonly held: Set<HeldMessage>;
-  readonly matches: (message: NetworkMessage) => boolean;
+  readonly matches: (message: OfferedMessage) => boolean;
   readonly onChoice: (text: string) => void;
   /** For an error of `matches`, which would otherwise crash the receiver. */
   readonly onError: (error: unknown) => void;
@@ -52,7 +58,7 @@ export function holdMessages(wire: Wire, { fault, held, matches, onChoice, onErr
       act();
     };
     const deliver = decide("deliver", () => wire.arriveNow(packet));
-    const entry: HeldMessage = { ...message, deliver, drop: decide("drop", () => wire.dropBy(packet, "loss", fault)) };
+    const entry = { ...message, deliver, drop: decide("drop", () => wire.dropBy(packet, "loss", fault)) };
     seen.set(packet, entry);
     held.add(entry);
     return fault;
@@ -64,13 +70,16 @@ export function holdMessages(wire: Wire, { fault, held, matches, onChoice, onErr
   };
 }
 
-function messageOf(packet: Packet): NetworkMessage {
+function messageOf(packet: Packet): OfferedMessage {
   const { flow, sender, payload, protocol, snapshot } = packet;
   const segment = sender === null ? (payload as Segment) : null;
   const bytes = snapshot?.bytes() ?? sender?.codec.encode(payload) ?? segment?.bytes ?? new Uint8Array();
   const type = segment?.kind ?? String(protocol.describe(packet)["type"]);
   const text = new TextDecoder().decode(bytes);
-  return { from: flow.link.from.name, to: flow.link.to.name, type, content: segment ? bytes : contentOf(packet), text };
+  const { from, to } = flow.link;
+  const decoder = new TextDecoder();
+  const wholeText = segment?.writes?.map((write) => decoder.decode(write, { stream: true })).join("") ?? text;
+  return { from: from.name, to: to.name, type, content: segment ? bytes : contentOf(packet), text, wholeText };
 }
 
 function contentOf({ payload, snapshot, sender }: Packet): unknown {
