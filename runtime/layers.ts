@@ -98,6 +98,7 @@ export const LAYERS: readonly Layer[] = [
       "systems/etcd/messages.ts",
       "systems/etcd/wire.ts",
       "systems/kit/decode-error.ts",
+      "systems/kit/journal.ts",
     ],
     ...DRIVER,
   },

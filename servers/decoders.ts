@@ -7,6 +7,7 @@ import { DECODER as mongodb } from "./mongodb/decoder.ts";
 import { DECODER as mysql } from "./mysql/decoder.ts";
 import { DECODER as postgres } from "./postgres/decoder.ts";
 import { DECODER as redis } from "./redis/decoder.ts";
+import { DECODER as rabbitmq } from "./rabbitmq/decoder.ts";
 
 export const DECODERS: { readonly [protocol: string]: Decoder } = {
   http,
@@ -14,6 +15,7 @@ export const DECODERS: { readonly [protocol: string]: Decoder } = {
   mysql,
   postgres,
   redis,
+  rabbitmq,
 };
 
 /** SQLite has no decoder, and logs its statements itself. */

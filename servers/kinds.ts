@@ -5,6 +5,7 @@ import { HTTP } from "./http/kind.ts";
 import { MONGODB } from "./mongodb/kind.ts";
 import { MYSQL } from "./mysql/kind.ts";
 import { POSTGRES } from "./postgres/kind.ts";
+import { RABBITMQ } from "./rabbitmq/kind.ts";
 import { REDIS } from "./redis/kind.ts";
 import { SMTP } from "./smtp/kind.ts";
 
@@ -15,6 +16,7 @@ export const SERVERS = {
   redis: REDIS as ServerKind,
   mongodb: MONGODB as ServerKind,
   etcd: ETCD as ServerKind,
+  rabbitmq: RABBITMQ as ServerKind,
   smtp: SMTP as ServerKind,
   http: HTTP as ServerKind,
 } as const;

@@ -60,7 +60,8 @@ export function allExchangesOf(trace: readonly TraceRecord[]): Exchange[] {
         ...{ transaction: transaction ?? [], isUncommitted: open !== undefined || own !== undefined },
       };
       for (const list of [exchanges, transaction]) list?.push(exchange);
-      if (request.endsWith(UNACKNOWLEDGED)) Object.assign(exchange, { response: "sent", respondedUs: record.timeUs });
+      if (request.endsWith(UNACKNOWLEDGED) || shownOf(protocol).oneWay?.test(request))
+        Object.assign(exchange, { response: "sent", respondedUs: record.timeUs });
       else queue.push(exchange);
       const isCommit = statement.role === "commit";
       if (isCommit) for (const each of transaction ?? []) each.isUncommitted = false;

@@ -1,4 +1,5 @@
 /** The messages of a trace: where each arrived, and what it replied to. */
+import { shownOf } from "../../servers/decoders.ts";
 import { PUSHED } from "../../servers/redis/decoder.ts";
 import { UNACKNOWLEDGED } from "../../servers/mongodb/decoder.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
@@ -98,7 +99,7 @@ function written(at: number, record: RecordOf<"net.write">, own: Direction, othe
     reply.isReply = true;
   };
   for (const text of requests)
-    if (text.endsWith(UNACKNOWLEDGED)) add(text);
+    if (text.endsWith(UNACKNOWLEDGED) || shownOf(record.data.protocol ?? "").oneWay?.test(text)) add(text);
     else ask(add(text, true), 0);
   for (const text of responses)
     if (text.startsWith(PUSHED)) add(text);

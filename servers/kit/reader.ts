@@ -77,6 +77,8 @@ export type Shown = {
   readonly values?: RegExp;
   /** Matches the responses to a write that changed nothing. */
   readonly unchanged?: RegExp;
+  /** Matches the requests that get no response. */
+  readonly oneWay?: RegExp;
   /** The transaction of a request, if that belongs to no connection. */
   readonly session?: (request: string) => { readonly id: string; readonly step: string } | undefined;
 };

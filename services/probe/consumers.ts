@@ -1,4 +1,4 @@
-/** The channels, lists and streams on which a program waits for messages, as read from the wire. */
+/** The channels, lists, streams and queues on which a program waits for messages, as read from the wire. */
 import { PUSHED } from "../../servers/redis/decoder.ts";
 
 /** By command: those of its arguments that name the sources. */
@@ -16,7 +16,7 @@ const SOURCES: readonly (readonly [RegExp, (args: string[]) => string[]])[] = [
   ],
 ];
 /** Libraries coordinate their own instances through these, and pass nothing on to the program. */
-const OF_LIBRARY = /^(?:socket\.io|__redis__:|worker:migrate$)/;
+const OF_LIBRARY = /^(?:socket\.io|__redis__:|amq\.rabbitmq\.|worker:migrate$)/;
 /** Postgres's NotificationResponse, which the decoder skips: a length, a process and the channel. */
 const NOTIFICATION = /A\0\0.{6}([^\0]+)\0/gs;
 
@@ -30,6 +30,7 @@ export class Consumers extends Map<string, boolean> {
   /** `sent` is undefined for a reply that Redis has pushed. */
   onReply(sent: { readonly protocol: string; readonly request: string } | undefined, reply: string): void {
     if (reply.startsWith(PUSHED)) this.#feed(/^\S+ \[[ps]?message, (\S+),/.exec(reply)?.[1]);
+    this.#feed(/^\(pushed\) (?:re)?deliver tag \d+ from (.*?):(?: |$)/.exec(reply)?.[1]);
     if (sent?.protocol !== "redis" || /^[PS]?SUBSCRIBE /.test(sent.request)) return;
     if (/^(?:nil$|\[\]$|QUEUED$|(?:ERR|NOGROUP|WRONGTYPE) )/.test(reply)) return;
     // A read of a group's pending entries names the stream even if there are none.
@@ -54,6 +55,7 @@ function sourcesOf(protocol: unknown, request: string): string[] {
     return [...request.matchAll(/(?:^|;)\s*LISTEN\s+(?:"([^"]+)"|(\w+))/gi)].map(
       ([, quoted, plain]) => quoted ?? plain!.toLowerCase(),
     );
+  if (protocol === "rabbitmq") return /^consume (.+?)(?: \(no-wait\))?$/.exec(request)?.slice(1) ?? [];
   const select = protocol === "redis" ? SOURCES.find(([command]) => command.test(request))?.[1] : undefined;
   return select?.(request.split(" ").slice(1)) ?? [];
 }
@@ -61,6 +63,7 @@ function sourcesOf(protocol: unknown, request: string): string[] {
 /** All keys and channels of one queue of Bull, BullMQ or Bee-Queue are one source. So are names that differ by an id. */
 function nameOf(source: string): string {
   return (
-    /^\{?(?:bull|bq)\}?:[^:]+/.exec(source)?.[0] ?? source.replace(/(?<=[:./_-])(?:\d+|[\da-f-]{16,})(?![^:./])/g, "*")
+    /^\{?(?:bull|bq)\}?:[^:]+/.exec(source)?.[0] ??
+    source.replace(/(?<=^amq\.gen-).*|(?<=[:./_-])(?:\d+|[\da-f-]{16,})(?![^:./])/g, "*")
   );
 }

@@ -7,7 +7,6 @@ const BY_PORT: { readonly [port: number]: string } = {
   1433: "SQL Server",
   1883: "MQTT",
   4222: "NATS",
-  5672: "RabbitMQ",
   9092: "Kafka",
   11211: "memcached",
 };

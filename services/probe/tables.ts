@@ -69,7 +69,9 @@ export class TableCensus {
         // The decoder of MySQL needs every request to read its response.
         const { protocol, requests = [] } = decode("", { host: "", port: 0 }, bytes) ?? {};
         for (const request of requests as string[]) {
-          waiting.push({ protocol: String(protocol), request });
+          const sent = { protocol: String(protocol), request };
+          if (!shownOf(sent.protocol).oneWay?.test(request)) waiting.push(sent);
+          else if (this.exchanges.length < EXCHANGES_MAX) this.exchanges.push({ ...sent, reply: "sent" });
           this.consumers.onRequest(protocol, request);
         }
         isSql ||= protocol === "postgres" || protocol === "mysql";

@@ -50,11 +50,11 @@ test("a program that does not start is an error that shows what it printed and w
   const unset = await seedbed(["try", "server.js"], { cwd: folderWith(settings) });
   expect(unset.stderr).toContain("called process.exit(1) as soon as it had started.\nIt printed:\n  URL is not set\n");
   expect(unset.code).toBe(EXIT.usage);
-  const alone = await seedbed(["try", "server.js"], { cwd: folderWith(`require("net").connect(5672, "127.0.0.1");`) });
+  const alone = await seedbed(["try", "server.js"], { cwd: folderWith(`require("net").connect(9092, "127.0.0.1");`) });
   expect(alone.stdout).toContain(
-    "not provided: localhost:5672 (RabbitMQ); connections to it fail\nwrote server.scenario.mjs",
+    "not provided: localhost:9092 (Kafka); connections to it fail\nwrote server.scenario.mjs",
   );
-  expect(alone.stderr).toContain("It could not connect to localhost:5672.");
+  expect(alone.stderr).toContain("It could not connect to localhost:9092.");
   expect(alone.code).toBe(EXIT.usage);
   const idle = await seedbed(["try", "server.js"], { cwd: folderWith("setInterval(() => {}, 1000);") });
   expect([idle.code, idle.stderr]).toEqual([EXIT.usage, expect.stringContaining("so there is nothing to test.")]);

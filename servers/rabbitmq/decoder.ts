@@ -1,0 +1,145 @@
+/** Describes the methods of AMQP 0-9-1 as "publish to jobs: j7" and "ack of tag 3 from jobs: j7". */
+import { messageText } from "../../runtime/message-text.ts";
+import type { Decoder, Parser, Protocol, Request, Response } from "../kit/reader.ts";
+import { ALL, HOUSEKEEPING, type Statement, UNKNOWN } from "../kit/statement.ts";
+import { PUSHED } from "../redis/decoder.ts";
+import { decoded } from "./fields.ts";
+import { FRAME, frameAt, PROTOCOL_HEADER } from "./frames.ts";
+import { decodeHeader, decodeMethod, type Method } from "./methods.ts";
+
+/** A method, with the beginning of its content. */
+type Command = { readonly channel: ChannelState; readonly method: Method; readonly body: string };
+
+type ChannelState = {
+  readonly id: number;
+  /** By consumer tag, the queue. */
+  readonly consumers: Map<string, string>;
+  /** By delivery tag, the queue and the body of each open delivery. */
+  readonly deliveries: Map<number, string>;
+  /** Null without confirms. */
+  published: number | null;
+  isClosing: boolean;
+};
+
+const BODY_BYTES_MAX = 1_000;
+const WITH_CONTENT = /^basic\.(?:publish|deliver|return|get-ok)$/;
+const ONE_WAY = /^(?:publish|ack|nack|reject|recover-async|\S+(?:tune|close|cancel)-ok)\b| \((?:no-wait|ignored)\)$/;
+const OF_DRIVER = /^(?:AMQP|connection\.|channel\.|confirm\.|qos|\w+\.declare)/;
+
+export function isAmqp(bytes: Buffer): boolean {
+  return bytes.toString("latin1", 0, PROTOCOL_HEADER.length) === PROTOCOL_HEADER;
+}
+
+function amqp(): Protocol {
+  const channels = new Map<number, ChannelState>();
+  const channelOf = (id: number): ChannelState => {
+    if (!channels.has(id))
+      channels.set(id, { id, consumers: new Map(), deliveries: new Map(), published: null, isClosing: false });
+    return channels.get(id)!;
+  };
+  /** The requests without a reply. Seedbed's broker replies in their order. */
+  const awaited: Command[] = [];
+  const commands = parserOf(channelOf, (command): Request => {
+    const { channel, method } = command;
+    const isIgnored = (channel.isClosing || channelOf(0).isClosing) && !/\.close/.test(method.name);
+    const text = requestText(command) + (isIgnored ? " (ignored)" : method.noWait ? " (no-wait)" : "");
+    if (method.name === "channel.close-ok" || method.name === "channel.open") channels.delete(channel.id);
+    if (!ONE_WAY.test(text)) awaited.push(command);
+    return { text, statement: () => statementOf(text), isUnacknowledged: ONE_WAY.test(text) };
+  });
+  const request: Parser<Request> = (bytes) =>
+    isAmqp(bytes)
+      ? { length: PROTOCOL_HEADER.length, value: { text: "AMQP 0-9-1", statement: () => HOUSEKEEPING } }
+      : commands(bytes);
+  const response = parserOf(channelOf, (command): Response => {
+    const { channel, method } = command;
+    const isError = method.name.endsWith(".close");
+    const isReply = isError || /-ok$|-empty$|\.tune$/.test(method.name);
+    // An error replaces the reply to any request but a close.
+    const isAnswered = ({ channel: { id }, method: { name } }: Command): boolean =>
+      isError ? !name.endsWith(".close") && [0, id].includes(channel.id) : id === channel.id;
+    const at = isReply ? awaited.findIndex(isAnswered) : -1;
+    const text = responseText(command, at < 0 ? undefined : awaited.splice(at, 1)[0]!.method);
+    channel.isClosing ||= isError;
+    const isPushed = at < 0 && method.name !== "connection.start";
+    return { text: isPushed ? `${PUSHED} ${text}` : text, isPushed, error: isError ? "other" : undefined };
+  });
+  return { name: "rabbitmq", request, response };
+}
+
+/** For one direction. The frames of several channels may alternate. */
+function parserOf<T>(channelOf: (id: number) => ChannelState, describe: (command: Command) => T): Parser<T> {
+  const partial = new Map<number, { readonly method: Method; body: string; missing: number }>();
+  return (bytes) => {
+    const frame = frameAt(bytes);
+    if (frame === undefined || frame.type === FRAME.heartbeat) return frame;
+    const { type, channel, payload, length } = frame;
+    if (type === FRAME.method) partial.set(channel, { method: decodeMethod(payload), body: "", missing: 0 });
+    const part = partial.get(channel);
+    if (part === undefined) throw new RangeError("content follows no method");
+    if (type === FRAME.header) part.missing = decodeHeader(payload).size;
+    if (type === FRAME.body) {
+      part.body += payload.slice(0, BODY_BYTES_MAX - part.body.length);
+      part.missing -= payload.length;
+    }
+    if (type === FRAME.method ? WITH_CONTENT.test(part.method.name) : part.missing > 0)
+      return { length, value: "part" };
+    partial.delete(channel);
+    const body = messageText(Buffer.from(part.body, "latin1"));
+    return { length, value: describe({ channel: channelOf(channel), method: part.method, body }) };
+  };
+}
+
+function requestText({ channel, method, body }: Command): string {
+  const { name, deliveryTag, multiple, requeue } = method;
+  const verb = name.replace(/^basic\.(?!cancel-ok)/, "");
+  if (name === "confirm.select") channel.published ??= 0;
+  if (name === "basic.publish")
+    return `publish ${channel.published === null ? "" : `${++channel.published} `}to ${routeOf(method)}: ${body}`;
+  if (name === "basic.qos") return `qos ${method.prefetchCount}`;
+  if (name === "basic.cancel")
+    return `cancel the consumer of ${channel.consumers.get(method.consumerTag) ?? "no queue"}`;
+  if (deliveryTag === undefined) {
+    const to = [method.queue ?? method.destination, method.exchange].flatMap((each) => each || []).join(" to ");
+    return decoded([verb, to, method.routingKey && `with key ${method.routingKey}`].filter(Boolean).join(" "));
+  }
+  const delivery = channel.deliveries.get(deliveryTag) ?? "(no such delivery is open on this channel)";
+  for (const tag of multiple ? channel.deliveries.keys() : [deliveryTag])
+    if (tag <= deliveryTag || deliveryTag === 0) channel.deliveries.delete(tag);
+  const tags =
+    multiple && deliveryTag === 0 ? "all tags" : `${multiple ? "tags up to" : "tag"} ${deliveryTag} ${delivery}`;
+  return `${verb} ${requeue ? "and requeue " : ""}${tags}`;
+}
+
+function responseText({ channel, method, body }: Command, request: Method | undefined): string {
+  const { name, deliveryTag, consumerTag } = method;
+  const queue = request?.queue === undefined ? channel.consumers.get(consumerTag) : decoded(request.queue);
+  if (name.endsWith(".close")) return `ERROR ${method.code} closes the ${name.split(".")[0]}: ${decoded(method.text)}`;
+  if (name === "basic.consume-ok") channel.consumers.set(consumerTag, queue ?? "");
+  if (name === "basic.cancel") return `cancel the consumer of ${queue}`;
+  if (name === "basic.return") return `return the unroutable message to ${routeOf(method)}: ${body}`;
+  if (name === "basic.ack") return `confirm ${method.multiple ? "publishes up to" : "publish"} ${deliveryTag}`;
+  if (name === "basic.nack") return `reject publish ${deliveryTag}`;
+  if (name === "basic.get-empty") return "nil";
+  if (deliveryTag === undefined)
+    return method.messageCount === undefined ? "ok" : `ok, ${method.messageCount} messages`;
+  const delivery = `from ${queue ?? decoded(method.routingKey)}: ${body}`;
+  channel.deliveries.set(deliveryTag, delivery);
+  return `${method.redelivered ? "redeliver" : "deliver"} tag ${deliveryTag} ${delivery}`;
+}
+
+function routeOf({ exchange, routingKey }: Method): string {
+  return decoded(exchange && routingKey ? `${exchange} with key ${routingKey}` : exchange || routingKey);
+}
+
+/** Only the broker knows which queues a request reaches. */
+function statementOf(request: string): Statement {
+  return OF_DRIVER.test(request)
+    ? HOUSEKEEPING
+    : { ...UNKNOWN, writes: /^(?:publish|\w+\.bind)/.test(request) ? [ALL] : [] };
+}
+
+export const DECODER: Decoder = {
+  open: (sent) => (isAmqp(sent) ? amqp() : null),
+  shown: { statement: statementOf, values: /: .*/, oneWay: ONE_WAY },
+};

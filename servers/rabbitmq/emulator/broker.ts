@@ -1,0 +1,200 @@
+/**
+ * One boot of the broker, which behaves as a single node of RabbitMQ 4.2. Each event changes the state, and then calls
+ * `settle`, which lets the queues work and writes the replies.
+ */
+import { current } from "../../../runtime/guards/kit.ts";
+import { messageText } from "../../../runtime/message-text.ts";
+import type { ConnectionHandlers, Host, Connection as Socket, Timer } from "../../../sim/host.ts";
+import { decoded } from "../fields.ts";
+import { Connection } from "./connection.ts";
+import { AmqpError, unsupported } from "./errors.ts";
+import type { Publishes } from "./publishes.ts";
+import type { Queue } from "./queue.ts";
+import { BATCH_US, Storage } from "./storage.ts";
+import { OBJECT_BYTES, type Stored, sizeOf, Vhost } from "./vhost.ts";
+
+type Confirm = { readonly to: Publishes; readonly tag: number; readonly isStored: boolean };
+
+/** Declarations have more room, so that a consumer can still connect and drain a queue. */
+const MEBIBYTES_MAX = { message: 128, declaration: 144 };
+/** How long `delayConfirms` lasts. */
+const DELAYING_US = 3_000_000;
+/** No run lasts as long. */
+const DELAY_US_MAX = 1e15;
+
+export class Broker {
+  readonly storage: Storage<Stored>;
+  readonly connections: Set<Connection> = new Set();
+  readonly vhosts: Map<string, Vhost> = new Map();
+  readonly consumerTimeoutMs: number;
+  /** Until then, connections wait. */
+  isLoaded = false;
+  readonly #host: Host;
+  /** The queues that may have work. */
+  readonly #awake: Set<Queue> = new Set();
+  #confirms: Confirm[] = [];
+  #delaysUntilUs = 0;
+  #lastId = 0;
+  /** At least what clients make the broker hold. It grows until `reserve` measures again. */
+  #bytes = Infinity;
+
+  constructor(host: Host, consumerTimeoutMs: number) {
+    this.#host = host;
+    this.storage = new Storage(host, () => {
+      const durable = this.#contents().filter(([, , isDurable]) => isDurable);
+      return new Map(durable.map(([object, stored]) => [object, stored]));
+    });
+    this.consumerTimeoutMs = consumerTimeoutMs;
+  }
+
+  async load(): Promise<void> {
+    await this.storage.open((stored) => {
+      if ("entry" in stored) this.#lastId = Math.max(this.#lastId, stored.entry.id);
+      this.vhost(stored.vhost).restore(stored);
+    });
+    this.isLoaded = true;
+    for (const connection of this.connections) connection.read();
+    this.settle();
+  }
+
+  accept(socket: Socket): ConnectionHandlers {
+    const connection = new Connection(this, socket);
+    this.connections.add(connection);
+    return connection.handlers();
+  }
+
+  /** Every name is that of a virtual host. */
+  vhost(name: string): Vhost {
+    if (!this.vhosts.has(name)) this.vhosts.set(name, new Vhost(this, name));
+    return this.vhosts.get(name)!;
+  }
+
+  /** Throws AmqpError unless these bytes fit into the memory. RabbitMQ would block its publishers instead. */
+  reserve(bytes: number, purpose: keyof typeof MEBIBYTES_MAX): void {
+    const fits = (): boolean => this.#bytes + bytes <= MEBIBYTES_MAX[purpose] << 20;
+    if (!fits()) {
+      this.#bytes = this.vhosts.size * OBJECT_BYTES;
+      for (const [, stored] of this.#contents()) this.#bytes += sizeOf(stored);
+      for (const { channels } of this.connections)
+        for (const { publishes, deliveries } of channels.values())
+          this.#bytes += publishes.partialBytes + deliveries.consumers.size * OBJECT_BYTES;
+    }
+    if (!fits()) throw unsupported(`more than ${MEBIBYTES_MAX[purpose]} MiB of messages and declarations`);
+    this.#bytes += bytes;
+  }
+
+  nowMs(): number {
+    return Math.floor(this.#host.clock.wallUs() / 1000);
+  }
+
+  nextId(): number {
+    return ++this.#lastId;
+  }
+
+  newName(prefix: string): string {
+    return prefix + Buffer.from(Array.from({ length: 16 }, () => this.#host.random.below(256))).toString("base64url");
+  }
+
+  after(delayUs: number, change: () => void): Timer {
+    return this.#host.timers.after(Math.max(0, Math.min(delayUs, DELAY_US_MAX)), () => {
+      change();
+      this.settle();
+    });
+  }
+
+  wake(queue: Queue): void {
+    this.#awake.add(queue);
+    this.storage.syncLater();
+  }
+
+  runQueues(): void {
+    for (const queue of this.#awake) {
+      this.#awake.delete(queue);
+      queue.run();
+    }
+  }
+
+  /** Confirms a publish, after it is durable if it `isStored`. */
+  confirm(to: Publishes, tag: number, isStored: boolean): void {
+    const add = (): void => void this.#confirms.push({ to, tag, isStored });
+    if (this.#host.clock.monotonicUs() >= this.#delaysUntilUs) add();
+    else this.after(this.#host.random.below(2 * BATCH_US), add);
+  }
+
+  settle(): void {
+    for (let hasRoom = this.isLoaded; hasRoom; ) {
+      this.runQueues();
+      this.#sendConfirms();
+      const relieved = [...this.connections].filter((connection) => connection.flush());
+      for (const connection of relieved) {
+        connection.wakeConsumers();
+        connection.read();
+      }
+      hasRoom = relieved.length > 0;
+    }
+  }
+
+  /** A fault. RabbitMQ confirms asynchronously, and in any order. */
+  delayConfirms(): void {
+    this.#delaysUntilUs = this.#host.clock.monotonicUs() + DELAYING_US;
+  }
+
+  /** A fault: what an operator does with `rabbitmqctl close_connection`. */
+  closeConnection(): "refused" | undefined {
+    const open = [...this.connections].filter(({ isOpen }) => isOpen);
+    if (open.length === 0) return "refused";
+    this.#host.random.pick(open).fail(new AmqpError("CONNECTION_FORCED", "Closed via management plugin"));
+    return void this.settle();
+  }
+
+  /** A fault: what a consumer sees when the node of its queue fails. */
+  cancelConsumer(): "refused" | undefined {
+    const queues = [...this.vhosts.values()].flatMap((vhost) => [...vhost.queues.values()]);
+    // The other queues are on the node of their consumer's connection.
+    const remote = queues.filter(({ owner, name }) => owner === null && !name.startsWith("amq.rabbitmq."));
+    const consumers = remote.flatMap((queue) => [...queue.consumers].filter(({ isNotified }) => isNotified));
+    if (consumers.length === 0) return "refused";
+    this.#host.random.pick(consumers).cancel();
+    return void this.settle();
+  }
+
+  /** Closes all connections, and stores what is pending. */
+  async shutDown(): Promise<void> {
+    const error = new AmqpError("CONNECTION_FORCED", "broker forced connection closure with reason 'shutdown'");
+    for (const connection of this.connections) connection.fail(error);
+    this.settle();
+    await this.storage.sync();
+  }
+
+  log(what: string, body?: string): void {
+    const shown = body === undefined ? "." : `: ${messageText(Buffer.from(body.slice(0, 200), "latin1"))}`;
+    this.#host.log(`RabbitMQ ${decoded(what)}${shown}`);
+  }
+
+  logError(what: string, { message, feature }: AmqpError): void {
+    this.log(`${what}: ${message}`);
+    // A client may reconnect without a word, so the summary names the refusal too.
+    if (feature !== undefined) current()?.leaveOut?.(`${decoded(feature)}, which Seedbed's RabbitMQ has refused`);
+  }
+
+  #contents(): (readonly [object, Stored, isDurable: boolean])[] {
+    return [...this.vhosts.values()].flatMap((vhost) => [...vhost.contents()]);
+  }
+
+  #sendConfirms(): void {
+    const confirms = this.#confirms;
+    this.#confirms = [];
+    const stored = confirms.filter(({ isStored }) => isStored);
+    const durable = stored.length > 0 ? this.storage.sync() : null;
+    send(durable === null ? confirms : confirms.filter(({ isStored }) => !isStored));
+    void durable?.then(() => {
+      send(stored);
+      this.settle();
+    });
+  }
+}
+
+function send(confirms: readonly Confirm[]): void {
+  for (const channel of new Set(confirms.map(({ to }) => to)))
+    channel.confirm(confirms.flatMap(({ to, tag }) => (to === channel ? tag : [])));
+}

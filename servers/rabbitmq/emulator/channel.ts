@@ -1,0 +1,86 @@
+/** One channel of a connection. It passes each method on, replies, and closes itself after an error. */
+import type { Frame } from "../frames.ts";
+import { type Arguments, type Content, METHODS, type Method, type MethodName } from "../methods.ts";
+import type { Connection } from "./connection.ts";
+import { DECLARATIONS } from "./declarations.ts";
+import { Deliveries } from "./deliveries.ts";
+import { AmqpError, unsupported } from "./errors.ts";
+import { Publishes } from "./publishes.ts";
+import type { Vhost } from "./vhost.ts";
+
+/** Each returns the fields of its reply, if that has any. */
+const OTHER_METHODS: { readonly [name in MethodName]?: (channel: Channel, method: Method) => unknown } = {
+  "basic.publish": ({ publishes }, method) => publishes.begin(method),
+  "confirm.select": ({ publishes }) => publishes.selectConfirms(),
+  "basic.qos": ({ deliveries }, method) => deliveries.qos(method),
+  "basic.consume": ({ deliveries }, method) => deliveries.consume(method),
+  "basic.cancel": ({ deliveries }, { consumerTag }) => deliveries.cancel(consumerTag),
+  "basic.cancel-ok": () => {},
+  "basic.get": ({ deliveries }, method) => deliveries.get(method),
+  "basic.ack": ({ deliveries }, method) => deliveries.settle(method),
+  "basic.nack": ({ deliveries }, method) => deliveries.settle(method),
+  "basic.reject": ({ deliveries }, method) => deliveries.settle(method),
+  "basic.recover": ({ deliveries }, { requeue }) => {
+    if (!requeue) throw new AmqpError("NOT_IMPLEMENTED", "requeue=false");
+    deliveries.requeueAll();
+  },
+};
+
+export class Channel {
+  readonly id: number;
+  readonly connection: Connection;
+  readonly vhost: Vhost;
+  readonly deliveries: Deliveries = new Deliveries(this);
+  readonly publishes: Publishes = new Publishes(this);
+  lastQueue = "";
+  /** The broker has closed it, and ignores its frames until the client agrees. */
+  isClosing = false;
+
+  constructor(connection: Connection, vhost: Vhost, id: number) {
+    this.connection = connection;
+    this.vhost = vhost;
+    this.id = id;
+  }
+
+  send(name: MethodName, values: Arguments = {}, content?: Content): void {
+    this.connection.send(this.id, name, values, content);
+  }
+
+  /** `method` is that of a method frame. Throws RangeError for a malformed frame. */
+  receive(frame: Frame, method: Method | undefined): void {
+    if (this.isClosing) return;
+    try {
+      this.publishes.requireExpected(frame.type);
+      if (method === undefined) this.publishes.receive(frame);
+      else this.#execute(method);
+    } catch (error) {
+      if (!(error instanceof AmqpError)) throw error;
+      const isContent = method === undefined && error.code !== 505;
+      this.fail(error, isContent ? "basic.publish" : method?.name);
+    }
+  }
+
+  fail(error: AmqpError, cause?: MethodName): void {
+    this.isClosing = true;
+    if (error.closesConnection) this.connection.fail(error, cause);
+    else this.send("channel.close", error.fieldsFor(cause));
+    this.close();
+  }
+
+  /** Ends its consumers, and requeues their deliveries. */
+  close(): void {
+    this.publishes.close();
+    this.deliveries.close();
+  }
+
+  #execute(method: Method): void {
+    const { name, noWait, passive } = method;
+    const execute = DECLARATIONS[name] ?? OTHER_METHODS[name];
+    if (name === "channel.open") throw new AmqpError("CHANNEL_ERROR", "second 'channel.open' seen");
+    if (execute === undefined) throw unsupported(`the method ${name}`);
+    const fields = execute(this, method) as Arguments | undefined;
+    const reply = `${name}-ok`;
+    if (reply in METHODS && !noWait && name !== "basic.get") this.send(reply as MethodName, fields);
+    if (name in DECLARATIONS && !passive) this.connection.awaitStorage();
+  }
+}

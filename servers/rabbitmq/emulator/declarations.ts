@@ -1,0 +1,153 @@
+/** The methods of the classes `exchange` and `queue`. Each returns the fields of its reply, or throws AmqpError. */
+import { fieldIn, textOf } from "../fields.ts";
+import type { Arguments, Method, MethodName } from "../methods.ts";
+import { queueTypeOf, requireSame, requireSameArguments, requireValid } from "./arguments.ts";
+import { AmqpError, failed, unsupported } from "./errors.ts";
+import type { Queue } from "./queue.ts";
+import { type Binding, MATCHERS } from "./routing.ts";
+import type { Vhost } from "./vhost.ts";
+
+/** What these methods know of their channel. */
+export type Scope = {
+  readonly vhost: Vhost;
+  /** It owns the exclusive queues. */
+  readonly connection: object;
+  /** An empty name stands for this queue. */
+  lastQueue: string;
+};
+
+/** The pseudo-queue of direct reply-to. The queue behind it has this name as its prefix. */
+export const REPLY_TO = "amq.rabbitmq.reply-to";
+
+export const DECLARATIONS: { readonly [name in MethodName]?: (scope: Scope, method: Method) => Arguments } = {
+  "exchange.declare": declareExchange,
+  "exchange.delete": ({ vhost }, { exchange: name, ifUnused }) => {
+    const subject = vhost.subject("exchange", name);
+    const exchange = vhost.exchanges.get(notDefault(name));
+    if (name.startsWith("amq.")) throw new AmqpError("ACCESS_REFUSED", `deletion of system ${subject} not allowed`);
+    if (ifUnused && exchange?.bindings.size) throw failed(`${subject} in use`);
+    if (exchange !== undefined) vhost.deleteExchange(exchange);
+    return {};
+  },
+  "exchange.bind": bind,
+  "exchange.unbind": unbind,
+  "queue.declare": (scope, method) => {
+    if (method.queue === REPLY_TO) return { queue: REPLY_TO, consumerCount: 1 };
+    const queue = declareQueue(scope, method);
+    queue.touch();
+    scope.lastQueue = queue.name;
+    return { queue: queue.name, messageCount: queue.ready.length, consumerCount: queue.consumers.size };
+  },
+  "queue.bind": bind,
+  "queue.unbind": unbind,
+  "queue.purge": (scope, { queue }) => ({ messageCount: queueOf(scope, queue).purge() }),
+  "queue.delete": (scope, { queue: name, ifUnused, ifEmpty }) => {
+    if (!scope.vhost.queues.has(nameOf(scope, name))) return {};
+    const queue = queueOf(scope, name);
+    const subject = scope.vhost.subject("queue", queue.name);
+    if (queue.isQuorum && (ifUnused || ifEmpty)) {
+      const operations = `queue.delete operations with ${ifUnused ? "if-unused" : "if-empty"} flag set`;
+      throw new AmqpError(
+        "NOT_IMPLEMENTED",
+        `cannot delete ${subject}. ${operations} are not supported by quorum queues`,
+      );
+    }
+    if (ifEmpty && queue.ready.length > 0) throw failed(`${subject} not empty`);
+    if (ifUnused && queue.consumers.size > 0) throw failed(`${subject} in use`);
+    return { messageCount: scope.vhost.deleteQueue(queue) };
+  },
+};
+
+/** The queue that a method names. */
+export function queueOf(scope: Scope, name: string): Queue {
+  return scope.vhost.queue(nameOf(scope, name), scope.connection);
+}
+
+function nameOf({ lastQueue }: Scope, name: string): string {
+  if (name === "" && lastQueue === "") throw new AmqpError("NOT_FOUND", "no previously declared queue");
+  return name || lastQueue;
+}
+
+function declareExchange({ vhost }: Scope, method: Method): Arguments {
+  const { exchange, type, durable, autoDelete, internal, arguments: received } = method;
+  if (method.passive) return vhost.exchange(notDefault(exchange));
+  if (type.startsWith("x-")) throw unsupported(`the exchange type '${type}'`);
+  if (!Object.hasOwn(MATCHERS, type)) throw failed(`unknown exchange type '${type}'`);
+  const known = vhost.exchanges.get(notDefault(exchange));
+  if (known === undefined) {
+    requireNew("exchange", method);
+    vhost.addExchange({ exchange, type, durable, autoDelete, internal, arguments: received });
+    return {};
+  }
+  const subject = vhost.subject("exchange", exchange);
+  requireSame(subject, "type", type, known.type);
+  requireSame(subject, "durable", durable, known.durable);
+  requireSame(subject, "auto_delete", autoDelete, known.autoDelete);
+  requireSame(subject, "internal", internal, known.internal);
+  requireSameArguments(subject, { received, current: known.arguments }, ["alternate-exchange"]);
+  return {};
+}
+
+function declareQueue({ vhost, connection }: Scope, method: Method): Queue {
+  const { exclusive, autoDelete, arguments: received } = method;
+  if (method.queue.startsWith(`${REPLY_TO}.`)) return vhost.queue(method.queue, null);
+  if (method.passive) return vhost.queue(method.queue, connection);
+  const durable = method.durable && !exclusive;
+  const name = method.queue || vhost.broker.newName("amq.gen-");
+  const subject = vhost.subject("queue", name);
+  if (!vhost.queues.has(name)) {
+    const definition = { queue: name, durable, exclusive, autoDelete, arguments: received };
+    requireNew("queue", method);
+    if (method.queue === "" && queueTypeOf(received) === "quorum")
+      throw failed("Queue type 'rabbit_quorum_queue' does not support server-named queues");
+    requireValid(definition, subject);
+    return vhost.addQueue(definition, exclusive ? connection : null);
+  }
+  const queue = vhost.queue(name, connection);
+  const known = queue.definition;
+  if (exclusive !== known.exclusive) throw vhost.locked(name);
+  requireSame(subject, "durable", durable, known.durable);
+  requireSame(subject, "auto_delete", autoDelete, known.autoDelete);
+  requireSameArguments(subject, { received, current: known.arguments });
+  requireSame(subject, "x-queue-type", queueTypeOf(received), queueTypeOf(known.arguments));
+  return queue;
+}
+
+function requireNew(kind: "queue" | "exchange", method: Method): void {
+  if (method[kind].startsWith("amq."))
+    throw new AmqpError("ACCESS_REFUSED", `${kind} name '${method[kind]}' contains reserved prefix 'amq.*'`);
+}
+
+function bind(scope: Scope, method: Method): Arguments {
+  const { vhost } = scope;
+  const binding = bindingOf(scope, method);
+  const { type } = vhost.exchange(binding.exchange);
+  if (binding.to === "queue") queueOf(scope, binding.destination);
+  else vhost.exchange(binding.destination);
+  const mode = textOf(fieldIn(binding.arguments, "x-match")) ?? "all";
+  if (type === "headers" && !/^(?:all|any)(?:-with-x)?$/.test(mode))
+    throw failed(`Invalid x-match field value <<"${mode}">>; expected all, any, all-with-x, or any-with-x`);
+  vhost.bind(binding);
+  return {};
+}
+
+function unbind(scope: Scope, method: Method): Arguments {
+  const binding = bindingOf(scope, method);
+  const { exchanges, queues } = scope.vhost;
+  if (binding.to === "queue" && exchanges.has(binding.exchange) && queues.has(binding.destination))
+    queueOf(scope, binding.destination);
+  scope.vhost.unbind(binding);
+  return {};
+}
+
+function bindingOf(scope: Scope, method: Method): Binding {
+  const to = method.name.startsWith("queue") ? "queue" : "exchange";
+  const destination = to === "queue" ? nameOf(scope, method.queue) : notDefault(method.destination);
+  const routingKey = method.queue === "" && method.routingKey === "" ? destination : method.routingKey;
+  return { exchange: notDefault(method.exchange), to, destination, routingKey, arguments: method.arguments };
+}
+
+function notDefault(exchange: string): string {
+  if (exchange === "") throw new AmqpError("ACCESS_REFUSED", "operation not permitted on the default exchange");
+  return exchange;
+}

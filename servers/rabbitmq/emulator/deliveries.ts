@@ -1,0 +1,155 @@
+/** The consuming side of a channel: its consumers, their prefetch, and the deliveries that await an acknowledgement. */
+import type { Timer } from "../../../sim/host.ts";
+import { fieldIn, integerOf, longField, withFields } from "../fields.ts";
+import type { Arguments, Method } from "../methods.ts";
+import type { Channel } from "./channel.ts";
+import { queueOf, REPLY_TO } from "./declarations.ts";
+import { AmqpError, failed } from "./errors.ts";
+import type { Consumer, Entry, Queue } from "./queue.ts";
+
+/** `open` counts the deliveries that are not settled. */
+type Credit = { open: number; limit: number };
+type Delivery = { readonly queue: Queue; readonly entry: Entry; readonly credits: Credit[]; readonly timeout: Timer };
+
+export class Deliveries {
+  /** The queue behind this channel's consumer of direct replies. */
+  replyQueue: string | null = null;
+  readonly #channel: Channel;
+  readonly consumers: Map<string, Consumer> = new Map();
+  /** By ascending tag. */
+  readonly #open: Map<number, Delivery> = new Map();
+  /** The prefetch that all consumers of the channel share. */
+  readonly #shared: Credit = { open: 0, limit: 0 };
+  /** The prefetch of each later consumer. */
+  #prefetch = 0;
+  #lastTag = 0;
+
+  constructor(channel: Channel) {
+    this.#channel = channel;
+  }
+
+  qos({ prefetchSize, prefetchCount, global }: Method): void {
+    if (prefetchSize !== 0) throw new AmqpError("NOT_IMPLEMENTED", `prefetch_size!=0 (${prefetchSize})`);
+    if (global) this.#shared.limit = prefetchCount;
+    else this.#prefetch = prefetchCount;
+    this.wake();
+  }
+
+  consume(method: Method): Arguments {
+    const { vhost, connection } = this.#channel;
+    const { noAck, exclusive } = method;
+    const consumerTag = method.consumerTag || vhost.broker.newName("amq.ctag-");
+    if (this.consumers.has(consumerTag))
+      throw new AmqpError("NOT_ALLOWED", `attempt to reuse consumer tag '${consumerTag}'`);
+    const queue = method.queue === REPLY_TO ? this.#addReplyQueue(method) : queueOf(this.#channel, method.queue);
+    const subject = vhost.subject("queue", queue.name);
+    if (queue.isQuorum && this.#shared.limit > 0)
+      throw new AmqpError("NOT_IMPLEMENTED", `${subject} does not support global qos`);
+    const isExclusive = exclusive && !queue.isQuorum;
+    if ([...queue.consumers].some((other) => isExclusive || other.isExclusive))
+      throw new AmqpError("ACCESS_REFUSED", `${subject} in exclusive use`);
+    const credits = noAck ? [] : [{ open: 0, limit: this.#prefetch }, this.#shared];
+    const consumer: Consumer = {
+      queue,
+      isExclusive,
+      isNotified: connection.acceptsCancel,
+      priority: integerOf(fieldIn(method.arguments, "x-priority")) ?? 0,
+      hasRoom: () => !connection.isFull && credits.every(({ open, limit }) => limit === 0 || open < limit),
+      deliver: (entry) => this.#deliver("basic.deliver", { consumerTag, noAck }, { queue, entry, credits }),
+      cancel: () => {
+        this.cancel(consumerTag);
+        if (consumer.isNotified) this.#channel.send("basic.cancel", { consumerTag, noWait: true });
+      },
+    };
+    this.consumers.set(consumerTag, consumer);
+    queue.addConsumer(consumer);
+    return { consumerTag };
+  }
+
+  /** Its deliveries stay open. */
+  cancel(consumerTag: string): Arguments {
+    const consumer = this.consumers.get(consumerTag);
+    this.consumers.delete(consumerTag);
+    if (consumer?.queue.name === this.replyQueue) this.replyQueue = null;
+    consumer?.queue.removeConsumer(consumer);
+    return { consumerTag };
+  }
+
+  get({ queue: name, noAck }: Method): void {
+    const queue = queueOf(this.#channel, name);
+    const entry = queue.take();
+    queue.touch();
+    if (entry === undefined) this.#channel.send("basic.get-empty");
+    else this.#deliver("basic.get-ok", { messageCount: queue.ready.length, noAck }, { queue, entry, credits: [] });
+  }
+
+  /** For `basic.ack`, `basic.nack` and `basic.reject`. */
+  settle({ name, deliveryTag, multiple, requeue }: Method): void {
+    const isAll = multiple && deliveryTag === 0;
+    if (!isAll && !this.#open.has(deliveryTag)) throw failed(`unknown delivery tag ${deliveryTag}`);
+    const tags = multiple ? [...this.#open.keys()].filter((tag) => isAll || tag <= deliveryTag) : [deliveryTag];
+    for (const { queue, entry } of tags.map((tag) => this.#end(tag)))
+      if (requeue) queue.requeue(entry);
+      else queue.settle(entry, name === "basic.ack" ? undefined : "rejected");
+    this.wake();
+  }
+
+  requeueAll(): void {
+    for (const { queue, entry } of [...this.#open.keys()].map((tag) => this.#end(tag))) queue.requeue(entry);
+    this.wake();
+  }
+
+  close(): void {
+    for (const consumerTag of this.consumers.keys()) this.cancel(consumerTag);
+    this.requeueAll();
+  }
+
+  /** To be called when a consumer may have room again. */
+  wake(): void {
+    for (const { queue } of this.consumers.values()) this.#channel.vhost.broker.wake(queue);
+  }
+
+  #addReplyQueue({ noAck }: Method): Queue {
+    const { vhost } = this.#channel;
+    if (this.replyQueue !== null) throw failed("reply consumer already set");
+    if (!noAck) throw failed("reply consumer cannot acknowledge");
+    this.replyQueue = vhost.broker.newName(`${REPLY_TO}.`);
+    const flags = { durable: false, exclusive: false, autoDelete: true };
+    return vhost.addQueue({ queue: this.replyQueue, ...flags, arguments: [] }, null);
+  }
+
+  #deliver(name: "basic.deliver" | "basic.get-ok", values: Arguments, delivery: Omit<Delivery, "timeout">): void {
+    const { queue, entry, credits } = delivery;
+    const { exchange, routingKey, body, properties } = entry.message;
+    const deliveryTag = ++this.#lastTag;
+    const redelivered = entry.returns > 0;
+    const counted = queue.isQuorum &&
+      redelivered && { headers: withFields(properties.headers, [["x-delivery-count", longField(entry.returns)]]) };
+    const content = { body, properties: { ...properties, ...counted } };
+    this.#channel.send(name, { ...values, deliveryTag, redelivered, exchange, routingKey }, content);
+    if (values.noAck) {
+      queue.settle(entry);
+      return;
+    }
+    const { broker } = this.#channel.vhost;
+    const timeoutMs = queue.integer("x-consumer-timeout") ?? broker.consumerTimeoutMs;
+    const timeout = broker.after(1000 * timeoutMs, () => this.#channel.fail(timedOut(this.#channel.id, timeoutMs)));
+    for (const credit of credits) credit.open++;
+    this.#open.set(deliveryTag, { ...delivery, timeout });
+  }
+
+  #end(tag: number): Delivery {
+    const delivery = this.#open.get(tag)!;
+    this.#open.delete(tag);
+    delivery.timeout.cancel();
+    for (const credit of delivery.credits) credit.open--;
+    return delivery;
+  }
+}
+
+function timedOut(channel: number, timeoutMs: number): AmqpError {
+  return failed(
+    `delivery acknowledgement on channel ${channel} timed out. Timeout value used: ${timeoutMs} ms. ` +
+      "This timeout value can be configured, see consumers doc guide to learn more",
+  );
+}

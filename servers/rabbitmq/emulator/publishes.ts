@@ -1,0 +1,123 @@
+/** The publishing side of a channel: it assembles each message from its frames, routes it, and confirms it. */
+import { fieldIn } from "../fields.ts";
+import { FRAME, type Frame } from "../frames.ts";
+import { decodeHeader, type Method, type Properties } from "../methods.ts";
+import type { Channel } from "./channel.ts";
+import { REPLY_TO } from "./declarations.ts";
+import { AmqpError, failed, unsupported } from "./errors.ts";
+import type { Message } from "./routing.ts";
+import { sizeOf } from "./vhost.ts";
+
+type Incoming = { readonly method: Method; header?: ReturnType<typeof decodeHeader>; body: string };
+
+/** The default of RabbitMQ 4. */
+const MESSAGE_BYTES_MAX = 16_777_216;
+/** In a quorum queue, a higher priority overtakes other messages. */
+const NORMAL_PRIORITY_MAX = 4;
+
+export class Publishes {
+  readonly #channel: Channel;
+  #incoming: Incoming | null = null;
+  /** Null until `confirm.select`. */
+  #lastTag: number | null = null;
+  /** By ascending tag. */
+  readonly #unconfirmed: Set<number> = new Set();
+
+  constructor(channel: Channel) {
+    this.#channel = channel;
+  }
+
+  get partialBytes(): number {
+    return this.#incoming === null ? 0 : sizeOf(this.#incoming);
+  }
+
+  selectConfirms(): void {
+    this.#lastTag ??= 0;
+  }
+
+  begin(method: Method): void {
+    this.#incoming = { method, body: "" };
+  }
+
+  /** Throws AmqpError unless a frame of this type may come now. */
+  requireExpected(type: number): void {
+    const expected = this.#incoming === null ? "method" : this.#incoming.header ? "body" : "header";
+    if (type === FRAME[expected]) return;
+    const texts = {
+      method: "expected method frame, got non method frame instead",
+      header: "expected content header for class 60, got non content header frame instead",
+      body: "expected content body, got non content body frame instead",
+    };
+    throw new AmqpError("UNEXPECTED_FRAME", texts[expected]);
+  }
+
+  /** Takes a header or a part of a body. */
+  receive({ type, payload }: Frame): void {
+    const incoming = this.#incoming!;
+    if (type === FRAME.body) incoming.body += payload;
+    incoming.header ??= decodeHeader(payload);
+    const { size, properties } = incoming.header;
+    if (size > MESSAGE_BYTES_MAX)
+      throw failed(`message size ${size} is larger than configured max size ${MESSAGE_BYTES_MAX}`);
+    if (incoming.body.length > size) throw new RangeError("a body is longer than its header states");
+    if (incoming.body.length < size) return;
+    this.#incoming = null;
+    this.#publish(incoming.method, properties, incoming.body);
+  }
+
+  close(): void {
+    this.#incoming = null;
+    this.#unconfirmed.clear();
+  }
+
+  #publish({ exchange, routingKey, mandatory, immediate }: Method, given: Properties, body: string): void {
+    const { vhost } = this.#channel;
+    if (immediate) throw new AmqpError("NOT_IMPLEMENTED", "immediate=true");
+    if (vhost.exchange(exchange).internal)
+      throw new AmqpError("ACCESS_REFUSED", `cannot publish to internal ${vhost.subject("exchange", exchange)}`);
+    const properties = this.#accepted(given);
+    const message: Message = { exchange, routingKey, properties, body };
+    const queues = vhost.queuesFor(message);
+    if ((properties.priority ?? 0) > NORMAL_PRIORITY_MAX && queues.some(({ isQuorum }) => isQuorum))
+      throw unsupported(`a priority above ${NORMAL_PRIORITY_MAX} in a quorum queue`);
+    if (mandatory && queues.length === 0)
+      this.#channel.send("basic.return", { code: 312, text: "NO_ROUTE", exchange, routingKey }, message);
+    const isRejected = queues.map((queue) => queue.publish(message)).includes(false);
+    if (this.#lastTag === null) return;
+    const deliveryTag = ++this.#lastTag;
+    const isStored = queues.some((queue) => queue.keeps(message));
+    if (isRejected) this.#channel.send("basic.nack", { deliveryTag });
+    else {
+      this.#unconfirmed.add(deliveryTag);
+      vhost.broker.confirm(this, deliveryTag, isStored);
+    }
+  }
+
+  /** Like RabbitMQ, it sends one frame for those that precede all unconfirmed ones. `tags` ascend. */
+  confirm(tags: readonly number[]): void {
+    const due = tags.filter((tag) => this.#unconfirmed.delete(tag));
+    const [firstOpen = Infinity] = this.#unconfirmed;
+    const leading = due.filter((tag) => tag < firstOpen);
+    if (leading.length > 0)
+      this.#channel.send("basic.ack", { deliveryTag: leading.at(-1)!, multiple: leading.length > 1 });
+    for (const deliveryTag of due.slice(leading.length)) this.#channel.send("basic.ack", { deliveryTag });
+  }
+
+  /** The properties that consumers get. Throws AmqpError. */
+  #accepted(given: Properties): Properties {
+    const { userId, expiration, replyTo, headers } = given;
+    const { user } = this.#channel.connection;
+    const { replyQueue } = this.#channel.deliveries;
+    if (userId !== undefined && userId !== user)
+      throw failed(`user_id property set to '${userId}' but authenticated user was '${user}'`);
+    if (expiration !== undefined && !/^\+?\d+$/.test(expiration)) {
+      const [, digits, rest] = /^([+-]?\d+)?(.*)/s.exec(expiration)!;
+      const reason = rest ? `{leftover_string,"${rest}"}` : `{value_negative,${digits}}`;
+      throw failed(`invalid expiration '${expiration}': ${digits === undefined ? "no_integer" : reason}`);
+    }
+    if (fieldIn(headers, "CC") || fieldIn(headers, "BCC")) throw unsupported("the headers CC and BCC");
+    if (replyTo !== REPLY_TO) return given;
+    if (replyQueue === null) throw failed("fast reply consumer does not exist");
+    return { ...given, replyTo: replyQueue };
+  }
+}
