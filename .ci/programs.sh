@@ -45,6 +45,12 @@ if [ -z "${SEEDBED_MONGODB_BIN:-}" ] && ! command -v mongod >/dev/null && comman
   [ -x "$mongodb/bin/mongod" ] || step "install MongoDB" 10m micromamba create --yes --quiet --prefix "$mongodb" --channel conda-forge mongodb=8
   export SEEDBED_MONGODB_BIN=$mongodb/bin
 fi
+# The emulator of RabbitMQ is compared with this version. Debian's is older, and would start a service.
+if [ -z "${SEEDBED_TEST_RABBITMQ:-}" ] && command -v micromamba >/dev/null; then
+  rabbitmq=${XDG_CACHE_HOME:-$HOME/.cache}/seedbed/rabbitmq-4.2
+  [ -x "$rabbitmq/bin/rabbitmq-server" ] || step "install RabbitMQ" 10m micromamba create --yes --quiet --prefix "$rabbitmq" --channel conda-forge rabbitmq-server=4.2.5
+  export SEEDBED_TEST_RABBITMQ=$rabbitmq
+fi
 # The newest Go. Without micromamba, the tests use the one on PATH or Debian's.
 if [ -z "${SEEDBED_GO_BIN:-}" ] && command -v micromamba >/dev/null; then
   go=${XDG_CACHE_HOME:-$HOME/.cache}/seedbed/go-toolchain
@@ -55,4 +61,5 @@ fi
 [ -n "${SEEDBED_TEST_WINDOWS_NODE:-}" ] || SEEDBED_TEST_MAY_LACK+=" wine"
 [ -n "${SEEDBED_TEST_MYSQL:-}" ] || SEEDBED_TEST_MAY_LACK+=" mysql"
 [ -n "${SEEDBED_MONGODB_BIN:-}" ] || command -v mongod >/dev/null || SEEDBED_TEST_MAY_LACK+=" mongodb"
+[ -n "${SEEDBED_TEST_RABBITMQ:-}" ] || SEEDBED_TEST_MAY_LACK+=" rabbitmq"
 step "find the programs" 3m node runtime/boot.mjs tests/setup/find-programs.ts

@@ -1,0 +1,194 @@
+/** Commands for what random ones do not reach. Each script gets a session, and a prefix for its names. */
+import { uint } from "../../servers/rabbitmq/fields.ts";
+import { contentFrames, encodeFrame, methodFrame } from "../../servers/rabbitmq/frames.ts";
+import { encodeMethod } from "../../servers/rabbitmq/methods.ts";
+
+const QUORUM = { "x-queue-type": "quorum" };
+const REPLY_TO = "amq.rabbitmq.reply-to";
+
+const declare = (s, queue, table = {}, more = {}) => {
+  s.watched.add(queue);
+  return s.call("a1", "queue.declare", { queue, durable: true, arguments: table, ...more });
+};
+const publish = (s, routingKey, body, properties = {}, waitMs = 0) =>
+  s.call("a1", "basic.publish", { routingKey, body, properties }, waitMs);
+const deadTo = (queue) => ({ "x-dead-letter-exchange": "", "x-dead-letter-routing-key": queue });
+
+const publishing = methodFrame(1, "basic.publish", { routingKey: "none" });
+const header = (size) => encodeFrame(2, 1, `${uint(60, 2)}\0\0${uint(size, 8)}\0\0`);
+
+/** What an open connection with the channel 1 must refuse, and the code of its error. */
+export const BAD_FRAMES = {
+  "an oversized frame": [501, `\x01\0\x01${uint(200_000, 4)}${"x".repeat(200_001)}`],
+  "a wrong end marker": [501, `${methodFrame(1, "basic.qos").slice(0, -1)}x`],
+  "an unknown type of frame": [501, encodeFrame(9, 1, "")],
+  "a truncated method": [501, encodeFrame(1, 1, encodeMethod("queue.declare", { queue: "abc" }).slice(0, 8))],
+  "a body that is longer than stated": [501, publishing + header(1) + encodeFrame(3, 1, "ab")],
+  "a body without a method": [505, encodeFrame(3, 1, "a")],
+  "a method in place of a header": [505, publishing + methodFrame(1, "basic.qos")],
+  "a header in place of a body": [505, publishing + header(1) + header(1)],
+  "a channel that is not open": [504, methodFrame(7, "basic.qos")],
+  "a channel that is open already": [504, methodFrame(1, "channel.open")],
+  "a method of a channel on channel 0": [504, methodFrame(0, "basic.qos")],
+};
+
+export const SCRIPTS = {
+  async *"bad frames"(s) {
+    for (const [name, [, frames]] of Object.entries(BAD_FRAMES)) {
+      await s.call("a1", "basic.qos");
+      await s.send("a", frames, name);
+    }
+    await s.call("a1", "basic.qos");
+    await s.send("a", publishing + header(16_777_217), "an oversized message");
+    yield "stop";
+  },
+
+  async *"invalid declarations"(s, q) {
+    const tables = [
+      { "x-message-ttl": "5" },
+      { "x-message-ttl": -1 },
+      { "x-expires": 0 },
+      { "x-max-priority": 256 },
+      { "x-overflow": "other" },
+      { "x-dead-letter-exchange": 1 },
+      { "x-dead-letter-routing-key": "k" },
+      { "x-delivery-limit": 1 },
+      { "x-max-age": "1D" },
+      { ...QUORUM, "x-max-priority": 1 },
+      { ...QUORUM, "x-queue-mode": "lazy" },
+    ];
+    for (const table of tables) await declare(s, q, table);
+    for (const more of [{ durable: false }, { exclusive: true }, { autoDelete: true }, { queue: "" }])
+      await declare(s, q, QUORUM, more);
+    await declare(s, q, { "x-ha-policy": "all", "x-queue-mode": "lazy", "x-queue-type": "classic" });
+    for (const table of [{ "x-queue-mode": "lazy" }, {}, { "x-queue-mode": "default" }]) await declare(s, q, table);
+    for (const name of ["", "amq.direct", "amq.other", q]) {
+      await s.call("a1", "queue.bind", { queue: q, exchange: name, routingKey: q });
+      await s.call("a1", "exchange.declare", { exchange: name, passive: true });
+      await s.call("a1", "exchange.declare", { exchange: name, type: "direct", durable: true });
+      await s.call("a1", "exchange.delete", { exchange: name });
+    }
+    await s.call("a1", "exchange.declare", { exchange: q, type: "other" });
+    await s.call("a1", "queue.declare", { queue: "amq.mine" });
+    await s.call("a1", "queue.declare", { queue: q + "n".repeat(220), passive: true });
+    await s.call("a1", "queue.bind", { queue: q, exchange: "amq.headers", arguments: { "x-match": "some" } });
+    yield "stop";
+  },
+
+  async *"invalid calls"(s, q) {
+    await declare(s, q);
+    for (const properties of [{ expiration: "soon" }, { expiration: "-1" }, { expiration: "1.5" }, { userId: "other" }, { userId: "guest" }])
+      await publish(s, q, "m", properties);
+    await s.call("a1", "basic.publish", { routingKey: q, immediate: true, body: "" });
+    await s.call("a1", "basic.qos", { prefetchSize: 1 });
+    await s.call("a1", "basic.recover");
+    await s.call("a1", "basic.get", { queue: "" });
+    await s.call("a1", "basic.ack", { multiple: true });
+    await s.call("a1", "basic.ack", { deliveryTag: 5, multiple: true });
+    for (let i = 0; i < 2; i++) await s.call("a1", "basic.consume", { queue: q, consumerTag: "same" });
+    yield "stop";
+  },
+
+  async *"generated names and the end of a connection"(s, q) {
+    await s.call("b1", "queue.declare", { exclusive: true });
+    await s.call("b1", "queue.bind", { exchange: "amq.topic", routingKey: `${q}.*` });
+    await s.call("b1", "basic.consume", {});
+    await s.call("a1", "basic.publish", { exchange: "amq.topic", routingKey: `${q}.a`, body: "x".repeat(300_000) });
+    await declare(s, q);
+    await declare(s, `${q}.auto`, {}, { autoDelete: true });
+    await publish(s, q, "", { contentType: "a", messageId: "b", timestamp: uint(5, 8), type: "c", appId: "d" });
+    for (const queue of [q, `${q}.auto`]) await s.call("b2", "basic.consume", { queue, consumerTag: queue });
+    await s.call("b2", "basic.recover", { requeue: true });
+    await s.call("b0", "connection.close");
+    await s.call("a1", "basic.publish", { exchange: "amq.topic", routingKey: `${q}.a`, mandatory: true, body: "y" });
+    yield "stop";
+  },
+
+  async *"several consumers"(s, q) {
+    for (const [queue, table] of Object.entries({ [`${q}.turns`]: {}, [`${q}.single`]: { "x-single-active-consumer": true } })) {
+      await declare(s, queue, table);
+      for (const place of ["b1", "b2", "b3"]) await s.call(place, "basic.consume", { queue, consumerTag: "c" });
+      for (let i = 0; i < 4; i++) await publish(s, queue, `m${i}`);
+      await s.call("b1", "basic.cancel", { consumerTag: "c" });
+      for (let i = 4; i < 6; i++) await publish(s, queue, `m${i}`);
+      await s.call("a1", "queue.delete", { queue });
+      await s.call("b0", "connection.close");
+    }
+    await declare(s, q);
+    await s.call("b1", "basic.qos", { prefetchCount: 2, global: true });
+    await s.call("b1", "basic.consume", { queue: q, consumerTag: "c" });
+    for (let i = 0; i < 4; i++) await publish(s, q, `m${i}`);
+    await s.call("b1", "basic.ack", { deliveryTag: 2 });
+    await declare(s, `${q}.quorum`, QUORUM);
+    await s.call("b1", "basic.consume", { queue: `${q}.quorum`, consumerTag: "d" });
+    yield "stop";
+  },
+
+  async *expiry(s, q) {
+    for (const [work, table] of Object.entries({ [`${q}.classic`]: {}, [`${q}.quorum`]: QUORUM })) {
+      await declare(s, work, { ...table, ...deadTo(`${work}.wait`) });
+      await declare(s, `${work}.wait`, { ...table, "x-message-ttl": 20, ...deadTo(work) });
+      await s.call("b1", "basic.consume", { queue: work, consumerTag: "c" });
+      await publish(s, `${work}.wait`, "m", { expiration: "10" }, 100);
+      for (const deliveryTag of [1, 2]) await s.call("b1", "basic.reject", { deliveryTag }, 100);
+      await s.call("b1", "channel.close");
+    }
+    await declare(s, q, deadTo(q));
+    await publish(s, q, "first", { expiration: "3600000" });
+    await publish(s, q, "behind the first", { expiration: "1" }, 100);
+    await s.call("a1", "basic.get", { queue: q, noAck: true }, 100);
+    s.watched.add(`${q}.unused`);
+    await s.call("a1", "queue.declare", { queue: `${q}.unused`, arguments: { "x-expires": 1 } }, 300);
+    yield "stop";
+  },
+
+  async *"limits of a quorum queue"(s, q) {
+    await s.call("a1", "confirm.select");
+    for (const overflow of ["drop-head", "reject-publish"]) {
+      await declare(s, q + overflow, { ...QUORUM, "x-max-length": 2, "x-overflow": overflow });
+      for (let i = 0; i < 5; i++) await publish(s, q + overflow, `m${i}`);
+    }
+    await declare(s, q, QUORUM);
+    await publish(s, q, "poison");
+    await s.call("b1", "basic.consume", { queue: q, consumerTag: "c" });
+    for (let deliveryTag = 1; deliveryTag <= 21; deliveryTag++) await s.call("b1", "basic.nack", { deliveryTag, requeue: true });
+    yield "stop";
+  },
+
+  async *"direct reply-to"(s, q) {
+    await declare(s, q);
+    await publish(s, q, "early", { replyTo: REPLY_TO });
+    await s.call("a1", "queue.declare", { queue: REPLY_TO });
+    for (const noAck of [false, true, true, true]) await s.call("a1", "basic.consume", { queue: REPLY_TO, noAck });
+    await publish(s, q, "request", { replyTo: REPLY_TO });
+    await s.call("b1", "basic.get", { queue: q, noAck: true });
+    const routingKey = s.clients.b.received.replyTo;
+    const reply = methodFrame(1, "basic.publish", { routingKey }) + contentFrames(1, { body: "reply", properties: {} });
+    await s.send("b", methodFrame(1, "queue.declare", { queue: routingKey, passive: true }) + reply, "a reply");
+    await s.call("a1", "channel.close");
+    await s.send("b", reply, "a late reply");
+    yield "stop";
+  },
+
+  async *restarts(s, q) {
+    const queues = { [q]: {}, [`${q}.quorum`]: QUORUM, [`${q}.transient`]: {} };
+    for (const how of ["stop", "kill"]) {
+      await s.call("a1", "confirm.select");
+      await s.call("a1", "exchange.declare", { exchange: q, type: "fanout", durable: true });
+      for (const [queue, table] of Object.entries(queues)) {
+        await declare(s, queue + how, table, { durable: !queue.endsWith("transient") });
+        await s.call("a1", "queue.bind", { queue: queue + how, exchange: q });
+      }
+      for (const deliveryMode of [2, 1, 2])
+        await s.call("a1", "basic.publish", { exchange: q, body: `mode ${deliveryMode}`, properties: { deliveryMode } });
+      await s.call("a1", "basic.get", { queue: q + how });
+      yield how;
+      await s.call("a1", "confirm.select");
+      await s.call("a1", "basic.publish", { exchange: q, body: "after" });
+      for (const queue of Object.keys(queues)) {
+        for (let i = 0; i < 5; i++) await s.call("a1", "basic.get", { queue: queue + how, noAck: true });
+        await s.call("a1", "queue.delete", { queue: queue + how });
+      }
+    }
+  },
+};
