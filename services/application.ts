@@ -2,6 +2,7 @@
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import { ACCESS } from "../checkers/lost-updates/lost-updates.ts";
+import { RABBITMQ_KINDS } from "../nemesis/kinds/servers.ts";
 import { callerIn } from "../runtime/caller.ts";
 import { parseDuration } from "../runtime/duration.ts";
 import { comesToRest } from "../servers/index.ts";
@@ -64,6 +65,9 @@ export function application(definition: Application): Scenario {
     faults: kinds = [
       ...DEFAULT_FAULTS,
       ...Object.values(whole.hosts).filter(isServer).filter(isOutside).flatMap(defaultFaultsOf),
+      ...(Object.values(whole.hosts).some((host) => isServer(host) && host.server === "rabbitmq")
+        ? RABBITMQ_KINDS
+        : []),
     ],
     setup = [],
     timeouts = ["30s"],

@@ -42,7 +42,7 @@ export function participantKindsOf({ faults = {}, hasSilentConnections }: Faulte
 export function faultsOf(definition: Faulted, kills: Kills): FaultPolicy {
   const { faults = {} } = definition;
   const unnamed = (side: "servers" | "participants"): FaultKind[] =>
-    [...USUAL_KINDS, "kill" as const].filter((kind) => !namedKinds(faults, side).includes(kind));
+    [...usualOn(side, definition), "kill" as const].filter((kind) => !namedKinds(faults, side).includes(kind));
   const clients = unnamed("participants");
   return {
     ...reachOf(definition, kills),
@@ -67,11 +67,17 @@ function reachOf(definition: Faulted, kills: Kills): FaultPolicy {
   const conditions = CONDITIONS.filter((name) => !(name in optional) || optional[name]);
   if (!hasServers(definition)) return { kinds: participants, conditions, ...(spared && { spared }) };
   const { isKilled, others } = restartsOf(definition, kills);
-  const kinds = [...new Set<FaultKind>([...(servers ?? USUAL_KINDS), ...(also?.servers ?? [])])];
+  const kinds = [...new Set<FaultKind>([...(servers ?? usualOn("servers", definition)), ...(also?.servers ?? [])])];
   if (!isKilled || servers !== undefined || kinds.includes("kill"))
     return { kinds, clientKinds: participants, conditions, ...(spared && { spared }) };
   const all: Spared | undefined = others.length === 0 ? spared : sparingAlso(spared, "kill", others);
   return { kinds: [...kinds, "kill"], clientKinds: participants, conditions, ...(all && { spared: all }) };
+}
+
+/** One of Seedbed's servers may bring kinds of its own. */
+function usualOn(side: "servers" | "participants", { server, servers }: Faulted): readonly FaultKind[] {
+  const all = side === "participants" ? [] : typeof servers === "object" ? Object.values(servers) : [server];
+  return [...new Set([...USUAL_KINDS, ...all.flatMap((each): FaultKind[] => Object(each).usualFaults ?? [])])];
 }
 
 /** Whether any server is killed by default, and the names of those that are not. */

@@ -1,6 +1,5 @@
 /** The decoded requests of a trace, each with its response. */
 import { mayWrite, type Statement } from "../../servers/kit/statement.ts";
-import { UNACKNOWLEDGED } from "../../servers/mongodb/decoder.ts";
 import { CONNECT } from "../../servers/postgres/decoder.ts";
 import { PUSHED } from "../../servers/redis/decoder.ts";
 import { SQLITE } from "../../runtime/undecided.ts";
@@ -60,7 +59,7 @@ export function allExchangesOf(trace: readonly TraceRecord[]): Exchange[] {
         ...{ transaction: transaction ?? [], isUncommitted: open !== undefined || own !== undefined },
       };
       for (const list of [exchanges, transaction]) list?.push(exchange);
-      if (request.endsWith(UNACKNOWLEDGED) || shownOf(protocol).oneWay?.test(request))
+      if (shownOf(protocol).oneWay?.test(request))
         Object.assign(exchange, { response: "sent", respondedUs: record.timeUs });
       else queue.push(exchange);
       const isCommit = statement.role === "commit";

@@ -1,7 +1,6 @@
 /** The messages of a trace: where each arrived, and what it replied to. */
 import { shownOf } from "../../servers/decoders.ts";
 import { PUSHED } from "../../servers/redis/decoder.ts";
-import { UNACKNOWLEDGED } from "../../servers/mongodb/decoder.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { type RecordOf, typed } from "../../sim/trace-records.ts";
 
@@ -99,7 +98,7 @@ function written(at: number, record: RecordOf<"net.write">, own: Direction, othe
     reply.isReply = true;
   };
   for (const text of requests)
-    if (text.endsWith(UNACKNOWLEDGED) || shownOf(record.data.protocol ?? "").oneWay?.test(text)) add(text);
+    if (shownOf(record.data.protocol ?? "").oneWay?.test(text)) add(text);
     else ask(add(text, true), 0);
   for (const text of responses)
     if (text.startsWith(PUSHED)) add(text);

@@ -16,6 +16,9 @@ export type ServerFaults = {
   "aws-batch-entry": OfRequests;
   "redis-failover": OfPrimary & { readonly lagUs: number };
   "redis-switchover": OfPrimary;
+  "rabbitmq-close": OnHosts;
+  "rabbitmq-late-confirms": OfRequests;
+  "rabbitmq-cancel": OnHosts;
 };
 
 export type ServerFaultKind = keyof ServerFaults;
@@ -85,6 +88,15 @@ const ofPrimary = {
   frequency: { perMille: 3_000, minUs: 100_000, maxUs: 5_000_000 },
 } as const;
 
+const ofOneClient = {
+  ...common,
+  lane: null,
+  fields: () => onHosts,
+  frequency: { perMille: 2_000, minUs: 1, maxUs: 1 },
+  draw: () => ({}),
+  directed: () => ({ forUs: 1 }),
+} as const;
+
 const primary = (): z.ZodEnum<{ dies: "dies"; demoted: "demoted" }> => z.enum(["dies", "demoted"]);
 const drawPrimary = (random: Random): OfPrimary => ({ primary: random.pick(["dies", "demoted"] as const) });
 
@@ -115,6 +127,21 @@ export const serverKinds: RecordsOf<ServerFaults> = {
     draw: drawPrimary,
     directed: () => ({ primary: "demoted", forUs: 1_000_000 }),
   },
+  "rabbitmq-close": {
+    ...ofOneClient,
+    does: "RabbitMQ closes one connection with `CONNECTION_FORCED`, as an operator can.",
+    effective: "a connection was closed",
+  },
+  "rabbitmq-late-confirms": {
+    ...ofRequests,
+    does: "RabbitMQ confirms a publish up to 400 ms late, so that later ones overtake it.",
+    effective: "a confirm was delayed",
+  },
+  "rabbitmq-cancel": {
+    ...ofOneClient,
+    does: "RabbitMQ cancels one consumer of a classic queue, as when the node of that queue fails.",
+    effective: "a consumer was cancelled",
+  },
 };
 
 /** What a host must do for each kind to affect it. */
@@ -125,6 +152,9 @@ export const SERVER_NEEDS: { readonly [kind in ServerFaultKind]: string } = {
   "aws-batch-entry": "get a batch for S3 or SQS",
   "redis-failover": "run redisServer with a replica",
   "redis-switchover": "run redisServer with a replica",
+  "rabbitmq-close": "run rabbitmq()",
+  "rabbitmq-late-confirms": "confirm a publish to RabbitMQ",
+  "rabbitmq-cancel": "have a consumer of a shared classic queue of RabbitMQ",
 };
 
 export const AWS_KINDS: readonly ServerFaultKind[] = [
@@ -134,6 +164,8 @@ export const AWS_KINDS: readonly ServerFaultKind[] = [
   "aws-batch-entry",
 ];
 export const REDIS_KINDS: readonly ServerFaultKind[] = ["redis-failover", "redis-switchover"];
+/** The defaults. A single node cancels no consumer, so a test must ask for that. */
+export const RABBITMQ_KINDS: readonly ServerFaultKind[] = ["rabbitmq-close", "rabbitmq-late-confirms"];
 
 export function isServerKind(kind: string): kind is ServerFaultKind {
   return Object.hasOwn(serverKinds, kind);

@@ -11,7 +11,7 @@ import type { Decoder, Failure, Parser, Protocol, Request, Response } from "../k
 export type TransactionStep = { readonly id: string; readonly step: "starts" | "in" | "commits" | "aborts" };
 
 /** Ends the text of a request that gets no reply. */
-export const UNACKNOWLEDGED = " (unacknowledged)";
+const UNACKNOWLEDGED = " (unacknowledged)";
 
 /** What drivers send by themselves. The payload of a login is not for a trace. */
 const OF_DRIVER = /^(?:hello|ismaster|saslStart|saslContinue|buildInfo|endSessions|ping)$/i;
@@ -101,6 +101,7 @@ export const DECODER: Decoder = {
     values: /"(?:[^"\\]|\\.)*"?| \(\w+ transaction \S+$/g,
     // "ok" answers what creates a collection or an index.
     unchanged: /^(?:deleted 0|matched \d+, modified 0|no documents|ok)$/,
+    oneWay: / \(unacknowledged\)$/,
     session: transactionStepOf,
   },
 };

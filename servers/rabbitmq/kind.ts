@@ -1,10 +1,8 @@
 /** Seedbed's RabbitMQ emulator (docs/servers/rabbitmq.md). */
 import { quoted, UsageError } from "../../runtime/errors.ts";
-import { keepingData } from "../../runtime/guests/emulators.ts";
 import type { ServerKind } from "../kind.ts";
 import { isAmqp } from "./decoder.ts";
-import { AMQP_PORT, AMQPS_PORT, startBroker } from "./program.ts";
-import { RabbitmqStore, serveStore } from "./store.ts";
+import { AMQP_PORT, AMQPS_PORT, rabbitmq } from "./program.ts";
 
 export const RABBITMQ: ServerKind = {
   title: "RabbitMQ",
@@ -14,7 +12,6 @@ export const RABBITMQ: ServerKind = {
   urls: { amqp: "amqp://localhost", amqps: "amqps://localhost" },
   program: ({ definition: { argv = [] } }) => {
     if (argv.length > 0) throw new UsageError(`The server rabbitmq has no flags, but its argv is ${quoted(argv)}.`);
-    return keepingData((host) => serveStore(host, startBroker(host)));
+    return rabbitmq();
   },
-  store: (context, server) => new RabbitmqStore(context, server),
 };

@@ -1,8 +1,9 @@
 /** Seedbed's RabbitMQ emulator as the program of a host (docs/servers/rabbitmq.md). */
+import { RABBITMQ_KINDS } from "../../nemesis/kinds/servers.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { keepingData } from "../../runtime/guests/emulators.ts";
 import { withTls } from "../../runtime/guests/tls-terminator.ts";
-import { offerHandle, registeredOffers } from "../../sim/handles.ts";
+import { offerHandle } from "../../sim/handles.ts";
 import type { Host, Program } from "../../sim/host.ts";
 import { Broker } from "./emulator/broker.ts";
 
@@ -11,8 +12,6 @@ export const AMQPS_PORT = 5671;
 
 /** The options of `rabbitmq`. */
 export type RabbitmqOptions = {
-  /** Adds the action `cancelConsumer`, by which the broker cancels a consumer. Default: false. */
-  readonly cancelsConsumers?: boolean;
   /** The broker closes a channel whose delivery is not acknowledged within this time. Default: 1,800,000. */
   readonly consumerTimeoutMs?: number;
 };
@@ -24,31 +23,22 @@ const CONSUMER_TIMEOUT_MS = 1_800_000;
  * UsageError for an invalid option.
  */
 export function rabbitmq(options: RabbitmqOptions = {}): Program {
-  const { cancelsConsumers = false, consumerTimeoutMs = CONSUMER_TIMEOUT_MS, ...others } = options;
+  const { consumerTimeoutMs = CONSUMER_TIMEOUT_MS, ...others } = options;
   const refuse = (what: string): never => {
     throw new UsageError(`rabbitmq(): ${what}.`);
   };
   // A workload calls a server's function with a host.
   if ("timers" in others) refuse("call it, as in servers: { rabbit: rabbitmq() }");
-  for (const name of Object.keys(others))
-    refuse(`${quoted(name)} is no option. The options are cancelsConsumers and consumerTimeoutMs`);
-  if (typeof cancelsConsumers !== "boolean")
-    refuse(`cancelsConsumers must be true or false, not ${quoted(cancelsConsumers)}`);
+  for (const name of Object.keys(others)) refuse(`${quoted(name)} is no option. The only one is consumerTimeoutMs`);
   if (!Number.isSafeInteger(consumerTimeoutMs) || consumerTimeoutMs < 1)
     refuse(`consumerTimeoutMs must be a positive integer, not ${quoted(consumerTimeoutMs)}`);
-  return keepingData((host) => {
-    const broker = startBroker(host, consumerTimeoutMs);
-    const actions = {
-      closeConnection: () => broker.closeConnection(),
-      delayConfirms: () => broker.delayConfirms(),
-      ...(cancelsConsumers && { cancelConsumer: () => broker.cancelConsumer() }),
-    };
-    registeredOffers.add(offerHandle(host, { actions }));
-  });
+  const program = keepingData((host) => start(host, consumerTimeoutMs));
+  return Object.assign(program, { usualFaults: RABBITMQ_KINDS });
 }
 
-export function startBroker(host: Host, consumerTimeoutMs: number = CONSUMER_TIMEOUT_MS): Broker {
+function start(host: Host, consumerTimeoutMs: number): void {
   const broker = new Broker(host, consumerTimeoutMs);
+  offerHandle(host, { seedbedFaults: broker.faults });
   const { net } = withTls(host, "any");
   const listeners = [AMQP_PORT, AMQPS_PORT].map((port) => net.listen(port, (socket) => broker.accept(socket)));
   host.spawn("load", () => broker.load());
@@ -57,5 +47,4 @@ export function startBroker(host: Host, consumerTimeoutMs: number = CONSUMER_TIM
     host.spawn("stop", () => broker.shutDown().then(() => host.exit("RabbitMQ has stopped")));
     return true;
   });
-  return broker;
 }

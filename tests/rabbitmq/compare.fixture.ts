@@ -1,6 +1,6 @@
 /** Plays a script against the emulator, and then against the real broker, which must reply alike at each step. */
 import { expect } from "vitest";
-import { restart, Session, type Step, simulated, type Wire } from "../../servers/rabbitmq/session.fixture.ts";
+import { restart, Session, type Step, simulated, type Wire } from "./session.fixture.ts";
 
 /** It yields how the broker must be restarted. */
 export type Script = (session: Session) => AsyncGenerator<"stop" | "kill">;
@@ -32,5 +32,8 @@ export async function* compared(script: Script, expected: readonly Step[], wire:
 
 /** The text of a frame error has Erlang's terms for the bytes. */
 function comparable({ events, queues }: Step) {
-  return { queues, events: events.map((event) => (event.code === 501 ? { at: event.at, name: event.name, code: 501 } : event)) };
+  return {
+    queues,
+    events: events.map((event) => (event.code === 501 ? { at: event.at, name: event.name, code: 501 } : event)),
+  };
 }

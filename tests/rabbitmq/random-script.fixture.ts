@@ -2,7 +2,7 @@
  * Random commands on two connections. The real broker's queues are separate processes, so the script avoids what would
  * race there: a channel consumes only one queue, and each queue has a dead-letter queue of its own.
  */
-import type { Session } from "../../servers/rabbitmq/session.fixture.ts";
+import type { Session } from "./session.fixture.ts";
 import { Random } from "../../sim/random.ts";
 
 const KEYS = ["", "a", "b", "a.b", "a.b.c", "b.a"];
@@ -49,8 +49,6 @@ class Commands {
       ...(isQuorum && { "x-queue-type": "quorum" }),
       ...(isQuorum && isSource && chance(50) && { "x-delivery-limit": pick([0, 1, 2]) }),
       ...(!isQuorum && isSource && chance(15) && { "x-message-ttl": pick([0, 3_600_000]) }),
-      ...(!isQuorum && chance(30) && { "x-max-length": pick([1, 3]), "x-overflow": pick(["drop-head", "reject-publish"]) }),
-      ...(!isQuorum && chance(20) && { "x-max-priority": 2 }),
     };
     const flags = { durable: chance(70), exclusive: chance(12), autoDelete: chance(15) };
     return { queue, ...(isQuorum ? { durable: true } : flags), arguments: table };
@@ -59,8 +57,7 @@ class Commands {
   exchangeDefinition(exchange) {
     const { chance, pick } = this;
     const type = pick(["direct", "fanout", "topic", "topic", "headers"]);
-    const table = chance(25) ? { "alternate-exchange": pick(this.exchanges) } : {};
-    return { exchange, type, durable: true, autoDelete: chance(15), internal: chance(8), arguments: table };
+    return { exchange, type, durable: true, autoDelete: chance(15), internal: chance(8) };
   }
 
   async call(place, name, values) {
@@ -105,7 +102,13 @@ class Commands {
     };
     const routingKey = pick(exchange === "" ? this.sources : KEYS);
     await this.call(place, "confirm.select", {});
-    return this.call(place, "basic.publish", { exchange, routingKey, mandatory: chance(40), properties, body: `m${++this.count}` });
+    return this.call(place, "basic.publish", {
+      exchange,
+      routingKey,
+      mandatory: chance(40),
+      properties,
+      body: `m${++this.count}`,
+    });
   }
 
   settle(place) {
@@ -114,7 +117,11 @@ class Commands {
     const [deliveryTag] = tags.splice(this.random.below(tags.length), 1);
     const name = pick(["basic.ack", "basic.nack", "basic.reject"]);
     const multiple = name !== "basic.reject" && chance(20);
-    if (multiple) this.tags.set(at, tags.filter((tag) => tag > deliveryTag));
+    if (multiple)
+      this.tags.set(
+        at,
+        tags.filter((tag) => tag > deliveryTag),
+      );
     return this.call(at, name, { deliveryTag, multiple, requeue: chance(50) });
   }
 
@@ -131,7 +138,11 @@ class Commands {
       [7, () => this.consume(consuming, consumer)],
       [2, () => this.call(consuming, "basic.cancel", { consumerTag: this.lastConsumers?.[consuming] ?? "none" })],
       [7, () => this.call(place, "queue.declare", chance(80) ? usual.get(queue) : this.queueDefinition(queue))],
-      [4, () => this.call(place, "exchange.declare", chance(80) ? usual.get(exchange) : this.exchangeDefinition(exchange))],
+      [
+        4,
+        () =>
+          this.call(place, "exchange.declare", chance(80) ? usual.get(exchange) : this.exchangeDefinition(exchange)),
+      ],
       [6, () => this.call(place, "queue.bind", (this.lastBinding = this.binding()))],
       [2, () => this.call(place, "queue.unbind", this.lastBinding ?? this.binding())],
       [1, () => this.call(place, "queue.purge", { queue })],

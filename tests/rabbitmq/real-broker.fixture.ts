@@ -6,7 +6,7 @@ import * as net from "node:net";
 import * as os from "node:os";
 import * as path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Wire } from "../../servers/rabbitmq/session.fixture.ts";
+import type { Wire } from "./session.fixture.ts";
 import { stablePort } from "../ports.ts";
 
 const WAIT_MS_MAX = 10_000;
@@ -32,12 +32,17 @@ export async function realBroker() {
     // Its script then becomes the Erlang process, which gets the signals.
     RUNNING_UNDER_SYSTEMD: "true",
     // One scheduler, which sleeps when it is idle.
-    ERL_FLAGS: "+sbwt none +sbwtdcpu none +sbwtdio none +S 1 -start_epmd false -kernel inet_dist_use_interface {127,0,0,1}",
+    ERL_FLAGS:
+      "+sbwt none +sbwtdcpu none +sbwtdio none +S 1 -start_epmd false -kernel inet_dist_use_interface {127,0,0,1}",
   };
   const epmd = spawn(`${prefix}/bin/epmd`, [], { env, stdio: "ignore" });
   let server: ChildProcess;
   const start = async () => {
-    server = spawn(`${prefix}/lib/rabbitmq/sbin/rabbitmq-server`, [], { env, cwd: folder, stdio: ["ignore", "pipe", "pipe"] });
+    server = spawn(`${prefix}/lib/rabbitmq/sbin/rabbitmq-server`, [], {
+      env,
+      cwd: folder,
+      stdio: ["ignore", "pipe", "pipe"],
+    });
     let output = "";
     for (const stream of [server.stdout, server.stderr]) stream.on("data", (chunk) => (output += chunk));
     while (!output.includes("completed with")) {

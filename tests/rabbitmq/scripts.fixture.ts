@@ -48,13 +48,10 @@ export const SCRIPTS = {
       { "x-message-ttl": "5" },
       { "x-message-ttl": -1 },
       { "x-expires": 0 },
-      { "x-max-priority": 256 },
-      { "x-overflow": "other" },
+      { "x-queue-mode": "other" },
       { "x-dead-letter-exchange": 1 },
       { "x-dead-letter-routing-key": "k" },
       { "x-delivery-limit": 1 },
-      { "x-max-age": "1D" },
-      { ...QUORUM, "x-max-priority": 1 },
       { ...QUORUM, "x-queue-mode": "lazy" },
     ];
     for (const table of tables) await declare(s, q, table);
@@ -77,11 +74,16 @@ export const SCRIPTS = {
 
   async *"invalid calls"(s, q) {
     await declare(s, q);
-    for (const properties of [{ expiration: "soon" }, { expiration: "-1" }, { expiration: "1.5" }, { userId: "other" }, { userId: "guest" }])
+    for (const properties of [
+      { expiration: "soon" },
+      { expiration: "-1" },
+      { expiration: "1.5" },
+      { userId: "other" },
+      { userId: "guest" },
+    ])
       await publish(s, q, "m", properties);
     await s.call("a1", "basic.publish", { routingKey: q, immediate: true, body: "" });
     await s.call("a1", "basic.qos", { prefetchSize: 1 });
-    await s.call("a1", "basic.recover");
     await s.call("a1", "basic.get", { queue: "" });
     await s.call("a1", "basic.ack", { multiple: true });
     await s.call("a1", "basic.ack", { deliveryTag: 5, multiple: true });
@@ -98,29 +100,18 @@ export const SCRIPTS = {
     await declare(s, `${q}.auto`, {}, { autoDelete: true });
     await publish(s, q, "", { contentType: "a", messageId: "b", timestamp: uint(5, 8), type: "c", appId: "d" });
     for (const queue of [q, `${q}.auto`]) await s.call("b2", "basic.consume", { queue, consumerTag: queue });
-    await s.call("b2", "basic.recover", { requeue: true });
     await s.call("b0", "connection.close");
     await s.call("a1", "basic.publish", { exchange: "amq.topic", routingKey: `${q}.a`, mandatory: true, body: "y" });
     yield "stop";
   },
 
   async *"several consumers"(s, q) {
-    for (const [queue, table] of Object.entries({ [`${q}.turns`]: {}, [`${q}.single`]: { "x-single-active-consumer": true } })) {
-      await declare(s, queue, table);
-      for (const place of ["b1", "b2", "b3"]) await s.call(place, "basic.consume", { queue, consumerTag: "c" });
-      for (let i = 0; i < 4; i++) await publish(s, queue, `m${i}`);
-      await s.call("b1", "basic.cancel", { consumerTag: "c" });
-      for (let i = 4; i < 6; i++) await publish(s, queue, `m${i}`);
-      await s.call("a1", "queue.delete", { queue });
-      await s.call("b0", "connection.close");
-    }
     await declare(s, q);
-    await s.call("b1", "basic.qos", { prefetchCount: 2, global: true });
-    await s.call("b1", "basic.consume", { queue: q, consumerTag: "c" });
+    for (const place of ["b1", "b2", "b3"]) await s.call(place, "basic.consume", { queue: q, consumerTag: "c" });
     for (let i = 0; i < 4; i++) await publish(s, q, `m${i}`);
-    await s.call("b1", "basic.ack", { deliveryTag: 2 });
-    await declare(s, `${q}.quorum`, QUORUM);
-    await s.call("b1", "basic.consume", { queue: `${q}.quorum`, consumerTag: "d" });
+    await s.call("b1", "basic.cancel", { consumerTag: "c" });
+    for (let i = 4; i < 6; i++) await publish(s, q, `m${i}`);
+    await s.call("a1", "queue.delete", { queue: q });
     yield "stop";
   },
 
@@ -142,16 +133,12 @@ export const SCRIPTS = {
     yield "stop";
   },
 
-  async *"limits of a quorum queue"(s, q) {
-    await s.call("a1", "confirm.select");
-    for (const overflow of ["drop-head", "reject-publish"]) {
-      await declare(s, q + overflow, { ...QUORUM, "x-max-length": 2, "x-overflow": overflow });
-      for (let i = 0; i < 5; i++) await publish(s, q + overflow, `m${i}`);
-    }
+  async *"the delivery limit of a quorum queue"(s, q) {
     await declare(s, q, QUORUM);
     await publish(s, q, "poison");
     await s.call("b1", "basic.consume", { queue: q, consumerTag: "c" });
-    for (let deliveryTag = 1; deliveryTag <= 21; deliveryTag++) await s.call("b1", "basic.nack", { deliveryTag, requeue: true });
+    for (let deliveryTag = 1; deliveryTag <= 21; deliveryTag++)
+      await s.call("b1", "basic.nack", { deliveryTag, requeue: true });
     yield "stop";
   },
 
@@ -180,8 +167,12 @@ export const SCRIPTS = {
         await s.call("a1", "queue.bind", { queue: queue + how, exchange: q });
       }
       for (const deliveryMode of [2, 1, 2])
-        await s.call("a1", "basic.publish", { exchange: q, body: `mode ${deliveryMode}`, properties: { deliveryMode } });
-      await s.call("a1", "basic.get", { queue: q + how });
+        await s.call("a1", "basic.publish", {
+          exchange: q,
+          body: `mode ${deliveryMode}`,
+          properties: { deliveryMode },
+        });
+      for (const queue of [q, `${q}.quorum`]) await s.call("a1", "basic.get", { queue: queue + how });
       yield how;
       await s.call("a1", "confirm.select");
       await s.call("a1", "basic.publish", { exchange: q, body: "after" });

@@ -12,44 +12,34 @@ export type QueueDefinition = {
 
 /** Returns why a value is invalid, in RabbitMQ's words. */
 type Check = (field: Field) => string | undefined;
-type QueueType = "classic" | "quorum";
 
 const wrongType = (field: Field): string => `{unacceptable_type,${typeOf(field)}}`;
 const integer: Check = (field) => (integerOf(field) === undefined ? wrongType(field) : undefined);
 const count: Check = (field) =>
   integer(field) ?? (integerOf(field)! < 0 ? `{value_negative,${integerOf(field)}}` : undefined);
 const positive: Check = (field) => (integerOf(field) === 0 ? "{value_zero,0}" : count(field));
-const priority: Check = (field) =>
-  count(field) ?? (integerOf(field)! > 255 ? `{max_value_exceeded,${integerOf(field)}}` : undefined);
 const text: Check = (field) => (field.type === "S" ? undefined : wrongType(field));
-const flag: Check = (field) => (field.type === "t" ? undefined : wrongType(field));
-const oneOf =
-  (error: string, ...values: readonly string[]): Check =>
-  (field) =>
-    text(field) ?? (values.includes(textOf(field)!) ? undefined : error);
+const mode: Check = (field) =>
+  text(field) ?? (["default", "lazy"].includes(textOf(field)!) ? undefined : "invalid_queue_mode");
 
-/** With the only type of queue that accepts it, if there is one. RabbitMQ ignores the arguments that it does not know. */
-const ARGUMENTS: { readonly [name: string]: readonly [Check, only?: QueueType | "stream"] } = {
+/** With the only type of queue that accepts it, if there is one. */
+const ARGUMENTS: { readonly [name: string]: readonly [Check, only?: "classic" | "quorum"] } = {
   "x-expires": [positive],
   "x-message-ttl": [count],
   "x-dead-letter-exchange": [text],
   "x-dead-letter-routing-key": [text],
-  "x-dead-letter-strategy": [oneOf("invalid_dlx_strategy", "at-most-once", "at-least-once"), "quorum"],
-  "x-max-length": [count],
-  "x-max-length-bytes": [count],
-  "x-max-in-memory-length": [count],
-  "x-max-in-memory-bytes": [count],
-  "x-max-priority": [priority, "classic"],
-  "x-overflow": [oneOf("invalid_overflow", "drop-head", "reject-publish", "reject-publish-dlx")],
-  "x-queue-mode": [oneOf("invalid_queue_mode", "default", "lazy"), "classic"],
-  "x-queue-version": [count, "classic"],
-  "x-single-active-consumer": [flag],
+  "x-queue-mode": [mode, "classic"],
   "x-delivery-limit": [integer, "quorum"],
-  "x-quorum-initial-group-size": [positive, "quorum"],
-  "x-max-age": [text, "stream"],
-  "x-stream-max-segment-size-bytes": [count, "stream"],
-  "x-queue-leader-locator": [text],
 };
+
+/** The arguments of queues, exchanges and consumers that only RabbitMQ has. Like RabbitMQ, the broker ignores others. */
+const REFUSED =
+  /^(?:x-max-.*|x-overflow|x-priority|x-single-active-consumer|x-dead-letter-strategy|alternate-exchange)$/;
+
+/** Throws AmqpError. */
+export function requireSupported(table: Table): void {
+  for (const [name] of table) if (REFUSED.test(name)) throw unsupported(`the argument ${name}`);
+}
 
 export function queueTypeOf(table: Table): string {
   return textOf(fieldIn(table, "x-queue-type")) ?? "classic";
@@ -71,11 +61,7 @@ export function requireValid(definition: QueueDefinition, subject: string): void
   }
   if (fieldIn(table, "x-dead-letter-routing-key") && !fieldIn(table, "x-dead-letter-exchange"))
     throw invalid("x-dead-letter-routing-key", ": routing_key_but_no_dlx_defined");
-  if (textOf(fieldIn(table, "x-dead-letter-strategy")) === "at-least-once")
-    throw unsupported("the x-dead-letter-strategy 'at-least-once'");
   if (type === "classic") return;
-  if (textOf(fieldIn(table, "x-overflow")) === "reject-publish-dlx")
-    throw unsupported("the x-overflow 'reject-publish-dlx' of a quorum queue");
   const { autoDelete, exclusive, durable } = definition;
   const property = autoDelete ? "auto-delete" : exclusive ? "exclusive-owner" : durable ? null : "non-durable";
   if (property !== null) throw failed(`invalid property '${property}' for ${subject}`);
@@ -86,13 +72,9 @@ export function requireSame(subject: string, name: string, received: unknown, cu
   if (received !== current) throw inequivalent(subject, name, `'${received}'`, `'${current}'`);
 }
 
-/** Throws AmqpError if one of the named arguments differs. */
-export function requireSameArguments(
-  subject: string,
-  { received, current }: { readonly received: Table; readonly current: Table },
-  names: readonly string[] = Object.keys(ARGUMENTS),
-): void {
-  for (const name of names) {
+/** Throws AmqpError if one of a queue's arguments differs. */
+export function requireSameArguments(subject: string, received: Table, current: Table): void {
+  for (const name of Object.keys(ARGUMENTS)) {
     const [given, known] = [fieldIn(received, name), fieldIn(current, name)];
     if (given && known && shown(given) === shown(known)) continue;
     const describe = (field: Field | undefined): string => {
@@ -110,7 +92,7 @@ function inequivalent(subject: string, name: string, received: string, current: 
 }
 
 function shown(field: Field): string {
-  return field.type === "t" ? String(field.value !== "\0") : String(integerOf(field) ?? field.value);
+  return String(integerOf(field) ?? field.value);
 }
 
 function typeOf({ type }: Field): string {

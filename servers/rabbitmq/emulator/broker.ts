@@ -8,22 +8,22 @@ import type { ConnectionHandlers, Host, Connection as Socket, Timer } from "../.
 import { decoded } from "../fields.ts";
 import { Connection } from "./connection.ts";
 import { AmqpError, unsupported } from "./errors.ts";
+import { Faults } from "./faults.ts";
 import type { Publishes } from "./publishes.ts";
 import type { Queue } from "./queue.ts";
-import { BATCH_US, Storage } from "./storage.ts";
+import { Storage } from "./storage.ts";
 import { OBJECT_BYTES, type Stored, sizeOf, Vhost } from "./vhost.ts";
 
 type Confirm = { readonly to: Publishes; readonly tag: number; readonly isStored: boolean };
 
 /** Declarations have more room, so that a consumer can still connect and drain a queue. */
 const MEBIBYTES_MAX = { message: 128, declaration: 144 };
-/** How long `delayConfirms` lasts. */
-const DELAYING_US = 3_000_000;
 /** No run lasts as long. */
 const DELAY_US_MAX = 1e15;
 
 export class Broker {
   readonly storage: Storage<Stored>;
+  readonly faults: Faults;
   readonly connections: Set<Connection> = new Set();
   readonly vhosts: Map<string, Vhost> = new Map();
   readonly consumerTimeoutMs: number;
@@ -33,13 +33,13 @@ export class Broker {
   /** The queues that may have work. */
   readonly #awake: Set<Queue> = new Set();
   #confirms: Confirm[] = [];
-  #delaysUntilUs = 0;
   #lastId = 0;
   /** At least what clients make the broker hold. It grows until `reserve` measures again. */
   #bytes = Infinity;
 
   constructor(host: Host, consumerTimeoutMs: number) {
     this.#host = host;
+    this.faults = new Faults(this, host.random);
     this.storage = new Storage(host, () => {
       const durable = this.#contents().filter(([, , isDurable]) => isDurable);
       return new Map(durable.map(([object, stored]) => [object, stored]));
@@ -117,8 +117,9 @@ export class Broker {
   /** Confirms a publish, after it is durable if it `isStored`. */
   confirm(to: Publishes, tag: number, isStored: boolean): void {
     const add = (): void => void this.#confirms.push({ to, tag, isStored });
-    if (this.#host.clock.monotonicUs() >= this.#delaysUntilUs) add();
-    else this.after(this.#host.random.below(2 * BATCH_US), add);
+    const delayUs = this.faults.confirmDelayUs();
+    if (delayUs === 0) add();
+    else this.after(delayUs, add);
   }
 
   settle(): void {
@@ -132,30 +133,6 @@ export class Broker {
       }
       hasRoom = relieved.length > 0;
     }
-  }
-
-  /** A fault. RabbitMQ confirms asynchronously, and in any order. */
-  delayConfirms(): void {
-    this.#delaysUntilUs = this.#host.clock.monotonicUs() + DELAYING_US;
-  }
-
-  /** A fault: what an operator does with `rabbitmqctl close_connection`. */
-  closeConnection(): "refused" | undefined {
-    const open = [...this.connections].filter(({ isOpen }) => isOpen);
-    if (open.length === 0) return "refused";
-    this.#host.random.pick(open).fail(new AmqpError("CONNECTION_FORCED", "Closed via management plugin"));
-    return void this.settle();
-  }
-
-  /** A fault: what a consumer sees when the node of its queue fails. */
-  cancelConsumer(): "refused" | undefined {
-    const queues = [...this.vhosts.values()].flatMap((vhost) => [...vhost.queues.values()]);
-    // The other queues are on the node of their consumer's connection.
-    const remote = queues.filter(({ owner, name }) => owner === null && !name.startsWith("amq.rabbitmq."));
-    const consumers = remote.flatMap((queue) => [...queue.consumers].filter(({ isNotified }) => isNotified));
-    if (consumers.length === 0) return "refused";
-    this.#host.random.pick(consumers).cancel();
-    return void this.settle();
   }
 
   /** Closes all connections, and stores what is pending. */

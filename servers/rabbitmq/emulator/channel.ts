@@ -1,6 +1,7 @@
 /** One channel of a connection. It passes each method on, replies, and closes itself after an error. */
 import type { Frame } from "../frames.ts";
 import { type Arguments, type Content, METHODS, type Method, type MethodName } from "../methods.ts";
+import { requireSupported } from "./arguments.ts";
 import type { Connection } from "./connection.ts";
 import { DECLARATIONS } from "./declarations.ts";
 import { Deliveries } from "./deliveries.ts";
@@ -20,10 +21,6 @@ const OTHER_METHODS: { readonly [name in MethodName]?: (channel: Channel, method
   "basic.ack": ({ deliveries }, method) => deliveries.settle(method),
   "basic.nack": ({ deliveries }, method) => deliveries.settle(method),
   "basic.reject": ({ deliveries }, method) => deliveries.settle(method),
-  "basic.recover": ({ deliveries }, { requeue }) => {
-    if (!requeue) throw new AmqpError("NOT_IMPLEMENTED", "requeue=false");
-    deliveries.requeueAll();
-  },
 };
 
 export class Channel {
@@ -78,6 +75,7 @@ export class Channel {
     const execute = DECLARATIONS[name] ?? OTHER_METHODS[name];
     if (name === "channel.open") throw new AmqpError("CHANNEL_ERROR", "second 'channel.open' seen");
     if (execute === undefined) throw unsupported(`the method ${name}`);
+    if (name !== "queue.bind" && name !== "queue.unbind" && !passive) requireSupported(method.arguments ?? []);
     const fields = execute(this, method) as Arguments | undefined;
     const reply = `${name}-ok`;
     if (reply in METHODS && !noWait && name !== "basic.get") this.send(reply as MethodName, fields);

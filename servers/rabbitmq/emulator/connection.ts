@@ -38,10 +38,9 @@ const BACKLOG_BYTES_MAX = 1 << 20;
 /** The methods after which the broker may hold more. */
 const GROWING = /\.(?:open|declare|bind|consume)$/;
 
-const CAPABILITIES = `publisher_confirms exchange_exchange_bindings basic.nack consumer_cancel_notify consumer_priorities
-  authentication_failure_close per_consumer_qos direct_reply_to`;
+const CAPABILITIES = "publisher_confirms basic.nack consumer_cancel_notify per_consumer_qos direct_reply_to";
 const SERVER: Table = [
-  ["capabilities", { type: "F", value: CAPABILITIES.split(/\s+/).map((name) => [name, { type: "t", value: "\x01" }]) }],
+  ["capabilities", { type: "F", value: CAPABILITIES.split(" ").map((name) => [name, { type: "t", value: "\x01" }]) }],
   ["product", textField("RabbitMQ")],
   ["version", textField("4.2.5")],
   ["platform", textField("Seedbed")],
@@ -60,8 +59,8 @@ export class Connection {
   #output = "";
   /** The bytes that were written since the socket reported a full buffer. */
   #backlogBytes = 0;
-  /** Neither input nor output moves until a declaration is durable. */
-  #isWaiting = false;
+  /** Neither input nor output moves until this write is durable. */
+  #awaited: Promise<void> | null = null;
   #hasEnded = false;
   #hasHeard = false;
   #hasSent = false;
@@ -107,7 +106,7 @@ export class Connection {
   /** Handles the frames that have arrived. */
   read(): void {
     const isHeld = (): boolean =>
-      this.#isWaiting || !this.#broker.isLoaded || this.#backlogBytes + this.#output.length > BACKLOG_BYTES_MAX;
+      this.#awaited !== null || !this.#broker.isLoaded || this.#backlogBytes + this.#output.length > BACKLOG_BYTES_MAX;
     while (this.#state !== "closed" && !isHeld() && this.#step()) this.#broker.runQueues();
     if (isHeld()) this.#socket.pause();
     else if (this.#hasEnded) this.#drop();
@@ -121,7 +120,7 @@ export class Connection {
 
   /** Writes what `send` has collected. Returns whether that has made room for more. */
   flush(): boolean {
-    if (this.#isWaiting || this.#output === "") return false;
+    if (this.#awaited !== null || this.#output === "") return false;
     const wasFull = this.isFull;
     if (!this.#socket.write(Buffer.from(this.#output, "latin1"))) this.#backlogBytes += this.#output.length;
     this.#output = "";
@@ -135,9 +134,9 @@ export class Connection {
 
   awaitStorage(): void {
     const durable = this.#broker.storage.sync();
-    this.#isWaiting = durable !== null;
+    this.#awaited = durable;
     void durable?.then(() => {
-      this.#isWaiting = false;
+      if (this.#awaited === durable) this.#awaited = null;
       this.read();
       this.#broker.settle();
     });
@@ -259,7 +258,7 @@ export class Connection {
   /** Runs twice in each negotiated interval. A client that has been silent for two whole intervals is dropped. */
   #beat(everyUs: number, silences: number): void {
     this.#timer = this.#broker.after(everyUs, () => {
-      const hasHeard = this.#hasHeard || this.#isWaiting;
+      const hasHeard = this.#hasHeard || this.#awaited !== null;
       if (!hasHeard && silences >= 3) return this.#drop("it has missed its heartbeats");
       if (!this.#hasSent) this.#socket.write(Buffer.from(encodeFrame(FRAME.heartbeat, 0, ""), "latin1"));
       this.#hasHeard = false;

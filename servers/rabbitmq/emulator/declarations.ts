@@ -26,11 +26,9 @@ export const DECLARATIONS: { readonly [name in MethodName]?: (scope: Scope, meth
     const exchange = vhost.exchanges.get(notDefault(name));
     if (name.startsWith("amq.")) throw new AmqpError("ACCESS_REFUSED", `deletion of system ${subject} not allowed`);
     if (ifUnused && exchange?.bindings.size) throw failed(`${subject} in use`);
-    if (exchange !== undefined) vhost.deleteExchange(exchange);
+    vhost.exchanges.delete(name);
     return {};
   },
-  "exchange.bind": bind,
-  "exchange.unbind": unbind,
   "queue.declare": (scope, method) => {
     if (method.queue === REPLY_TO) return { queue: REPLY_TO, consumerCount: 1 };
     const queue = declareQueue(scope, method);
@@ -47,10 +45,8 @@ export const DECLARATIONS: { readonly [name in MethodName]?: (scope: Scope, meth
     const subject = scope.vhost.subject("queue", queue.name);
     if (queue.isQuorum && (ifUnused || ifEmpty)) {
       const operations = `queue.delete operations with ${ifUnused ? "if-unused" : "if-empty"} flag set`;
-      throw new AmqpError(
-        "NOT_IMPLEMENTED",
-        `cannot delete ${subject}. ${operations} are not supported by quorum queues`,
-      );
+      const text = `cannot delete ${subject}. ${operations} are not supported by quorum queues`;
+      throw new AmqpError("NOT_IMPLEMENTED", text);
     }
     if (ifEmpty && queue.ready.length > 0) throw failed(`${subject} not empty`);
     if (ifUnused && queue.consumers.size > 0) throw failed(`${subject} in use`);
@@ -69,14 +65,14 @@ function nameOf({ lastQueue }: Scope, name: string): string {
 }
 
 function declareExchange({ vhost }: Scope, method: Method): Arguments {
-  const { exchange, type, durable, autoDelete, internal, arguments: received } = method;
+  const { exchange, type, durable, autoDelete, internal } = method;
   if (method.passive) return vhost.exchange(notDefault(exchange));
   if (type.startsWith("x-")) throw unsupported(`the exchange type '${type}'`);
   if (!Object.hasOwn(MATCHERS, type)) throw failed(`unknown exchange type '${type}'`);
   const known = vhost.exchanges.get(notDefault(exchange));
   if (known === undefined) {
     requireNew("exchange", method);
-    vhost.addExchange({ exchange, type, durable, autoDelete, internal, arguments: received });
+    vhost.addExchange({ exchange, type, durable, autoDelete, internal });
     return {};
   }
   const subject = vhost.subject("exchange", exchange);
@@ -84,7 +80,6 @@ function declareExchange({ vhost }: Scope, method: Method): Arguments {
   requireSame(subject, "durable", durable, known.durable);
   requireSame(subject, "auto_delete", autoDelete, known.autoDelete);
   requireSame(subject, "internal", internal, known.internal);
-  requireSameArguments(subject, { received, current: known.arguments }, ["alternate-exchange"]);
   return {};
 }
 
@@ -108,7 +103,7 @@ function declareQueue({ vhost, connection }: Scope, method: Method): Queue {
   if (exclusive !== known.exclusive) throw vhost.locked(name);
   requireSame(subject, "durable", durable, known.durable);
   requireSame(subject, "auto_delete", autoDelete, known.autoDelete);
-  requireSameArguments(subject, { received, current: known.arguments });
+  requireSameArguments(subject, received, known.arguments);
   requireSame(subject, "x-queue-type", queueTypeOf(received), queueTypeOf(known.arguments));
   return queue;
 }
@@ -122,8 +117,7 @@ function bind(scope: Scope, method: Method): Arguments {
   const { vhost } = scope;
   const binding = bindingOf(scope, method);
   const { type } = vhost.exchange(binding.exchange);
-  if (binding.to === "queue") queueOf(scope, binding.destination);
-  else vhost.exchange(binding.destination);
+  queueOf(scope, binding.queue);
   const mode = textOf(fieldIn(binding.arguments, "x-match")) ?? "all";
   if (type === "headers" && !/^(?:all|any)(?:-with-x)?$/.test(mode))
     throw failed(`Invalid x-match field value <<"${mode}">>; expected all, any, all-with-x, or any-with-x`);
@@ -134,17 +128,15 @@ function bind(scope: Scope, method: Method): Arguments {
 function unbind(scope: Scope, method: Method): Arguments {
   const binding = bindingOf(scope, method);
   const { exchanges, queues } = scope.vhost;
-  if (binding.to === "queue" && exchanges.has(binding.exchange) && queues.has(binding.destination))
-    queueOf(scope, binding.destination);
+  if (exchanges.has(binding.exchange) && queues.has(binding.queue)) queueOf(scope, binding.queue);
   scope.vhost.unbind(binding);
   return {};
 }
 
 function bindingOf(scope: Scope, method: Method): Binding {
-  const to = method.name.startsWith("queue") ? "queue" : "exchange";
-  const destination = to === "queue" ? nameOf(scope, method.queue) : notDefault(method.destination);
-  const routingKey = method.queue === "" && method.routingKey === "" ? destination : method.routingKey;
-  return { exchange: notDefault(method.exchange), to, destination, routingKey, arguments: method.arguments };
+  const queue = nameOf(scope, method.queue);
+  const routingKey = method.queue === "" && method.routingKey === "" ? queue : method.routingKey;
+  return { exchange: notDefault(method.exchange), queue, routingKey, arguments: method.arguments };
 }
 
 function notDefault(exchange: string): string {

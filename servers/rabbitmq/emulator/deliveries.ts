@@ -1,15 +1,15 @@
 /** The consuming side of a channel: its consumers, their prefetch, and the deliveries that await an acknowledgement. */
 import type { Timer } from "../../../sim/host.ts";
-import { fieldIn, integerOf, longField, withFields } from "../fields.ts";
+import { longField, withFields } from "../fields.ts";
 import type { Arguments, Method } from "../methods.ts";
 import type { Channel } from "./channel.ts";
 import { queueOf, REPLY_TO } from "./declarations.ts";
-import { AmqpError, failed } from "./errors.ts";
+import { AmqpError, failed, unsupported } from "./errors.ts";
 import type { Consumer, Entry, Queue } from "./queue.ts";
 
 /** `open` counts the deliveries that are not settled. */
-type Credit = { open: number; limit: number };
-type Delivery = { readonly queue: Queue; readonly entry: Entry; readonly credits: Credit[]; readonly timeout: Timer };
+type Credit = { open: number; readonly limit: number };
+type Delivery = { readonly queue: Queue; readonly entry: Entry; readonly credit?: Credit; readonly timeout: Timer };
 
 export class Deliveries {
   /** The queue behind this channel's consumer of direct replies. */
@@ -18,8 +18,6 @@ export class Deliveries {
   readonly consumers: Map<string, Consumer> = new Map();
   /** By ascending tag. */
   readonly #open: Map<number, Delivery> = new Map();
-  /** The prefetch that all consumers of the channel share. */
-  readonly #shared: Credit = { open: 0, limit: 0 };
   /** The prefetch of each later consumer. */
   #prefetch = 0;
   #lastTag = 0;
@@ -30,9 +28,8 @@ export class Deliveries {
 
   qos({ prefetchSize, prefetchCount, global }: Method): void {
     if (prefetchSize !== 0) throw new AmqpError("NOT_IMPLEMENTED", `prefetch_size!=0 (${prefetchSize})`);
-    if (global) this.#shared.limit = prefetchCount;
-    else this.#prefetch = prefetchCount;
-    this.wake();
+    if (global && prefetchCount > 0) throw unsupported("a global prefetch");
+    if (!global) this.#prefetch = prefetchCount;
   }
 
   consume(method: Method): Arguments {
@@ -43,19 +40,16 @@ export class Deliveries {
       throw new AmqpError("NOT_ALLOWED", `attempt to reuse consumer tag '${consumerTag}'`);
     const queue = method.queue === REPLY_TO ? this.#addReplyQueue(method) : queueOf(this.#channel, method.queue);
     const subject = vhost.subject("queue", queue.name);
-    if (queue.isQuorum && this.#shared.limit > 0)
-      throw new AmqpError("NOT_IMPLEMENTED", `${subject} does not support global qos`);
     const isExclusive = exclusive && !queue.isQuorum;
     if ([...queue.consumers].some((other) => isExclusive || other.isExclusive))
       throw new AmqpError("ACCESS_REFUSED", `${subject} in exclusive use`);
-    const credits = noAck ? [] : [{ open: 0, limit: this.#prefetch }, this.#shared];
+    const credit = { open: 0, limit: this.#prefetch || Infinity };
     const consumer: Consumer = {
       queue,
       isExclusive,
       isNotified: connection.acceptsCancel,
-      priority: integerOf(fieldIn(method.arguments, "x-priority")) ?? 0,
-      hasRoom: () => !connection.isFull && credits.every(({ open, limit }) => limit === 0 || open < limit),
-      deliver: (entry) => this.#deliver("basic.deliver", { consumerTag, noAck }, { queue, entry, credits }),
+      hasRoom: () => !connection.isFull && credit.open < credit.limit,
+      deliver: (entry) => this.#deliver("basic.deliver", { consumerTag, noAck }, { queue, entry, credit }),
       cancel: () => {
         this.cancel(consumerTag);
         if (consumer.isNotified) this.#channel.send("basic.cancel", { consumerTag, noWait: true });
@@ -63,6 +57,7 @@ export class Deliveries {
     };
     this.consumers.set(consumerTag, consumer);
     queue.addConsumer(consumer);
+    vhost.broker.faults.onConsumer(consumer);
     return { consumerTag };
   }
 
@@ -80,7 +75,7 @@ export class Deliveries {
     const entry = queue.take();
     queue.touch();
     if (entry === undefined) this.#channel.send("basic.get-empty");
-    else this.#deliver("basic.get-ok", { messageCount: queue.ready.length, noAck }, { queue, entry, credits: [] });
+    else this.#deliver("basic.get-ok", { messageCount: queue.ready.length, noAck }, { queue, entry });
   }
 
   /** For `basic.ack`, `basic.nack` and `basic.reject`. */
@@ -94,14 +89,9 @@ export class Deliveries {
     this.wake();
   }
 
-  requeueAll(): void {
-    for (const { queue, entry } of [...this.#open.keys()].map((tag) => this.#end(tag))) queue.requeue(entry);
-    this.wake();
-  }
-
   close(): void {
     for (const consumerTag of this.consumers.keys()) this.cancel(consumerTag);
-    this.requeueAll();
+    for (const { queue, entry } of [...this.#open.keys()].map((tag) => this.#end(tag))) queue.requeue(entry);
   }
 
   /** To be called when a consumer may have room again. */
@@ -119,7 +109,7 @@ export class Deliveries {
   }
 
   #deliver(name: "basic.deliver" | "basic.get-ok", values: Arguments, delivery: Omit<Delivery, "timeout">): void {
-    const { queue, entry, credits } = delivery;
+    const { queue, entry, credit } = delivery;
     const { exchange, routingKey, body, properties } = entry.message;
     const deliveryTag = ++this.#lastTag;
     const redelivered = entry.returns > 0;
@@ -127,6 +117,7 @@ export class Deliveries {
       redelivered && { headers: withFields(properties.headers, [["x-delivery-count", longField(entry.returns)]]) };
     const content = { body, properties: { ...properties, ...counted } };
     this.#channel.send(name, { ...values, deliveryTag, redelivered, exchange, routingKey }, content);
+    if (queue.isQuorum) this.#channel.connection.awaitStorage();
     if (values.noAck) {
       queue.settle(entry);
       return;
@@ -134,7 +125,7 @@ export class Deliveries {
     const { broker } = this.#channel.vhost;
     const timeoutMs = queue.integer("x-consumer-timeout") ?? broker.consumerTimeoutMs;
     const timeout = broker.after(1000 * timeoutMs, () => this.#channel.fail(timedOut(this.#channel.id, timeoutMs)));
-    for (const credit of credits) credit.open++;
+    if (credit) credit.open++;
     this.#open.set(deliveryTag, { ...delivery, timeout });
   }
 
@@ -142,7 +133,7 @@ export class Deliveries {
     const delivery = this.#open.get(tag)!;
     this.#open.delete(tag);
     delivery.timeout.cancel();
-    for (const credit of delivery.credits) credit.open--;
+    if (delivery.credit) delivery.credit.open--;
     return delivery;
   }
 }

@@ -12,7 +12,7 @@ type Incoming = { readonly method: Method; header?: ReturnType<typeof decodeHead
 
 /** The default of RabbitMQ 4. */
 const MESSAGE_BYTES_MAX = 16_777_216;
-/** In a quorum queue, a higher priority overtakes other messages. */
+/** In a quorum queue, a higher priority would overtake other messages. */
 const NORMAL_PRIORITY_MAX = 4;
 
 export class Publishes {
@@ -82,15 +82,11 @@ export class Publishes {
       throw unsupported(`a priority above ${NORMAL_PRIORITY_MAX} in a quorum queue`);
     if (mandatory && queues.length === 0)
       this.#channel.send("basic.return", { code: 312, text: "NO_ROUTE", exchange, routingKey }, message);
-    const isRejected = queues.map((queue) => queue.publish(message)).includes(false);
+    for (const queue of queues) queue.publish(message);
     if (this.#lastTag === null) return;
-    const deliveryTag = ++this.#lastTag;
     const isStored = queues.some((queue) => queue.keeps(message));
-    if (isRejected) this.#channel.send("basic.nack", { deliveryTag });
-    else {
-      this.#unconfirmed.add(deliveryTag);
-      vhost.broker.confirm(this, deliveryTag, isStored);
-    }
+    this.#unconfirmed.add(++this.#lastTag);
+    vhost.broker.confirm(this, this.#lastTag, isStored);
   }
 
   /** Like RabbitMQ, it sends one frame for those that precede all unconfirmed ones. `tags` ascend. */

@@ -19,7 +19,6 @@ export type Entry = {
 
 export type Consumer = {
   readonly queue: Queue;
-  readonly priority: number;
   readonly isExclusive: boolean;
   readonly hasRoom: () => boolean;
   readonly deliver: (entry: Entry) => void;
@@ -42,9 +41,7 @@ export class Queue {
   readonly unacknowledged: Set<Entry> = new Set();
   /** In the order of their turns. */
   readonly consumers: Set<Consumer> = new Set();
-  hasHadConsumer = false;
   readonly #vhost: Vhost;
-  #readyBytes = 0;
   #usedMs = 0;
   #alarm: { readonly atMs: number; readonly timer: Timer } | null = null;
 
@@ -77,15 +74,8 @@ export class Queue {
     this.#vhost.broker.wake(this);
   }
 
-  /** False if the queue is full, and rejects publishes. */
-  publish(message: Message): boolean {
+  publish(message: Message): void {
     const { broker } = this.#vhost;
-    const overflow = this.text("x-overflow");
-    // A quorum queue notices its limit only once that is exceeded.
-    if (overflow?.startsWith("reject") && this.#isOverLimit(this.isQuorum ? undefined : message)) {
-      if (overflow === "reject-publish-dlx") this.#deadLetter(message, "maxlen");
-      return false;
-    }
     const ttlMs = Math.min(
       this.integer("x-message-ttl") ?? Infinity,
       Number(message.properties.expiration ?? Infinity),
@@ -96,26 +86,24 @@ export class Queue {
       expiresMs: ttlMs === Infinity ? null : broker.nowMs() + ttlMs,
       returns: 0,
     });
-    return true;
   }
 
   /** In a classic queue, a returned message regains its place. A quorum queue keeps the order of the returns. */
   add(entry: Entry): void {
-    const priorityMax = this.integer("x-max-priority") ?? 0;
-    const rankOf = ({ message, returns }: Entry): number =>
-      this.isQuorum ? Math.sign(returns) : Math.min(message.properties.priority ?? 0, priorityMax);
     const isAhead = (other: Entry): boolean =>
-      rankOf(other) === rankOf(entry) ? this.isQuorum || other.id < entry.id : rankOf(other) > rankOf(entry);
+      this.isQuorum ? other.returns > 0 || entry.returns === 0 : other.id < entry.id;
     this.ready.splice(this.ready.findLastIndex(isAhead) + 1, 0, entry);
-    this.#readyBytes += entry.message.body.length;
     this.#vhost.broker.wake(this);
   }
 
   /** Removes the first message, which then awaits `settle` or `requeue`. */
   take(): Entry | undefined {
     this.#expire(this.#vhost.broker.nowMs() - 1);
-    const entry = this.#shift();
-    if (entry !== undefined) this.unacknowledged.add(entry);
+    const first = this.ready.shift();
+    if (first === undefined) return undefined;
+    // A quorum queue records its deliveries, and the storage notices only new objects.
+    const entry = this.isQuorum ? { ...first } : first;
+    this.unacknowledged.add(entry);
     return entry;
   }
 
@@ -133,13 +121,11 @@ export class Queue {
 
   /** Returns the number of messages that were ready. */
   purge(): number {
-    this.#readyBytes = 0;
     return this.ready.splice(0).length;
   }
 
   addConsumer(consumer: Consumer): void {
     this.consumers.add(consumer);
-    this.hasHadConsumer = true;
     this.touch();
   }
 
@@ -157,24 +143,18 @@ export class Queue {
     for (let consumer = this.#nextConsumer(); consumer !== undefined; consumer = this.#nextConsumer()) {
       const entry = this.take();
       if (entry === undefined) break;
-      if (!this.#hasSingleConsumer() && this.consumers.delete(consumer)) this.consumers.add(consumer);
+      this.consumers.delete(consumer);
+      this.consumers.add(consumer);
       consumer.deliver(entry);
     }
     this.#expire(nowMs);
-    if (!this.text("x-overflow")?.startsWith("reject"))
-      while (this.#isOverLimit()) this.#deadLetter(this.#shift()!.message, "maxlen");
     const unusedMs = this.consumers.size > 0 ? Infinity : this.#usedMs + (this.integer("x-expires") ?? Infinity);
     if (unusedMs <= nowMs) this.#vhost.deleteQueue(this);
     else this.#setAlarm(Math.min(unusedMs, this.ready[0]?.expiresMs ?? Infinity));
   }
 
-  #hasSingleConsumer(): boolean {
-    return fieldIn(this.definition.arguments, "x-single-active-consumer")?.value === "\x01";
-  }
-
   #nextConsumer(): Consumer | undefined {
-    const active = [...this.consumers].slice(0, this.#hasSingleConsumer() ? 1 : undefined);
-    return active.filter(({ hasRoom }) => hasRoom()).sort((a, b) => b.priority - a.priority)[0];
+    return [...this.consumers].find(({ hasRoom }) => hasRoom());
   }
 
   #setAlarm(atMs: number): void {
@@ -191,19 +171,7 @@ export class Queue {
 
   /** As in RabbitMQ, a message expires only at the head of its queue. */
   #expire(untilMs: number): void {
-    while ((this.ready[0]?.expiresMs ?? Infinity) <= untilMs) this.#deadLetter(this.#shift()!.message, "expired");
-  }
-
-  #isOverLimit(added?: Message): boolean {
-    return (
-      this.ready.length + (added ? 1 : 0) > (this.integer("x-max-length") ?? Infinity) ||
-      this.#readyBytes + (added?.body.length ?? 0) > (this.integer("x-max-length-bytes") ?? Infinity)
-    );
-  }
-
-  #shift(): Entry | undefined {
-    this.#readyBytes -= this.ready[0]?.message.body.length ?? 0;
-    return this.ready.shift();
+    while ((this.ready[0]?.expiresMs ?? Infinity) <= untilMs) this.#deadLetter(this.ready.shift()!.message, "expired");
   }
 
   #deadLetter(message: Message, reason: Reason): void {

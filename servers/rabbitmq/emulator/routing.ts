@@ -10,13 +10,11 @@ export type ExchangeDefinition = {
   readonly durable: boolean;
   readonly autoDelete: boolean;
   readonly internal: boolean;
-  readonly arguments: Table;
 };
 
 export type Binding = {
   readonly exchange: string;
-  readonly to: "queue" | "exchange";
-  readonly destination: string;
+  readonly queue: string;
   readonly routingKey: string;
   readonly arguments: Table;
 };
@@ -32,19 +30,9 @@ export const MATCHERS: { readonly [type: string]: (binding: Binding, message: Me
 };
 
 /** The names of the queues, each once. The default exchange gives the routing key, whether or not such a queue exists. */
-export function route(exchanges: ReadonlyMap<string, Exchange>, message: Message): Set<string> {
-  const queues = new Set<string>();
-  const reached = new Set([message.exchange]);
-  for (const name of reached) {
-    if (name === "") queues.add(message.routingKey);
-    const exchange = exchanges.get(name);
-    if (exchange === undefined) continue;
-    const bindings = [...exchange.bindings.values()].filter((binding) => MATCHERS[exchange.type]!(binding, message));
-    for (const { to, destination } of bindings) (to === "queue" ? queues : reached).add(destination);
-    const alternate = textOf(fieldIn(exchange.arguments, "alternate-exchange"));
-    if (bindings.length === 0 && alternate !== undefined) reached.add(alternate);
-  }
-  return queues;
+export function route({ exchange, type, bindings }: Exchange, message: Message): Set<string> {
+  if (exchange === "") return new Set([message.routingKey]);
+  return new Set([...bindings.values()].flatMap((binding) => (MATCHERS[type]!(binding, message) ? binding.queue : [])));
 }
 
 /** `*` stands for one word, and `#` for any number. The time is at most the product of the two lengths. */

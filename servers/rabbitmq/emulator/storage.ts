@@ -10,7 +10,7 @@ type Contents<Value> = () => ReadonlyMap<object, Value>;
 /** A snapshot has no `removed`, and replaces all earlier batches. */
 type Batch<Value> = { readonly added: readonly (readonly [id: number, Value])[]; readonly removed?: readonly number[] };
 
-export const BATCH_US = 200_000;
+const BATCH_US = 200_000;
 
 export class Storage<Value> {
   readonly #host: Host;

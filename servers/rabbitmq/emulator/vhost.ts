@@ -29,15 +29,12 @@ export class Vhost {
   readonly broker: Broker;
   readonly exchanges: Map<string, Exchange> = new Map();
   readonly queues: Map<string, Queue> = new Map();
-  /** The exchanges that have dropped a message for lack of a queue. */
-  readonly deadEnds: Set<string> = new Set();
 
   constructor(broker: Broker, name: string) {
     this.broker = broker;
     this.name = name;
     const flags = { durable: true, autoDelete: false, internal: false };
-    for (const [exchange, type] of Object.entries(BUILT_IN))
-      this.addExchange({ exchange, type, ...flags, arguments: [] });
+    for (const [exchange, type] of Object.entries(BUILT_IN)) this.addExchange({ exchange, type, ...flags });
   }
 
   /** As RabbitMQ's errors name it. */
@@ -77,15 +74,14 @@ export class Vhost {
     }
     for (const queue of this.queues.values()) {
       yield [queue, { vhost, queue: queue.definition }, queue.definition.durable];
-      for (const entry of [...queue.unacknowledged, ...queue.ready])
-        yield [entry, { vhost, in: queue.name, entry }, queue.keeps(entry.message)];
+      for (const entry of [...queue.unacknowledged, ...queue.ready]) {
+        const returns = entry.returns + (queue.unacknowledged.has(entry) ? 1 : 0);
+        yield [entry, { vhost, in: queue.name, entry: { ...entry, returns } }, queue.keeps(entry.message)];
+      }
     }
     for (const { bindings, durable } of this.exchanges.values())
-      for (const binding of bindings.values()) {
-        const { to, destination } = binding;
-        const end = to === "queue" ? this.queues.get(destination)!.definition : this.exchange(destination);
-        yield [binding, { vhost, binding }, durable && end.durable];
-      }
+      for (const binding of bindings.values())
+        yield [binding, { vhost, binding }, durable && this.queues.get(binding.queue)!.definition.durable];
   }
 
   restore(stored: Stored): void {
@@ -103,11 +99,6 @@ export class Vhost {
     this.exchanges.set(definition.exchange, { ...definition, bindings: new Map() });
   }
 
-  deleteExchange(exchange: Exchange): void {
-    this.exchanges.delete(exchange.exchange);
-    this.#unbindAll("exchange", exchange.exchange);
-  }
-
   addQueue(definition: QueueDefinition, owner: object | null): Queue {
     const queue = new Queue(this, definition, owner);
     this.queues.set(queue.name, queue);
@@ -121,7 +112,8 @@ export class Vhost {
     queue.consumers.clear();
     for (const consumer of consumers) consumer.cancel();
     queue.unacknowledged.clear();
-    this.#unbindAll("queue", queue.name);
+    for (const { bindings } of this.exchanges.values())
+      for (const binding of bindings.values()) if (binding.queue === queue.name) this.unbind(binding);
     this.broker.wake(queue);
     return queue.purge();
   }
@@ -134,13 +126,14 @@ export class Vhost {
   unbind(binding: Binding): void {
     const exchange = this.exchanges.get(binding.exchange);
     if (!exchange?.bindings.delete(keyOf(binding))) return;
-    if (exchange.autoDelete && exchange.bindings.size === 0) this.deleteExchange(exchange);
+    if (exchange.autoDelete && exchange.bindings.size === 0) this.exchanges.delete(binding.exchange);
   }
 
   /** The queues that the message reaches. Throws AmqpError if their copies would not fit into the memory. */
   queuesFor(message: Message): Queue[] {
-    const queues = [...route(this.exchanges, message)].flatMap((name) => this.queues.get(name) ?? []);
-    if (queues.length === 0 && this.exchanges.has(message.exchange)) this.deadEnds.add(message.exchange);
+    const exchange = this.exchanges.get(message.exchange);
+    if (exchange === undefined) return [];
+    const queues = [...route(exchange, message)].flatMap((name) => this.queues.get(name) ?? []);
     this.broker.reserve(queues.length * sizeOf(message), "message");
     return queues;
   }
@@ -153,12 +146,6 @@ export class Vhost {
       this.broker.logError("drops a dead letter", error);
     }
   }
-
-  #unbindAll(to: Binding["to"], destination: string): void {
-    for (const { bindings } of this.exchanges.values())
-      for (const binding of bindings.values())
-        if (binding.to === to && binding.destination === destination) this.unbind(binding);
-  }
 }
 
 /** An estimate of the memory that it occupies. */
@@ -168,5 +155,5 @@ export function sizeOf(data: object): number {
 
 function keyOf(binding: Binding): string {
   const table = binding.arguments.toSorted(([a], [b]) => (a < b ? -1 : 1));
-  return JSON.stringify([binding.exchange, binding.to, binding.destination, binding.routingKey, table]);
+  return JSON.stringify([binding.exchange, binding.queue, binding.routingKey, table]);
 }

@@ -1,10 +1,10 @@
 /** A client that sends single frames, to the emulator or to the real broker, and lists what each step causes. */
 import { withNodeEngine } from "../../runtime/engine.ts";
 import { Control } from "../../sim/control.ts";
-import { type Field, integerOf, type Table, uint } from "./fields.ts";
-import { contentFrames, FRAME, frameAt, methodFrame, PROTOCOL_HEADER } from "./frames.ts";
-import { decodeHeader, decodeMethod } from "./methods.ts";
-import { rabbitmq } from "./program.ts";
+import { type Field, integerOf, type Table, uint } from "../../servers/rabbitmq/fields.ts";
+import { contentFrames, FRAME, frameAt, methodFrame, PROTOCOL_HEADER } from "../../servers/rabbitmq/frames.ts";
+import { decodeHeader, decodeMethod } from "../../servers/rabbitmq/methods.ts";
+import { rabbitmq } from "../../servers/rabbitmq/program.ts";
 
 /** How a session reaches its broker. `until` resolves once the condition holds, or after a limit. */
 export type Wire = {
@@ -37,7 +37,9 @@ function plain({ type, value }: Field) {
 export function framesOf(channel: number, name, { body, properties = {}, arguments: table, ...values } = {}): string {
   const method = methodFrame(channel, name, { ...values, arguments: tableOf(table) });
   const headers = properties.headers && { headers: tableOf(properties.headers) };
-  return body === undefined ? method : method + contentFrames(channel, { body, properties: { ...properties, ...headers } });
+  return body === undefined
+    ? method
+    : method + contentFrames(channel, { body, properties: { ...properties, ...headers } });
 }
 
 export class Client {
@@ -146,7 +148,8 @@ export class Session {
   async call(place: string, name: string, values = {}, waitMs = 0) {
     const [client, channel] = [place[0], Number(place.slice(1))];
     if (!this.clients[client]?.isOpen) await this.open(client);
-    if (channel > 0 && !this.clients[client].channels.has(channel)) await this.send(client, framesOf(channel, "channel.open"), `open ${place}`);
+    if (channel > 0 && !this.clients[client].channels.has(channel))
+      await this.send(client, framesOf(channel, "channel.open"), `open ${place}`);
     const sent = `${place} ${name} ${JSON.stringify(values).slice(0, 300)}`;
     return this.send(client, framesOf(channel, name, values), sent, waitMs);
   }
@@ -160,7 +163,8 @@ export class Session {
   async observe(sent: string) {
     const expected = this.expected?.[this.steps.length];
     const all = Object.entries(this.clients);
-    const isComplete = () => all.reduce((sum, [, { events }]) => sum + events.length, 0) >= (expected?.events.length ?? 0);
+    const isComplete = () =>
+      all.reduce((sum, [, { events }]) => sum + events.length, 0) >= (expected?.events.length ?? 0);
     await this.wire.until(isComplete);
     await this.#barrier();
     let queues = await this.#census();
@@ -184,7 +188,8 @@ export class Session {
   async #barrier(): Promise<void> {
     const isBarrier = ({ consumerTag }) => consumerTag === BARRIER;
     for (const client of Object.values(this.clients)) {
-      for (const channel of client.channels) client.write(methodFrame(channel, "basic.cancel", { consumerTag: BARRIER }));
+      for (const channel of client.channels)
+        client.write(methodFrame(channel, "basic.cancel", { consumerTag: BARRIER }));
       const hasReplied = (channel) => client.events.some((event) => event.channel === channel && isBarrier(event));
       await this.wire.until(() => [...client.channels].every(hasReplied));
       client.take(isBarrier);
@@ -219,7 +224,8 @@ export function simulated<T>(test: (wire: Wire, control: Control) => Promise<T>,
     let outcome: Promise<T> | undefined;
     const program = (host) => {
       const wire: Wire = {
-        connect: (onData, onEnd) => host.net.connect({ host: "rabbit", port: 5672 }, () => ({ onData, onEnd, onClose: onEnd })),
+        connect: (onData, onEnd) =>
+          host.net.connect({ host: "rabbit", port: 5672 }, () => ({ onData, onEnd, onClose: onEnd })),
         sleep: (ms) => host.timers.sleep(1000 * (ms + 50)),
         until: async (condition) => {
           for (let ms = 1; ms < 10_000 && !condition(); ms *= 2) await host.timers.sleep(1000 * ms);
