@@ -16,6 +16,7 @@ import { boardExample } from "./board.ts";
 import { gatewayExample } from "./gateway.ts";
 import { mysqlExample } from "./mysql.ts";
 import type { Project } from "./project.ts";
+import { rabbitmqExample } from "./rabbitmq.ts";
 import { raftGroupExample } from "./raft-group.ts";
 import { recordExample } from "./record.ts";
 import { libraryExamples, serveExample, serveRangesExample, serveSqlExample, supervisorExample } from "./servers.ts";
@@ -96,6 +97,7 @@ export type FeatureName =
   | "membershipAndBalancer"
   | "replacingNodes"
   | "serveEtcd"
+  | "rabbitmq"
   | "supervisor"
   | "mysql"
   | "serveRanges"
@@ -237,6 +239,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     expect([(await ended).code, project.has("default.etcd")]).toEqual([0, true]);
     expect(await project.expect("seedbed backup default.etcd --out saved.db", 0)).toContain("revision 2.");
   },
+  rabbitmq: rabbitmqExample,
   lsm: async (project) => {
     project.write({
       "lsm.mjs": blocksOf(readPage("docs/systems/lsm.md")).find(({ info }) => info === "js lsm.mjs")!.text,

@@ -16,6 +16,7 @@ const FOLDERS_UNDER_TEST: { readonly [folder: string]: readonly string[] } = {
   live: ["run/live", "cli/targets"],
   maelstrom: ["workloads/maelstrom"],
   majors: ["runtime/loader", "runtime/guests"],
+  rabbitmq: ["servers/rabbitmq"],
   redis: ["servers/redis"],
   runners: ["campaign/workers"],
   search: ["nemesis", "scenarios"],

@@ -1,0 +1,177 @@
+/** What the comparison with the real broker cannot show: faults, timeouts, refusals and limits. */
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { matchesTopic } from "../../servers/rabbitmq/emulator/routing.ts";
+import { rabbitmq } from "../../servers/rabbitmq/program.ts";
+import { Nemesis } from "../../nemesis/execute/nemesis.ts";
+import { BAD_FRAMES } from "./scripts.fixture.ts";
+import { Client, framesOf, restart, Session, simulated } from "./session.fixture.ts";
+
+const PERSISTENT = { deliveryMode: 2 };
+const publishing = (body, properties = {}) => framesOf(1, "basic.publish", { routingKey: "q", body, properties });
+
+/** With the durable queue "q", and confirms on the channel a1. */
+function withQueue(run, options = {}, seed = "1") {
+  const prepared = async (wire, control) => {
+    const session = new Session(wire);
+    await session.call("a1", "queue.declare", { queue: "q", durable: true });
+    await session.call("a1", "confirm.select");
+    return run(session, control);
+  };
+  return simulated(prepared, options, seed);
+}
+
+async function inject(session, control, fault) {
+  const faults = [{ hosts: ["rabbit"], atUs: control.nowUs + 1_000, forUs: 10_000_000, ...fault }];
+  const nemesis = new Nemesis(control, { format: 1, faults }, { nodes: ["rabbit"] });
+  control.after(0, () => nemesis.start());
+  await session.wire.sleep(10);
+  return () => nemesis.stats()[fault.kind].effective;
+}
+
+test.each(Object.entries(BAD_FRAMES))("%s closes only its connection", (name, [code, frames]) =>
+  withQueue(async (s) => {
+    await s.call("b1", "basic.qos");
+    expect(await s.send("b", frames, name)).toMatchObject([{ at: "b0", name: "connection.close", code }]);
+    expect([s.clients.a.isOpen, s.clients.b.isEnded]).toEqual([true, true]);
+  }),
+);
+
+test("changed bytes never crash the broker", () =>
+  withQueue(async (s) => {
+    const table = { "x-message-ttl": 5, "x-dead-letter-exchange": "" };
+    const frames = [
+      framesOf(1, "queue.declare", { queue: "r", arguments: table }),
+      framesOf(1, "basic.consume", { queue: "q" }),
+      publishing("m", { expiration: "5", headers: { "x-death": [{ count: 1 }] } }),
+      framesOf(1, "basic.nack", { multiple: true }),
+    ].join("");
+    for (const [at, byte] of fc.sample(fc.tuple(fc.nat(frames.length - 1), fc.nat(255)), 150)) {
+      const client = await Client.open(s.wire);
+      client.write(framesOf(1, "channel.open") + frames.slice(0, at) + String.fromCharCode(byte) + frames.slice(at + 1));
+      client.socket.end();
+    }
+    expect(await s.call("a1", "basic.qos")).toMatchObject([{ name: "basic.qos-ok" }]);
+  }));
+
+test.each([
+  ["tx.select", {}, "the method tx.select"],
+  ["basic.recover", { requeue: true }, "the method basic.recover"],
+  ["exchange.bind", { destination: "amq.topic", exchange: "amq.direct" }, "the method exchange.bind"],
+  ["basic.qos", { prefetchCount: 1, global: true }, "a global prefetch"],
+  ["exchange.declare", { exchange: "e", type: "x-delayed-message" }, "the exchange type 'x-delayed-message'"],
+  ["exchange.declare", { exchange: "e", type: "topic", arguments: { "alternate-exchange": "f" } }, "the argument alternate-exchange"],
+  ["queue.declare", { arguments: { "x-queue-type": "stream" } }, "the x-queue-type 'stream'"],
+  ["queue.declare", { arguments: { "x-max-priority": 2 } }, "the argument x-max-priority"],
+  ["basic.consume", { queue: "q", arguments: { "x-priority": 2 } }, "the argument x-priority"],
+  ["basic.publish", { body: "", properties: { headers: { CC: ["q"] } } }, "the headers CC and BCC"],
+])("%s %j is refused by name", (method, values, feature) =>
+  withQueue(async (s) => {
+    const text = `NOT_IMPLEMENTED - Seedbed's RabbitMQ does not support ${feature}`;
+    expect(await s.call("a1", method, values)).toMatchObject([{ name: "connection.close", code: 540, text }]);
+  }),
+);
+
+test("copies that exceed the memory are refused, and the queues can still be emptied", () =>
+  withQueue(async (s) => {
+    const queues = Array.from({ length: 700 }, (_, i) => `q${i}`);
+    const bind = (queue) =>
+      framesOf(1, "queue.declare", { queue, noWait: true }) + framesOf(1, "queue.bind", { queue, exchange: "amq.fanout", noWait: true });
+    await s.send("a", queues.map(bind).join(""), "queues");
+    const publish = () => s.call("b1", "basic.publish", { exchange: "amq.fanout", body: "x".repeat(100_000) });
+    expect(await publish()).toEqual([]);
+    expect(await publish()).toMatchObject([{ code: 540, text: expect.stringContaining("more than 128 MiB") }]);
+    await s.send("a", queues.map((queue) => framesOf(1, "queue.purge", { queue, noWait: true })).join(""), "purge");
+    expect(await publish()).toEqual([]);
+  }));
+
+test("a consumer that does not read leaves the messages in their queue", () =>
+  withQueue(async (s) => {
+    const reader = await Client.open(s.wire);
+    reader.socket.pause();
+    reader.write(framesOf(1, "channel.open") + framesOf(1, "basic.consume", { queue: "q", noAck: true }));
+    await s.send("a", publishing("x".repeat(100_000)).repeat(60), "messages", 3_000);
+    const [{ messageCount }] = await s.call("a1", "queue.declare", { queue: "q", passive: true });
+    expect(messageCount).toBeGreaterThan(10);
+    reader.socket.resume();
+    await s.wire.sleep(3_000);
+    expect(reader.take(({ name }) => name === "basic.deliver")).toHaveLength(60);
+  }));
+
+test("a power loss keeps the confirmed persistent message, and loses a transient and an unconfirmed one", () =>
+  withQueue(async (s, control) => {
+    await s.send("a", publishing("confirmed", PERSISTENT) + publishing("transient"), "two");
+    await s.call("b1", "basic.qos");
+    s.clients.b.write(publishing("unconfirmed", PERSISTENT));
+    await s.wire.sleep(0);
+    await restart(s.wire, control, "powerLoss");
+    expect(await s.call("c1", "basic.get", { queue: "q" })).toMatchObject([{ body: "confirmed", messageCount: 0 }]);
+  }));
+
+test("late confirms overtake each other, and cover each publish", () =>
+  withQueue(async (s, control) => {
+    const effects = await inject(s, control, { kind: "rabbitmq-late-confirms", perMillion: 500_000 });
+    const confirms = await s.send("a", publishing("m").repeat(20), "messages", 500);
+    const tags = confirms.map(({ deliveryTag }) => deliveryTag);
+    expect(tags).not.toEqual(tags.toSorted((a, b) => a - b));
+    for (let tag = 1; tag <= 20; tag++)
+      expect(confirms.some(({ deliveryTag, multiple }) => (multiple ? tag <= deliveryTag : tag === deliveryTag))).toBe(true);
+    expect(effects()).toBe(1);
+  }));
+
+test("a forced close requeues the deliveries of its connection", () =>
+  withQueue(async (s, control) => {
+    await s.send("a", publishing("m") + framesOf(1, "basic.get", { queue: "q" }), "a delivery");
+    const effects = await inject(s, control, { kind: "rabbitmq-close" });
+    expect([await s.observe("close"), effects()]).toMatchObject([[{ name: "connection.close", code: 320 }], 1]);
+    expect(await s.call("b1", "basic.get", { queue: "q" })).toMatchObject([{ body: "m", redelivered: true }]);
+  }));
+
+test("a cancellation spares exclusive queues, quorum queues and clients that would not hear of it", () =>
+  withQueue(async (s, control) => {
+    await s.open("b", { isNotified: false });
+    await s.call("b1", "basic.consume", { queue: "q" });
+    for (const more of [{ exclusive: true }, { queue: "r", durable: true, arguments: { "x-queue-type": "quorum" } }]) {
+      await s.call("a1", "queue.declare", more);
+      await s.call("a1", "basic.consume");
+    }
+    expect((await inject(s, control, { kind: "rabbitmq-cancel" }))()).toBe(0);
+    await s.call("a1", "basic.consume", { queue: "q", consumerTag: "shared" });
+    expect((await inject(s, control, { kind: "rabbitmq-cancel" }))()).toBe(1);
+    expect(await s.observe("cancel")).toMatchObject([{ name: "basic.cancel", consumerTag: "shared" }]);
+  }));
+
+test("the timeout for acknowledgements fires only after it has elapsed", () => {
+  const run = async (s) => {
+    await s.send("a", publishing("m") + framesOf(1, "basic.consume", { queue: "q" }), "a delivery");
+    expect(await s.send("a", "", "before", 59_000)).toEqual([]);
+    expect(await s.send("a", "", "after", 1_000)).toMatchObject([{ name: "channel.close", code: 406 }]);
+    expect(await s.call("a1", "basic.get", { queue: "q" })).toMatchObject([{ body: "m", redelivered: true }]);
+  };
+  return withQueue(run, { consumerTimeoutMs: 60_000 });
+});
+
+test("a client gets heartbeats, and is dropped after two silent intervals", () =>
+  simulated(async (wire) => {
+    const client = await Client.open(wire, { heartbeat: 10 });
+    await wire.sleep(19_000);
+    expect([client.heartbeats > 1, client.isEnded]).toEqual([true, false]);
+    await wire.sleep(7_000);
+    expect(client.isEnded).toBe(true);
+  }));
+
+test("a topic matches as its recursive definition does", () => {
+  const matches = ([part, ...parts], words) => {
+    if (part === undefined) return words.length === 0;
+    if (part === "#") return matches(parts, words) || (words.length > 0 && matches([part, ...parts], words.slice(1)));
+    return words.length > 0 && ["*", words[0]].includes(part) && matches(parts, words.slice(1));
+  };
+  const words = (...all) => fc.array(fc.constantFrom(...all), { maxLength: 5 });
+  const holds = (pattern, key) => matchesTopic(pattern.join("."), key.join(".")) === matches(pattern, key);
+  fc.assert(fc.property(words("a", "b", "*", "#"), words("a", "b"), holds), { numRuns: 1_000 });
+});
+
+test("an invalid option is an error", () => {
+  expect(() => rabbitmq({ port: 1 })).toThrow('"port" is no option');
+  expect(() => rabbitmq({ consumerTimeoutMs: "5s" })).toThrow("must be a positive integer");
+});
