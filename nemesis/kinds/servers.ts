@@ -139,7 +139,7 @@ export const serverKinds: RecordsOf<ServerFaults> = {
   },
   "rabbitmq-cancel": {
     ...ofOneClient,
-    does: "RabbitMQ cancels one consumer of a classic queue, as when the node of that queue fails.",
+    does: "RabbitMQ cancels one consumer, as when the node of its queue fails.",
     effective: "a consumer was cancelled",
   },
 };
@@ -154,7 +154,7 @@ export const SERVER_NEEDS: { readonly [kind in ServerFaultKind]: string } = {
   "redis-switchover": "run redisServer with a replica",
   "rabbitmq-close": "run rabbitmq()",
   "rabbitmq-late-confirms": "confirm a publish to RabbitMQ",
-  "rabbitmq-cancel": "have a consumer of a shared classic queue of RabbitMQ",
+  "rabbitmq-cancel": "have a consumer of a shared queue of RabbitMQ",
 };
 
 export const AWS_KINDS: readonly ServerFaultKind[] = [

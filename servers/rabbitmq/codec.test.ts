@@ -2,11 +2,22 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { Cursor, encodeTable, integerOf, SCALARS, sized } from "./fields.ts";
 import { contentFrames, encodeFrame, frameAt, methodFrame } from "./frames.ts";
-import { decodeHeader, decodeMethod, encodeHeader, encodeMethod, METHODS, namesIn, PROPERTIES, TYPE_OF } from "./methods.ts";
+import {
+  decodeHeader,
+  decodeMethod,
+  encodeHeader,
+  encodeMethod,
+  METHODS,
+  namesIn,
+  PROPERTIES,
+  TYPE_OF,
+} from "./methods.ts";
 
 const bytes = (minLength: number, maxLength: number) =>
   fc.uint8Array({ minLength, maxLength }).map((each) => Buffer.from(each).toString("latin1"));
-const scalars = Object.entries(SCALARS).map(([type, [size]]) => bytes(size ?? 0, size ?? 20).map((value) => ({ type, value })));
+const scalars = Object.entries(SCALARS).map(([type, [size]]) =>
+  bytes(size ?? 0, size ?? 20).map((value) => ({ type, value })),
+);
 const { table } = fc.letrec((tie) => ({
   field: fc.oneof(
     { maxDepth: 3 },
@@ -28,7 +39,9 @@ const VALUES = {
   table,
 };
 const fieldsOf = (names: string) => Object.fromEntries(namesIn(names).map((name) => [name, VALUES[TYPE_OF.get(name)]]));
-const method = fc.oneof(...Object.entries(METHODS).map(([name, [, , names]]) => fc.record({ ...fieldsOf(names), name: fc.constant(name) })));
+const method = fc.oneof(
+  ...Object.entries(METHODS).map(([name, [, , names]]) => fc.record({ ...fieldsOf(names), name: fc.constant(name) })),
+);
 const properties = fc.record(fieldsOf(PROPERTIES), { requiredKeys: [] });
 const hex = (text: string) => Buffer.from(text, "latin1").toString("hex");
 
@@ -44,7 +57,10 @@ test("tables, methods and headers are read as they were written", () => {
   const readsMethod = (given) => void expect(decodeMethod(encodeMethod(given.name, given))).toEqual(given);
   fc.assert(fc.property(method, readsMethod), { numRuns: 500 });
   const readsHeader = (given, body) =>
-    void expect(decodeHeader(encodeHeader({ properties: given, body }))).toEqual({ size: body.length, properties: given });
+    void expect(decodeHeader(encodeHeader({ properties: given, body }))).toEqual({
+      size: body.length,
+      properties: given,
+    });
   fc.assert(fc.property(properties, bytes(0, 9), readsHeader));
 });
 
@@ -87,7 +103,9 @@ test("a body is cut into frames within the limit, and none is read before it is 
 });
 
 test("an oversized frame is refused from its head, and nesting is limited", () => {
-  expect(() => frameAt(Buffer.from(encodeFrame(3, 1, "x".repeat(5_000)).slice(0, 7), "latin1"), 4_096)).toThrow("frame_too_large");
+  expect(() => frameAt(Buffer.from(encodeFrame(3, 1, "x".repeat(5_000)).slice(0, 7), "latin1"), 4_096)).toThrow(
+    "frame_too_large",
+  );
   const nested = Array.from({ length: 1_000 }).reduce((inner) => sized(`\0F${inner}`, 4), sized("", 4));
   expect(() => new Cursor(nested).table()).toThrow("nested more than 64 deep");
 });

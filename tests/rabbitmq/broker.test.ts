@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { matchesTopic } from "../../servers/rabbitmq/emulator/routing.ts";
 import { rabbitmq } from "../../servers/rabbitmq/program.ts";
 import { Nemesis } from "../../nemesis/execute/nemesis.ts";
-import { BAD_FRAMES } from "./scripts.fixture.ts";
+import { BAD_FRAMES, LONG_BODY } from "./scripts.fixture.ts";
 import { Client, framesOf, restart, Session, simulated } from "./session.fixture.ts";
 
 const PERSISTENT = { deliveryMode: 2 };
@@ -29,12 +29,14 @@ async function inject(session, control, fault) {
   return () => nemesis.stats()[fault.kind].effective;
 }
 
-test.each(Object.entries(BAD_FRAMES))("%s closes only its connection", (name, [code, frames]) =>
-  withQueue(async (s) => {
-    await s.call("b1", "basic.qos");
-    expect(await s.send("b", frames, name)).toMatchObject([{ at: "b0", name: "connection.close", code }]);
-    expect([s.clients.a.isOpen, s.clients.b.isEnded]).toEqual([true, true]);
-  }),
+test.each(Object.entries({ ...BAD_FRAMES, "a body that is longer than stated": [501, LONG_BODY] }))(
+  "%s closes only its connection",
+  (name, [code, frames]) =>
+    withQueue(async (s) => {
+      await s.call("b1", "basic.qos");
+      expect(await s.send("b", frames, name)).toMatchObject([{ at: "b0", name: "connection.close", code }]);
+      expect([s.clients.a.isOpen, s.clients.b.isEnded]).toEqual([true, true]);
+    }),
 );
 
 test("changed bytes never crash the broker", () =>
@@ -48,7 +50,9 @@ test("changed bytes never crash the broker", () =>
     ].join("");
     for (const [at, byte] of fc.sample(fc.tuple(fc.nat(frames.length - 1), fc.nat(255)), 150)) {
       const client = await Client.open(s.wire);
-      client.write(framesOf(1, "channel.open") + frames.slice(0, at) + String.fromCharCode(byte) + frames.slice(at + 1));
+      client.write(
+        framesOf(1, "channel.open") + frames.slice(0, at) + String.fromCharCode(byte) + frames.slice(at + 1),
+      );
       client.socket.end();
     }
     expect(await s.call("a1", "basic.qos")).toMatchObject([{ name: "basic.qos-ok" }]);
@@ -60,8 +64,12 @@ test.each([
   ["exchange.bind", { destination: "amq.topic", exchange: "amq.direct" }, "the method exchange.bind"],
   ["basic.qos", { prefetchCount: 1, global: true }, "a global prefetch"],
   ["exchange.declare", { exchange: "e", type: "x-delayed-message" }, "the exchange type 'x-delayed-message'"],
-  ["exchange.declare", { exchange: "e", type: "topic", arguments: { "alternate-exchange": "f" } }, "the argument alternate-exchange"],
-  ["queue.declare", { arguments: { "x-queue-type": "stream" } }, "the x-queue-type 'stream'"],
+  [
+    "exchange.declare",
+    { exchange: "e", type: "topic", arguments: { "alternate-exchange": "f" } },
+    "the argument alternate-exchange",
+  ],
+  ["queue.declare", { arguments: { "x-queue-type": "quorum" } }, "the x-queue-type 'quorum'"],
   ["queue.declare", { arguments: { "x-max-priority": 2 } }, "the argument x-max-priority"],
   ["basic.consume", { queue: "q", arguments: { "x-priority": 2 } }, "the argument x-priority"],
   ["basic.publish", { body: "", properties: { headers: { CC: ["q"] } } }, "the headers CC and BCC"],
@@ -76,7 +84,8 @@ test("copies that exceed the memory are refused, and the queues can still be emp
   withQueue(async (s) => {
     const queues = Array.from({ length: 700 }, (_, i) => `q${i}`);
     const bind = (queue) =>
-      framesOf(1, "queue.declare", { queue, noWait: true }) + framesOf(1, "queue.bind", { queue, exchange: "amq.fanout", noWait: true });
+      framesOf(1, "queue.declare", { queue, noWait: true }) +
+      framesOf(1, "queue.bind", { queue, exchange: "amq.fanout", noWait: true });
     await s.send("a", queues.map(bind).join(""), "queues");
     const publish = () => s.call("b1", "basic.publish", { exchange: "amq.fanout", body: "x".repeat(100_000) });
     expect(await publish()).toEqual([]);
@@ -115,7 +124,9 @@ test("late confirms overtake each other, and cover each publish", () =>
     const tags = confirms.map(({ deliveryTag }) => deliveryTag);
     expect(tags).not.toEqual(tags.toSorted((a, b) => a - b));
     for (let tag = 1; tag <= 20; tag++)
-      expect(confirms.some(({ deliveryTag, multiple }) => (multiple ? tag <= deliveryTag : tag === deliveryTag))).toBe(true);
+      expect(confirms.some(({ deliveryTag, multiple }) => (multiple ? tag <= deliveryTag : tag === deliveryTag))).toBe(
+        true,
+      );
     expect(effects()).toBe(1);
   }));
 
@@ -127,14 +138,12 @@ test("a forced close requeues the deliveries of its connection", () =>
     expect(await s.call("b1", "basic.get", { queue: "q" })).toMatchObject([{ body: "m", redelivered: true }]);
   }));
 
-test("a cancellation spares exclusive queues, quorum queues and clients that would not hear of it", () =>
+test("a cancellation spares exclusive queues, and clients that would not hear of it", () =>
   withQueue(async (s, control) => {
     await s.open("b", { isNotified: false });
     await s.call("b1", "basic.consume", { queue: "q" });
-    for (const more of [{ exclusive: true }, { queue: "r", durable: true, arguments: { "x-queue-type": "quorum" } }]) {
-      await s.call("a1", "queue.declare", more);
-      await s.call("a1", "basic.consume");
-    }
+    await s.call("a1", "queue.declare", { exclusive: true });
+    await s.call("a1", "basic.consume");
     expect((await inject(s, control, { kind: "rabbitmq-cancel" }))()).toBe(0);
     await s.call("a1", "basic.consume", { queue: "q", consumerTag: "shared" });
     expect((await inject(s, control, { kind: "rabbitmq-cancel" }))()).toBe(1);

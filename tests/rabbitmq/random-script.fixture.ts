@@ -43,15 +43,12 @@ class Commands {
   queueDefinition(queue) {
     const { chance, pick } = this;
     const isSource = this.sources.includes(queue);
-    const isQuorum = chance(25);
     const table = {
       ...(queue === this.sources[0] && { "x-dead-letter-exchange": "", "x-dead-letter-routing-key": `${queue}.dead` }),
-      ...(isQuorum && { "x-queue-type": "quorum" }),
-      ...(isQuorum && isSource && chance(50) && { "x-delivery-limit": pick([0, 1, 2]) }),
-      ...(!isQuorum && isSource && chance(15) && { "x-message-ttl": pick([0, 3_600_000]) }),
+      ...(isSource && chance(15) && { "x-message-ttl": pick([0, 3_600_000]) }),
     };
     const flags = { durable: chance(70), exclusive: chance(12), autoDelete: chance(15) };
-    return { queue, ...(isQuorum ? { durable: true } : flags), arguments: table };
+    return { queue, ...flags, arguments: table };
   }
 
   exchangeDefinition(exchange) {

@@ -3,7 +3,6 @@ import { uint } from "../../servers/rabbitmq/fields.ts";
 import { contentFrames, encodeFrame, methodFrame } from "../../servers/rabbitmq/frames.ts";
 import { encodeMethod } from "../../servers/rabbitmq/methods.ts";
 
-const QUORUM = { "x-queue-type": "quorum" };
 const REPLY_TO = "amq.rabbitmq.reply-to";
 
 const declare = (s, queue, table = {}, more = {}) => {
@@ -23,7 +22,6 @@ export const BAD_FRAMES = {
   "a wrong end marker": [501, `${methodFrame(1, "basic.qos").slice(0, -1)}x`],
   "an unknown type of frame": [501, encodeFrame(9, 1, "")],
   "a truncated method": [501, encodeFrame(1, 1, encodeMethod("queue.declare", { queue: "abc" }).slice(0, 8))],
-  "a body that is longer than stated": [501, publishing + header(1) + encodeFrame(3, 1, "ab")],
   "a body without a method": [505, encodeFrame(3, 1, "a")],
   "a method in place of a header": [505, publishing + methodFrame(1, "basic.qos")],
   "a header in place of a body": [505, publishing + header(1) + header(1)],
@@ -32,6 +30,9 @@ export const BAD_FRAMES = {
   "a method of a channel on channel 0": [504, methodFrame(0, "basic.qos")],
 };
 
+/** The real broker keeps waiting for the end of such a body. */
+export const LONG_BODY = publishing + header(1) + encodeFrame(3, 1, "ab");
+
 export const SCRIPTS = {
   async *"bad frames"(s) {
     for (const [name, [, frames]] of Object.entries(BAD_FRAMES)) {
@@ -39,7 +40,12 @@ export const SCRIPTS = {
       await s.send("a", frames, name);
     }
     await s.call("a1", "basic.qos");
-    await s.send("a", publishing + header(16_777_217), "an oversized message");
+    await s.send(
+      "a",
+      publishing + contentFrames(1, { body: "x".repeat(16_777_217), properties: {} }),
+      "an oversized message",
+      2_000,
+    );
     yield "stop";
   },
 
@@ -48,17 +54,12 @@ export const SCRIPTS = {
       { "x-message-ttl": "5" },
       { "x-message-ttl": -1 },
       { "x-expires": 0 },
-      { "x-queue-mode": "other" },
       { "x-dead-letter-exchange": 1 },
       { "x-dead-letter-routing-key": "k" },
-      { "x-delivery-limit": 1 },
-      { ...QUORUM, "x-queue-mode": "lazy" },
     ];
     for (const table of tables) await declare(s, q, table);
-    for (const more of [{ durable: false }, { exclusive: true }, { autoDelete: true }, { queue: "" }])
-      await declare(s, q, QUORUM, more);
-    await declare(s, q, { "x-ha-policy": "all", "x-queue-mode": "lazy", "x-queue-type": "classic" });
-    for (const table of [{ "x-queue-mode": "lazy" }, {}, { "x-queue-mode": "default" }]) await declare(s, q, table);
+    await declare(s, q, { "x-ha-policy": "all", "x-expires": 3_600_000, "x-queue-type": "classic" });
+    for (const table of [{ "x-expires": 3_600_000 }, {}, { "x-expires": 5 }]) await declare(s, q, table);
     for (const name of ["", "amq.direct", "amq.other", q]) {
       await s.call("a1", "queue.bind", { queue: q, exchange: name, routingKey: q });
       await s.call("a1", "exchange.declare", { exchange: name, passive: true });
@@ -116,29 +117,19 @@ export const SCRIPTS = {
   },
 
   async *expiry(s, q) {
-    for (const [work, table] of Object.entries({ [`${q}.classic`]: {}, [`${q}.quorum`]: QUORUM })) {
-      await declare(s, work, { ...table, ...deadTo(`${work}.wait`) });
-      await declare(s, `${work}.wait`, { ...table, "x-message-ttl": 20, ...deadTo(work) });
-      await s.call("b1", "basic.consume", { queue: work, consumerTag: "c" });
-      await publish(s, `${work}.wait`, "m", { expiration: "10" }, 100);
-      for (const deliveryTag of [1, 2]) await s.call("b1", "basic.reject", { deliveryTag }, 100);
-      await s.call("b1", "channel.close");
-    }
+    const [work, wait] = [`${q}.work`, `${q}.wait`];
+    await declare(s, work, deadTo(wait));
+    await declare(s, wait, { "x-message-ttl": 20, ...deadTo(work) });
+    await s.call("b1", "basic.consume", { queue: work, consumerTag: "c" });
+    await publish(s, wait, "m", { expiration: "10" }, 100);
+    for (const deliveryTag of [1, 2]) await s.call("b1", "basic.reject", { deliveryTag }, 100);
+    await s.call("b1", "channel.close");
     await declare(s, q, deadTo(q));
     await publish(s, q, "first", { expiration: "3600000" });
     await publish(s, q, "behind the first", { expiration: "1" }, 100);
     await s.call("a1", "basic.get", { queue: q, noAck: true }, 100);
     s.watched.add(`${q}.unused`);
     await s.call("a1", "queue.declare", { queue: `${q}.unused`, arguments: { "x-expires": 1 } }, 300);
-    yield "stop";
-  },
-
-  async *"the delivery limit of a quorum queue"(s, q) {
-    await declare(s, q, QUORUM);
-    await publish(s, q, "poison");
-    await s.call("b1", "basic.consume", { queue: q, consumerTag: "c" });
-    for (let deliveryTag = 1; deliveryTag <= 21; deliveryTag++)
-      await s.call("b1", "basic.nack", { deliveryTag, requeue: true });
     yield "stop";
   },
 
@@ -158,12 +149,12 @@ export const SCRIPTS = {
   },
 
   async *restarts(s, q) {
-    const queues = { [q]: {}, [`${q}.quorum`]: QUORUM, [`${q}.transient`]: {} };
+    const queues = [q, `${q}.transient`];
     for (const how of ["stop", "kill"]) {
       await s.call("a1", "confirm.select");
       await s.call("a1", "exchange.declare", { exchange: q, type: "fanout", durable: true });
-      for (const [queue, table] of Object.entries(queues)) {
-        await declare(s, queue + how, table, { durable: !queue.endsWith("transient") });
+      for (const queue of queues) {
+        await declare(s, queue + how, {}, { durable: !queue.endsWith("transient") });
         await s.call("a1", "queue.bind", { queue: queue + how, exchange: q });
       }
       for (const deliveryMode of [2, 1, 2])
@@ -172,11 +163,11 @@ export const SCRIPTS = {
           body: `mode ${deliveryMode}`,
           properties: { deliveryMode },
         });
-      for (const queue of [q, `${q}.quorum`]) await s.call("a1", "basic.get", { queue: queue + how });
+      await s.call("a1", "basic.get", { queue: q + how });
       yield how;
       await s.call("a1", "confirm.select");
       await s.call("a1", "basic.publish", { exchange: q, body: "after" });
-      for (const queue of Object.keys(queues)) {
+      for (const queue of queues) {
         for (let i = 0; i < 5; i++) await s.call("a1", "basic.get", { queue: queue + how, noAck: true });
         await s.call("a1", "queue.delete", { queue: queue + how });
       }

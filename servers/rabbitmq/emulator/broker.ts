@@ -18,11 +18,13 @@ type Confirm = { readonly to: Publishes; readonly tag: number; readonly isStored
 
 /** Declarations have more room, so that a consumer can still connect and drain a queue. */
 const MEBIBYTES_MAX = { message: 128, declaration: 144 };
+/** Stored by a clean shutdown. */
+const STOPPED = "stopped";
 /** No run lasts as long. */
 const DELAY_US_MAX = 1e15;
 
 export class Broker {
-  readonly storage: Storage<Stored>;
+  readonly storage: Storage<Stored | typeof STOPPED>;
   readonly faults: Faults;
   readonly connections: Set<Connection> = new Set();
   readonly vhosts: Map<string, Vhost> = new Map();
@@ -34,6 +36,7 @@ export class Broker {
   readonly #awake: Set<Queue> = new Set();
   #confirms: Confirm[] = [];
   #lastId = 0;
+  #isStopping = false;
   /** At least what clients make the broker hold. It grows until `reserve` measures again. */
   #bytes = Infinity;
 
@@ -42,15 +45,19 @@ export class Broker {
     this.faults = new Faults(this, host.random);
     this.storage = new Storage(host, () => {
       const durable = this.#contents().filter(([, , isDurable]) => isDurable);
-      return new Map(durable.map(([object, stored]) => [object, stored]));
+      const contents = new Map<object, Stored | typeof STOPPED>(durable.map(([object, stored]) => [object, stored]));
+      return this.#isStopping ? contents.set(this, STOPPED) : contents;
     });
     this.consumerTimeoutMs = consumerTimeoutMs;
   }
 
   async load(): Promise<void> {
-    await this.storage.open((stored) => {
-      if ("entry" in stored) this.#lastId = Math.max(this.#lastId, stored.entry.id);
-      this.vhost(stored.vhost).restore(stored);
+    await this.storage.open((all) => {
+      const hasCrashed = !all.includes(STOPPED);
+      for (const stored of all.filter((each) => each !== STOPPED)) {
+        if ("entry" in stored) this.#lastId = Math.max(this.#lastId, stored.entry.id);
+        this.vhost(stored.vhost).restore(stored, hasCrashed);
+      }
     });
     this.isLoaded = true;
     for (const connection of this.connections) connection.read();
@@ -140,6 +147,7 @@ export class Broker {
     const error = new AmqpError("CONNECTION_FORCED", "broker forced connection closure with reason 'shutdown'");
     for (const connection of this.connections) connection.fail(error);
     this.settle();
+    this.#isStopping = true;
     await this.storage.sync();
   }
 

@@ -46,14 +46,14 @@ export class Channel {
   /** `method` is that of a method frame. Throws RangeError for a malformed frame. */
   receive(frame: Frame, method: Method | undefined): void {
     if (this.isClosing) return;
+    const cause = this.publishes.isIncomplete ? "basic.publish" : method?.name;
     try {
       this.publishes.requireExpected(frame.type);
       if (method === undefined) this.publishes.receive(frame);
       else this.#execute(method);
     } catch (error) {
       if (!(error instanceof AmqpError)) throw error;
-      const isContent = method === undefined && error.code !== 505;
-      this.fail(error, isContent ? "basic.publish" : method?.name);
+      this.fail(error, cause);
     }
   }
 

@@ -59,8 +59,8 @@ export class Connection {
   #output = "";
   /** The bytes that were written since the socket reported a full buffer. */
   #backlogBytes = 0;
-  /** Neither input nor output moves until this write is durable. */
-  #awaited: Promise<void> | null = null;
+  /** Neither input nor output moves until a declaration is durable. */
+  #isWaiting = false;
   #hasEnded = false;
   #hasHeard = false;
   #hasSent = false;
@@ -106,7 +106,7 @@ export class Connection {
   /** Handles the frames that have arrived. */
   read(): void {
     const isHeld = (): boolean =>
-      this.#awaited !== null || !this.#broker.isLoaded || this.#backlogBytes + this.#output.length > BACKLOG_BYTES_MAX;
+      this.#isWaiting || !this.#broker.isLoaded || this.#backlogBytes + this.#output.length > BACKLOG_BYTES_MAX;
     while (this.#state !== "closed" && !isHeld() && this.#step()) this.#broker.runQueues();
     if (isHeld()) this.#socket.pause();
     else if (this.#hasEnded) this.#drop();
@@ -120,7 +120,7 @@ export class Connection {
 
   /** Writes what `send` has collected. Returns whether that has made room for more. */
   flush(): boolean {
-    if (this.#awaited !== null || this.#output === "") return false;
+    if (this.#isWaiting || this.#output === "") return false;
     const wasFull = this.isFull;
     if (!this.#socket.write(Buffer.from(this.#output, "latin1"))) this.#backlogBytes += this.#output.length;
     this.#output = "";
@@ -134,9 +134,9 @@ export class Connection {
 
   awaitStorage(): void {
     const durable = this.#broker.storage.sync();
-    this.#awaited = durable;
+    this.#isWaiting = durable !== null;
     void durable?.then(() => {
-      if (this.#awaited === durable) this.#awaited = null;
+      this.#isWaiting = false;
       this.read();
       this.#broker.settle();
     });
@@ -258,7 +258,7 @@ export class Connection {
   /** Runs twice in each negotiated interval. A client that has been silent for two whole intervals is dropped. */
   #beat(everyUs: number, silences: number): void {
     this.#timer = this.#broker.after(everyUs, () => {
-      const hasHeard = this.#hasHeard || this.#awaited !== null;
+      const hasHeard = this.#hasHeard || this.#isWaiting;
       if (!hasHeard && silences >= 3) return this.#drop("it has missed its heartbeats");
       if (!this.#hasSent) this.#socket.write(Buffer.from(encodeFrame(FRAME.heartbeat, 0, ""), "latin1"));
       this.#hasHeard = false;

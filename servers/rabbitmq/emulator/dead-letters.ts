@@ -12,7 +12,7 @@ import {
 } from "../fields.ts";
 import type { Message } from "./routing.ts";
 
-export type Reason = "rejected" | "expired" | "delivery_limit";
+export type Reason = "rejected" | "expired";
 
 type Death = {
   readonly queue: string;

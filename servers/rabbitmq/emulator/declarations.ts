@@ -1,7 +1,7 @@
 /** The methods of the classes `exchange` and `queue`. Each returns the fields of its reply, or throws AmqpError. */
 import { fieldIn, textOf } from "../fields.ts";
 import type { Arguments, Method, MethodName } from "../methods.ts";
-import { queueTypeOf, requireSame, requireSameArguments, requireValid } from "./arguments.ts";
+import { requireSame, requireSameArguments, requireValid } from "./arguments.ts";
 import { AmqpError, failed, unsupported } from "./errors.ts";
 import type { Queue } from "./queue.ts";
 import { type Binding, MATCHERS } from "./routing.ts";
@@ -43,11 +43,6 @@ export const DECLARATIONS: { readonly [name in MethodName]?: (scope: Scope, meth
     if (!scope.vhost.queues.has(nameOf(scope, name))) return {};
     const queue = queueOf(scope, name);
     const subject = scope.vhost.subject("queue", queue.name);
-    if (queue.isQuorum && (ifUnused || ifEmpty)) {
-      const operations = `queue.delete operations with ${ifUnused ? "if-unused" : "if-empty"} flag set`;
-      const text = `cannot delete ${subject}. ${operations} are not supported by quorum queues`;
-      throw new AmqpError("NOT_IMPLEMENTED", text);
-    }
     if (ifEmpty && queue.ready.length > 0) throw failed(`${subject} not empty`);
     if (ifUnused && queue.consumers.size > 0) throw failed(`${subject} in use`);
     return { messageCount: scope.vhost.deleteQueue(queue) };
@@ -68,7 +63,7 @@ function declareExchange({ vhost }: Scope, method: Method): Arguments {
   const { exchange, type, durable, autoDelete, internal } = method;
   if (method.passive) return vhost.exchange(notDefault(exchange));
   if (type.startsWith("x-")) throw unsupported(`the exchange type '${type}'`);
-  if (!Object.hasOwn(MATCHERS, type)) throw failed(`unknown exchange type '${type}'`);
+  if (!Object.hasOwn(MATCHERS, type)) throw failed(`invalid exchange type '${type}'`);
   const known = vhost.exchanges.get(notDefault(exchange));
   if (known === undefined) {
     requireNew("exchange", method);
@@ -93,9 +88,7 @@ function declareQueue({ vhost, connection }: Scope, method: Method): Queue {
   if (!vhost.queues.has(name)) {
     const definition = { queue: name, durable, exclusive, autoDelete, arguments: received };
     requireNew("queue", method);
-    if (method.queue === "" && queueTypeOf(received) === "quorum")
-      throw failed("Queue type 'rabbit_quorum_queue' does not support server-named queues");
-    requireValid(definition, subject);
+    requireValid(received, subject);
     return vhost.addQueue(definition, exclusive ? connection : null);
   }
   const queue = vhost.queue(name, connection);
@@ -104,7 +97,6 @@ function declareQueue({ vhost, connection }: Scope, method: Method): Queue {
   requireSame(subject, "durable", durable, known.durable);
   requireSame(subject, "auto_delete", autoDelete, known.autoDelete);
   requireSameArguments(subject, received, known.arguments);
-  requireSame(subject, "x-queue-type", queueTypeOf(received), queueTypeOf(known.arguments));
   return queue;
 }
 
@@ -127,8 +119,7 @@ function bind(scope: Scope, method: Method): Arguments {
 
 function unbind(scope: Scope, method: Method): Arguments {
   const binding = bindingOf(scope, method);
-  const { exchanges, queues } = scope.vhost;
-  if (exchanges.has(binding.exchange) && queues.has(binding.queue)) queueOf(scope, binding.queue);
+  if (scope.vhost.has(binding)) queueOf(scope, binding.queue);
   scope.vhost.unbind(binding);
   return {};
 }

@@ -1,6 +1,5 @@
 /** The consuming side of a channel: its consumers, their prefetch, and the deliveries that await an acknowledgement. */
 import type { Timer } from "../../../sim/host.ts";
-import { longField, withFields } from "../fields.ts";
 import type { Arguments, Method } from "../methods.ts";
 import type { Channel } from "./channel.ts";
 import { queueOf, REPLY_TO } from "./declarations.ts";
@@ -40,13 +39,12 @@ export class Deliveries {
       throw new AmqpError("NOT_ALLOWED", `attempt to reuse consumer tag '${consumerTag}'`);
     const queue = method.queue === REPLY_TO ? this.#addReplyQueue(method) : queueOf(this.#channel, method.queue);
     const subject = vhost.subject("queue", queue.name);
-    const isExclusive = exclusive && !queue.isQuorum;
-    if ([...queue.consumers].some((other) => isExclusive || other.isExclusive))
+    if ([...queue.consumers].some((other) => exclusive || other.isExclusive))
       throw new AmqpError("ACCESS_REFUSED", `${subject} in exclusive use`);
     const credit = { open: 0, limit: this.#prefetch || Infinity };
     const consumer: Consumer = {
       queue,
-      isExclusive,
+      isExclusive: exclusive,
       isNotified: connection.acceptsCancel,
       hasRoom: () => !connection.isFull && credit.open < credit.limit,
       deliver: (entry) => this.#deliver("basic.deliver", { consumerTag, noAck }, { queue, entry, credit }),
@@ -110,14 +108,10 @@ export class Deliveries {
 
   #deliver(name: "basic.deliver" | "basic.get-ok", values: Arguments, delivery: Omit<Delivery, "timeout">): void {
     const { queue, entry, credit } = delivery;
-    const { exchange, routingKey, body, properties } = entry.message;
+    const { message, redelivered } = entry;
+    const { exchange, routingKey } = message;
     const deliveryTag = ++this.#lastTag;
-    const redelivered = entry.returns > 0;
-    const counted = queue.isQuorum &&
-      redelivered && { headers: withFields(properties.headers, [["x-delivery-count", longField(entry.returns)]]) };
-    const content = { body, properties: { ...properties, ...counted } };
-    this.#channel.send(name, { ...values, deliveryTag, redelivered, exchange, routingKey }, content);
-    if (queue.isQuorum) this.#channel.connection.awaitStorage();
+    this.#channel.send(name, { ...values, deliveryTag, redelivered, exchange, routingKey }, message);
     if (values.noAck) {
       queue.settle(entry);
       return;

@@ -65,7 +65,7 @@ export class Faults {
   }
 }
 
-/** An exclusive queue is on its consumer's node, and a quorum queue keeps its consumers when it changes its leader. */
+/** An exclusive queue is on its consumer's node, so the two fail together. */
 function canBeCancelled({ queue, isNotified }: Consumer): boolean {
-  return isNotified && queue.owner === null && !queue.isQuorum && !queue.name.startsWith(REPLY_TO);
+  return isNotified && queue.owner === null && !queue.name.startsWith(REPLY_TO);
 }

@@ -12,8 +12,6 @@ type Incoming = { readonly method: Method; header?: ReturnType<typeof decodeHead
 
 /** The default of RabbitMQ 4. */
 const MESSAGE_BYTES_MAX = 16_777_216;
-/** In a quorum queue, a higher priority would overtake other messages. */
-const NORMAL_PRIORITY_MAX = 4;
 
 export class Publishes {
   readonly #channel: Channel;
@@ -29,6 +27,11 @@ export class Publishes {
 
   get partialBytes(): number {
     return this.#incoming === null ? 0 : sizeOf(this.#incoming);
+  }
+
+  /** Whether it has begun a message, and awaits its content. */
+  get isIncomplete(): boolean {
+    return this.#incoming !== null;
   }
 
   selectConfirms(): void {
@@ -78,8 +81,6 @@ export class Publishes {
     const properties = this.#accepted(given);
     const message: Message = { exchange, routingKey, properties, body };
     const queues = vhost.queuesFor(message);
-    if ((properties.priority ?? 0) > NORMAL_PRIORITY_MAX && queues.some(({ isQuorum }) => isQuorum))
-      throw unsupported(`a priority above ${NORMAL_PRIORITY_MAX} in a quorum queue`);
     if (mandatory && queues.length === 0)
       this.#channel.send("basic.return", { code: 312, text: "NO_ROUTE", exchange, routingKey }, message);
     for (const queue of queues) queue.publish(message);

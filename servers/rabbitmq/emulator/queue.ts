@@ -1,7 +1,7 @@
-/** A classic or a quorum queue: its messages, their order and expiry, and whose turn it is among its consumers. */
+/** A classic queue: its messages, their order and expiry, and whose turn it is among its consumers. */
 import type { Timer } from "../../../sim/host.ts";
 import { fieldIn, integerOf, textOf } from "../fields.ts";
-import { type QueueDefinition, queueTypeOf } from "./arguments.ts";
+import type { QueueDefinition } from "./arguments.ts";
 import { deadLetterOf, type Reason } from "./dead-letters.ts";
 import type { Message } from "./routing.ts";
 import type { Vhost } from "./vhost.ts";
@@ -13,8 +13,7 @@ export type Entry = {
   readonly message: Message;
   /** By the wall clock, so that it survives a restart. */
   readonly expiresMs: number | null;
-  /** How often it has come back from a client. */
-  readonly returns: number;
+  readonly redelivered: boolean;
 };
 
 export type Consumer = {
@@ -28,14 +27,11 @@ export type Consumer = {
   readonly isNotified: boolean;
 };
 
-const QUORUM_DELIVERY_LIMIT = 20;
-
 export class Queue {
   readonly name: string;
   readonly definition: QueueDefinition;
   /** The connection of an exclusive queue. */
   readonly owner: object | null;
-  readonly isQuorum: boolean;
   /** In the order of delivery. */
   readonly ready: Entry[] = [];
   readonly unacknowledged: Set<Entry> = new Set();
@@ -50,7 +46,6 @@ export class Queue {
     this.name = definition.queue;
     this.definition = definition;
     this.owner = owner;
-    this.isQuorum = queueTypeOf(definition.arguments) === "quorum";
     this.touch();
   }
 
@@ -65,7 +60,7 @@ export class Queue {
 
   /** Whether the message would survive a restart here. */
   keeps({ properties }: Message): boolean {
-    return this.definition.durable && (this.isQuorum || properties.deliveryMode === 2);
+    return this.definition.durable && properties.deliveryMode === 2;
   }
 
   /** Renews the lease of `x-expires`, and has the queue look for work. */
@@ -84,26 +79,22 @@ export class Queue {
       id: broker.nextId(),
       message,
       expiresMs: ttlMs === Infinity ? null : broker.nowMs() + ttlMs,
-      returns: 0,
+      redelivered: false,
     });
   }
 
-  /** In a classic queue, a returned message regains its place. A quorum queue keeps the order of the returns. */
+  /** A returned message regains its place. */
   add(entry: Entry): void {
-    const isAhead = (other: Entry): boolean =>
-      this.isQuorum ? other.returns > 0 || entry.returns === 0 : other.id < entry.id;
-    this.ready.splice(this.ready.findLastIndex(isAhead) + 1, 0, entry);
+    this.ready.splice(this.ready.findLastIndex(({ id }) => id < entry.id) + 1, 0, entry);
     this.#vhost.broker.wake(this);
   }
 
   /** Removes the first message, which then awaits `settle` or `requeue`. */
   take(): Entry | undefined {
     this.#expire(this.#vhost.broker.nowMs() - 1);
-    const first = this.ready.shift();
-    if (first === undefined) return undefined;
-    // A quorum queue records its deliveries, and the storage notices only new objects.
-    const entry = this.isQuorum ? { ...first } : first;
-    this.unacknowledged.add(entry);
+    const entry = this.ready.shift();
+    this.#expire(this.#vhost.broker.nowMs() - 1);
+    if (entry !== undefined) this.unacknowledged.add(entry);
     return entry;
   }
 
@@ -114,9 +105,7 @@ export class Queue {
   }
 
   requeue(entry: Entry): void {
-    const limit = this.isQuorum ? (this.integer("x-delivery-limit") ?? QUORUM_DELIVERY_LIMIT) : -1;
-    if (limit >= 0 && entry.returns >= limit) this.settle(entry, "delivery_limit");
-    else if (this.unacknowledged.delete(entry)) this.add({ ...entry, returns: entry.returns + 1 });
+    if (this.unacknowledged.delete(entry)) this.add({ ...entry, redelivered: true });
   }
 
   /** Returns the number of messages that were ready. */

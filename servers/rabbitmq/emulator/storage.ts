@@ -27,8 +27,8 @@ export class Storage<Value> {
     this.#contents = contents;
   }
 
-  /** Calls `restore` for each stored value, in the order in which they were added. */
-  async open(restore: (value: Value) => void): Promise<void> {
+  /** Calls `restore` with the stored values, in the order in which they were added. */
+  async open(restore: (values: readonly Value[]) => void): Promise<void> {
     const loaded = new Map<number, Value>();
     const absorb = (record: Uint8Array): boolean => {
       const { added, removed }: Batch<Value> = JSON.parse(Buffer.from(record).toString());
@@ -38,7 +38,7 @@ export class Storage<Value> {
     };
     const snapshot = (): Uint8Array[] => {
       // The first snapshot is taken when loading has ended.
-      for (const value of loaded.values()) restore(value);
+      if (loaded.size > 0) restore([...loaded.values()]);
       loaded.clear();
       this.#ids.clear();
       return [Buffer.from(JSON.stringify({ added: this.#changes().added }))];

@@ -74,25 +74,20 @@ export class Vhost {
     }
     for (const queue of this.queues.values()) {
       yield [queue, { vhost, queue: queue.definition }, queue.definition.durable];
-      for (const entry of [...queue.unacknowledged, ...queue.ready]) {
-        const returns = entry.returns + (queue.unacknowledged.has(entry) ? 1 : 0);
-        yield [entry, { vhost, in: queue.name, entry: { ...entry, returns } }, queue.keeps(entry.message)];
-      }
+      for (const entry of [...queue.unacknowledged, ...queue.ready])
+        yield [entry, { vhost, in: queue.name, entry }, queue.keeps(entry.message)];
     }
     for (const { bindings, durable } of this.exchanges.values())
       for (const binding of bindings.values())
         yield [binding, { vhost, binding }, durable && this.queues.get(binding.queue)!.definition.durable];
   }
 
-  restore(stored: Stored): void {
+  /** After a crash, a queue cannot know which of its messages it has delivered. */
+  restore(stored: Stored, hasCrashed: boolean): void {
     if ("exchange" in stored) this.addExchange(stored.exchange);
     else if ("queue" in stored) this.addQueue(stored.queue, null);
     else if ("binding" in stored) this.bind(stored.binding);
-    else {
-      const queue = this.queue(stored.in, null);
-      // A classic queue cannot know which of its messages it has delivered.
-      queue.add(queue.isQuorum ? stored.entry : { ...stored.entry, returns: 1 });
-    }
+    else this.queue(stored.in, null).add({ ...stored.entry, redelivered: hasCrashed || stored.entry.redelivered });
   }
 
   addExchange(definition: ExchangeDefinition): void {
@@ -121,6 +116,10 @@ export class Vhost {
   /** Both ends must exist. */
   bind(binding: Binding): void {
     this.exchange(binding.exchange).bindings.set(keyOf(binding), binding);
+  }
+
+  has(binding: Binding): boolean {
+    return this.exchanges.get(binding.exchange)?.bindings.has(keyOf(binding)) === true;
   }
 
   unbind(binding: Binding): void {

@@ -13,7 +13,10 @@ require("node:http")
     if (request.url !== "/orders") return response.writeHead(404).end();
     if (request.method === "GET") return response.end(JSON.stringify({ isBusy: orders.length > 1_000 }));
     const body = Buffer.concat(await request.toArray()).toString();
-    const status = await publisher.send({ routingKey: "orders", durable: true }, body).then(() => 202, () => 503);
+    const status = await publisher.send({ routingKey: "orders", durable: true }, body).then(
+      () => 202,
+      () => 503,
+    );
     response.writeHead(status).end();
   })
   .listen(8080);

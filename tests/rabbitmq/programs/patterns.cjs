@@ -18,7 +18,10 @@ async function routed(type, bindings, keys) {
 const PATTERNS = {
   async workQueue() {
     const [slow, fast] = [[], []];
-    for (const [done, ms] of new Map([[slow, 5_000], [fast, 10]]))
+    for (const [done, ms] of new Map([
+      [slow, 5_000],
+      [fast, 10],
+    ]))
       await (await open()).work("tasks", (text) => sleep(ms).then(() => void done.push(text)));
     const sender = await open();
     for (const task of ["a", "b", "c", "d"]) await sender.publish("", "tasks", task);
@@ -27,7 +30,8 @@ const PATTERNS = {
   },
   publishAndSubscribe: () => routed("fanout", [[""], [""]], ["a", "b"]),
   routing: () => routed("direct", [["error"], ["info", "error"]], ["info", "error", "debug"]),
-  topics: () => routed("topic", [["*.orange.*"], ["*.*.rabbit", "lazy.#"]], ["a.orange.b", "lazy.pink.rabbit", "orange"]),
+  topics: () =>
+    routed("topic", [["*.orange.*"], ["*.*.rabbit", "lazy.#"]], ["a.orange.b", "lazy.pink.rabbit", "orange"]),
   async rpc() {
     await (await open()).serve("square", (text) => String(text * text));
     const client = await open();

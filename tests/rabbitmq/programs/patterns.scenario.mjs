@@ -4,7 +4,10 @@ import { guestClient, rabbitmq } from "seedbed/guests";
 
 const EXPECTED = {
   workQueue: { slow: ["a"], fast: ["b", "c", "d"] },
-  publishAndSubscribe: [["a", "b"], ["a", "b"]],
+  publishAndSubscribe: [
+    ["a", "b"],
+    ["a", "b"],
+  ],
   routing: [["error"], ["info", "error"]],
   topics: [["a.orange.b"], ["lazy.pink.rabbit"]],
   rpc: ["9", "16"],

@@ -6,7 +6,7 @@ exports.open = async () => {
   channel.on("error", () => {});
   const ownQueue = async () => (await channel.assertQueue("", { exclusive: true })).queue;
   const work = async (queue, handle) => {
-    await channel.assertQueue(queue, { durable: true, arguments: { "x-queue-type": "quorum" } });
+    await channel.assertQueue(queue, { durable: true });
     await channel.prefetch(1);
     await channel.consume(queue, async (message) => {
       await handle(String(message.content), message.properties);
@@ -17,7 +17,9 @@ exports.open = async () => {
     work,
     publish: (exchange, key, text) =>
       new Promise((resolve, reject) => {
-        channel.publish(exchange, key, Buffer.from(text), { persistent: true }, (error) => (error ? reject(error) : resolve()));
+        channel.publish(exchange, key, Buffer.from(text), { persistent: true }, (error) =>
+          error ? reject(error) : resolve(),
+        );
       }),
     subscribe: async (exchange, patterns, receive) => {
       await channel.assertExchange(exchange, exchange, { durable: false });
@@ -26,7 +28,9 @@ exports.open = async () => {
       await channel.consume(queue, ({ content }) => receive(String(content)), { noAck: true });
     },
     serve: (queue, answer) =>
-      work(queue, (text, { replyTo, correlationId }) => channel.sendToQueue(replyTo, Buffer.from(answer(text)), { correlationId })),
+      work(queue, (text, { replyTo, correlationId }) =>
+        channel.sendToQueue(replyTo, Buffer.from(answer(text)), { correlationId }),
+      ),
     call: async (queue, text) => {
       const replyTo = await ownQueue();
       channel.sendToQueue(queue, Buffer.from(text), { replyTo, correlationId: text });
