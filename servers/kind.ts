@@ -67,6 +67,8 @@ export type ServerKind = {
     /** The flags that such a client needs. */
     readonly flagsFor?: (client: { readonly port: number; readonly sent: Buffer }) => readonly string[];
   };
+  /** For a protocol with its own close and heartbeats: the text with which the server ends a connection by itself. */
+  readonly farewell?: string;
   /** By scheme, the URL that replaces a placeholder in an example `.env` file. */
   readonly urls?: { readonly [scheme: string]: string };
   /** The installed program that serves such a host; undefined for an emulator. */

@@ -16,9 +16,9 @@ export type ServerFaults = {
   "aws-batch-entry": OfRequests;
   "redis-failover": OfPrimary & { readonly lagUs: number };
   "redis-switchover": OfPrimary;
-  "rabbitmq-close": OnHosts;
+  "rabbitmq-close": OfRequests;
   "rabbitmq-late-confirms": OfRequests;
-  "rabbitmq-cancel": OnHosts;
+  "rabbitmq-cancel": OfRequests;
 };
 
 export type ServerFaultKind = keyof ServerFaults;
@@ -88,15 +88,6 @@ const ofPrimary = {
   frequency: { perMille: 3_000, minUs: 100_000, maxUs: 5_000_000 },
 } as const;
 
-const ofOneClient = {
-  ...common,
-  lane: null,
-  fields: () => onHosts,
-  frequency: { perMille: 2_000, minUs: 1, maxUs: 1 },
-  draw: () => ({}),
-  directed: () => ({ forUs: 1 }),
-} as const;
-
 const primary = (): z.ZodEnum<{ dies: "dies"; demoted: "demoted" }> => z.enum(["dies", "demoted"]);
 const drawPrimary = (random: Random): OfPrimary => ({ primary: random.pick(["dies", "demoted"] as const) });
 
@@ -128,8 +119,9 @@ export const serverKinds: RecordsOf<ServerFaults> = {
     directed: () => ({ primary: "demoted", forUs: 1_000_000 }),
   },
   "rabbitmq-close": {
-    ...ofOneClient,
-    does: "RabbitMQ closes one connection with `CONNECTION_FORCED`, as an operator can.",
+    ...ofRequests,
+    frequency: { ...ofRequests.frequency, perMille: 4_000 },
+    does: "RabbitMQ closes one connection with `CONNECTION_FORCED`, and then those that hold a new delivery.",
     effective: "a connection was closed",
   },
   "rabbitmq-late-confirms": {
@@ -138,8 +130,8 @@ export const serverKinds: RecordsOf<ServerFaults> = {
     effective: "a confirm was delayed",
   },
   "rabbitmq-cancel": {
-    ...ofOneClient,
-    does: "RabbitMQ cancels one consumer, as when the node of its queue fails.",
+    ...ofRequests,
+    does: "RabbitMQ cancels one consumer, and then those that hold a new delivery.",
     effective: "a consumer was cancelled",
   },
 };

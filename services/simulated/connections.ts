@@ -1,4 +1,5 @@
 /** The outgoing connections of one boot: routes them, and notices when the other end is unreachable. */
+import { SERVERS } from "../../servers/kinds.ts";
 import type { Connection, ConnectionHandlers, Host, Net } from "../../sim/host.ts";
 import type { Layout } from "../layout.ts";
 
@@ -23,13 +24,18 @@ export class Connections {
     this.#host = host;
     const connect: Net["connect"] = (wanted, handlers, options) => {
       const to = layout.route(host.name, wanted);
-      if (to.host === host.name || !layout.nodes.some(({ name }) => name === to.host))
-        return host.net.connect(to, handlers, options);
+      const peer = layout.nodes.find(({ name }) => name === to.host)?.definition;
+      if (to.host === host.name || peer === undefined) return host.net.connect(to, handlers, options);
+      const farewell = "server" in peer ? SERVERS[peer.server].farewell : undefined;
       const token = {};
       this.peers.add(to.host);
       this.#waiting.add(token);
       this.#open.add(token);
-      const connected = host.net.connect(to, (connection) => this.#watch(token, connection, handlers), options);
+      const connected = host.net.connect(
+        to,
+        (connection) => this.#watch(token, connection, handlers, farewell),
+        options,
+      );
       connected.catch(() => this.#lose(token));
       return connected;
     };
@@ -65,9 +71,17 @@ export class Connections {
     return isLost || DISCONNECTED.test(String(code)) || (isTimeout && this.#waiting.size > 0);
   }
 
-  #watch(token: object, connection: Connection, make: Parameters<Net["connect"]>[1]): ConnectionHandlers {
+  #watch(
+    token: object,
+    connection: Connection,
+    make: Parameters<Net["connect"]>[1],
+    farewell?: string,
+  ): ConnectionHandlers {
     this.#waiting.delete(token);
     let isEnding = false;
+    /** The end of what the server has sent, or its farewell. */
+    let tail = "";
+    let heardUs = 0;
     const ending = (act: () => void) => (): void => {
       isEnding = true;
       this.#open.delete(token);
@@ -83,6 +97,8 @@ export class Connections {
       },
       end: () => {
         isEnding = true;
+        // A client that misses heartbeats ends its connection.
+        if (farewell !== undefined && this.#host.clock.monotonicUs() - heardUs > REACTION_US) this.#lose(token);
         connection.end();
       },
       close: ending(connection.close),
@@ -92,7 +108,13 @@ export class Connections {
       ...handlers,
       onData: (bytes) => {
         this.#heardUs = this.#host.clock.monotonicUs();
+        heardUs = this.#heardUs;
         this.#waiting.delete(token);
+        if (farewell !== undefined) {
+          tail += Buffer.from(bytes).toString("latin1");
+          tail = tail.includes(farewell) ? farewell : tail.slice(-farewell.length);
+          if (tail === farewell) this.#lose(token);
+        }
         return handlers.onData(bytes);
       },
       onEnd: () => {

@@ -22,7 +22,9 @@ function withQueue(run, options = {}, seed = "1") {
 }
 
 async function inject(session, control, fault) {
-  const faults = [{ hosts: ["rabbit"], atUs: control.nowUs + 1_000, forUs: 10_000_000, ...fault }];
+  const faults = [
+    { hosts: ["rabbit"], perMillion: 1_000_000, atUs: control.nowUs + 1_000, forUs: 10_000_000, ...fault },
+  ];
   const nemesis = new Nemesis(control, { format: 1, faults }, { nodes: ["rabbit"] });
   control.after(0, () => nemesis.start());
   await session.wire.sleep(10);
@@ -136,6 +138,23 @@ test("a forced close requeues the deliveries of its connection", () =>
     const effects = await inject(s, control, { kind: "rabbitmq-close" });
     expect([await s.observe("close"), effects()]).toMatchObject([[{ name: "connection.close", code: 320 }], 1]);
     expect(await s.call("b1", "basic.get", { queue: "q" })).toMatchObject([{ body: "m", redelivered: true }]);
+  }));
+
+test("while it lasts, a forced close also hits a client that holds a delivery, but none that has settled it", () =>
+  withQueue(async (s, control) => {
+    await inject(s, control, { kind: "rabbitmq-close" });
+    const client = await Client.open(s.wire);
+    const taking = publishing("m") + framesOf(1, "basic.get", { queue: "q" });
+    const states = [];
+    for (const frames of [
+      framesOf(1, "channel.open") + taking + framesOf(1, "basic.ack", { deliveryTag: 1 }),
+      taking,
+    ]) {
+      client.write(frames);
+      await s.wire.sleep(500);
+      states.push(client.isOpen);
+    }
+    expect(states).toEqual([true, false]);
   }));
 
 test("a cancellation spares exclusive queues, and clients that would not hear of it", () =>

@@ -121,6 +121,7 @@ export class Deliveries {
     const timeout = broker.after(1000 * timeoutMs, () => this.#channel.fail(timedOut(this.#channel.id, timeoutMs)));
     if (credit) credit.open++;
     this.#open.set(deliveryTag, { ...delivery, timeout });
+    broker.faults.onDelivery(this.#channel.connection, () => this.#open.has(deliveryTag));
   }
 
   #end(tag: number): Delivery {

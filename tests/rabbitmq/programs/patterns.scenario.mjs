@@ -27,7 +27,6 @@ const patterns = (name) =>
     node: () => rabbitmq(),
     client: guestClient("./patterns.cjs", { env: { CLIENT: name } }),
     operations: () => [{ process: 0, afterUs: 1_000_000, f: "all", value: null }],
-    timeoutUs: 60_000_000,
     faults: { kinds: [] },
     checks: [{ name: "patterns", check }],
   });
