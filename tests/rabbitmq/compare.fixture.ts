@@ -20,7 +20,8 @@ export function emulated(script: Script): Promise<Step[]> {
 export async function* compared(script: Script, expected: readonly Step[], wire: Wire) {
   const session = new Session(wire, expected, ({ steps }) => {
     const context = steps.slice(-12).map(({ sent }) => sent);
-    expect(comparable(expected[steps.length - 1]), context.join("\n")).toEqual(comparable(steps.at(-1)));
+    const [own, real] = [expected[steps.length - 1], steps.at(-1)].map((step) => comparable(step, session));
+    expect(own, context.join("\n")).toEqual(real);
   });
   for await (const how of script(session)) {
     yield how;
@@ -31,7 +32,8 @@ export async function* compared(script: Script, expected: readonly Step[], wire:
 }
 
 /** The text of a frame error has Erlang's terms for the bytes. */
-function comparable({ events, queues }: Step) {
+function comparable({ events: all, queues }: Step, { ignored }: Session) {
+  const events = all.map((event) => Object.fromEntries(Object.entries(event).filter(([name]) => !ignored.has(name))));
   return {
     queues,
     events: events.map((event) => (event.code === 501 ? { at: event.at, name: event.name, code: 501 } : event)),

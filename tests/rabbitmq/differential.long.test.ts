@@ -36,5 +36,5 @@ test.runIf(has("rabbitmq"))(
       if (how !== undefined) await broker.restart(how);
     }
   },
-  sweep(300_000, 1_800_000),
+  sweep(900_000, 1_800_000),
 );

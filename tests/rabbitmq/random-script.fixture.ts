@@ -15,6 +15,8 @@ export async function* randomScript(session: Session, seed: string, steps: numbe
   for (let i = 0; i < steps; i++) await commands.next();
   await commands.closeConsumers();
   yield "stop";
+  // From now on, the real broker sets this flag on some new messages, and omits it on some that a client has requeued.
+  session.ignored.add("redelivered");
   await commands.readAll();
   for (let i = 0; i < steps / 2; i++) await commands.next();
   await commands.readAll();

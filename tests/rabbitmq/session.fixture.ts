@@ -129,6 +129,8 @@ export class Session {
   readonly steps: Step[] = [];
   /** The queues whose messages and consumers are counted after each step. */
   readonly watched = new Set<string>();
+  /** The fields of events that are not compared. */
+  readonly ignored = new Set<string>();
 
   readonly wire: Wire;
   readonly expected: readonly Step[] | undefined;
