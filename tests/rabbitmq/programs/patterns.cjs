@@ -19,13 +19,13 @@ const PATTERNS = {
   async workQueue() {
     const [slow, fast] = [[], []];
     for (const [done, ms] of new Map([
-      [slow, 5_000],
+      [slow, 500],
       [fast, 10],
     ]))
       await (await open()).work("tasks", (text) => sleep(ms).then(() => void done.push(text)));
     const sender = await open();
     for (const task of ["a", "b", "c", "d"]) await sender.publish("", "tasks", task);
-    await sleep(6_000);
+    await sleep(1_000);
     return { slow, fast };
   },
   publishAndSubscribe: () => routed("fanout", [[""], [""]], ["a", "b"]),
@@ -44,8 +44,7 @@ const PATTERNS = {
   },
 };
 
-exports.invoke = async () => {
-  const result = {};
-  for (const [name, pattern] of Object.entries(PATTERNS)) result[name] = await pattern();
+exports.invoke = async ({ f }) => {
+  const result = await PATTERNS[f]();
   return { type: "ok", result };
 };

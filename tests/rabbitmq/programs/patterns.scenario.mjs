@@ -15,7 +15,8 @@ const EXPECTED = {
 };
 
 const check = ({ history }) => {
-  deepStrictEqual(JSON.parse(JSON.stringify(history[0].result ?? history[0])), EXPECTED);
+  const results = history.flatMap(({ type, f, result }) => (type === "ok" ? [[f, result]] : []));
+  deepStrictEqual(JSON.parse(JSON.stringify(results)), Object.entries(EXPECTED));
   return validVerdict("patterns", history.length);
 };
 
@@ -26,7 +27,7 @@ const patterns = (name) =>
     nodeNames: ["rabbit"],
     node: () => rabbitmq(),
     client: guestClient("./patterns.cjs", { env: { CLIENT: name } }),
-    operations: () => [{ process: 0, afterUs: 1_000_000, f: "all", value: null }],
+    operations: () => Object.keys(EXPECTED).map((f) => ({ process: 0, afterUs: 2_000_000, f, value: null })),
     faults: { kinds: [] },
     checks: [{ name: "patterns", check }],
   });
