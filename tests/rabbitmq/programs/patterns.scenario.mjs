@@ -27,7 +27,8 @@ const patterns = (name) =>
     nodeNames: ["rabbit"],
     node: () => rabbitmq(),
     client: guestClient("./patterns.cjs", { env: { CLIENT: name } }),
-    operations: () => Object.keys(EXPECTED).map((f) => ({ process: 0, afterUs: 2_000_000, f, value: null })),
+    operations: () => Object.keys(EXPECTED).map((f) => ({ process: 0, afterUs: 1_000, f, value: null })),
+    settings: { chaosUs: { kind: "choice", of: [20_000_000], about: "long enough for all patterns" } },
     faults: { kinds: [] },
     checks: [{ name: "patterns", check }],
   });
