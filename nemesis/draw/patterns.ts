@@ -5,6 +5,7 @@
 import type { Random } from "../../sim/random.ts";
 import type { Fault } from "../plan.ts";
 import { drawActions } from "./actions.ts";
+import { BROKER_FAULTS } from "./broker-faults.ts";
 import { callbackPauses } from "./callback-pauses.ts";
 import {
   type Chain,
@@ -112,6 +113,7 @@ export const PATTERNS: readonly Pattern[] = [
   { name: "late-requests", needs: (it) => it.storm !== undefined, draw: drawLayer("late-requests", lateRequests) },
   { name: "long-absence", needs: (it) => it.isLong, draw: longAbsence, displaces: startsMeanwhile },
   { name: "job-kills", needs: (it) => it.hasJobKills, draw: jobKills },
+  BROKER_FAULTS,
   // A storm displaces the crashes that show what a disk has suffered, so some plans get the damage again.
   { name: "permanent-damage", needs: (it) => it.mayHarm, draw: drawLastingHarm, stream: "fitted" },
 
