@@ -5,7 +5,7 @@ import { keepingData } from "../../runtime/guests/emulators.ts";
 import { withTls } from "../../runtime/guests/tls-terminator.ts";
 import { offerHandle } from "../../sim/handles.ts";
 import type { Host, Program } from "../../sim/host.ts";
-import { Broker } from "./emulator/broker.ts";
+import { Broker, type Options } from "./emulator/broker.ts";
 
 export const AMQP_PORT = 5672;
 export const AMQPS_PORT = 5671;
@@ -14,6 +14,8 @@ export const AMQPS_PORT = 5671;
 export type RabbitmqOptions = {
   /** The broker closes a channel whose delivery is not acknowledged within this time. Default: 1,800,000. */
   readonly consumerTimeoutMs?: number;
+  /** If true, settling an unknown delivery tag only closes the channel, and does not fail the run. Default: false. */
+  readonly allowsUnknownTags?: boolean;
 };
 
 const CONSUMER_TIMEOUT_MS = 1_800_000;
@@ -23,21 +25,24 @@ const CONSUMER_TIMEOUT_MS = 1_800_000;
  * UsageError for an invalid option.
  */
 export function rabbitmq(options: RabbitmqOptions = {}): Program {
-  const { consumerTimeoutMs = CONSUMER_TIMEOUT_MS, ...others } = options;
+  const { consumerTimeoutMs = CONSUMER_TIMEOUT_MS, allowsUnknownTags = false, ...others } = options;
   const refuse = (what: string): never => {
     throw new UsageError(`rabbitmq(): ${what}.`);
   };
   // A workload calls a server's function with a host.
   if ("timers" in others) refuse("call it, as in servers: { rabbit: rabbitmq() }");
-  for (const name of Object.keys(others)) refuse(`${quoted(name)} is no option. The only one is consumerTimeoutMs`);
+  for (const name of Object.keys(others))
+    refuse(`${quoted(name)} is no option. The options are consumerTimeoutMs and allowsUnknownTags`);
   if (!Number.isSafeInteger(consumerTimeoutMs) || consumerTimeoutMs < 1)
     refuse(`consumerTimeoutMs must be a positive integer, not ${quoted(consumerTimeoutMs)}`);
-  const program = keepingData((host) => start(host, consumerTimeoutMs));
+  if (typeof allowsUnknownTags !== "boolean")
+    refuse(`allowsUnknownTags must be true or false, not ${quoted(allowsUnknownTags)}`);
+  const program = keepingData((host) => start(host, { consumerTimeoutMs, allowsUnknownTags }));
   return Object.assign(program, { usualFaults: RABBITMQ_KINDS });
 }
 
-function start(host: Host, consumerTimeoutMs: number): void {
-  const broker = new Broker(host, consumerTimeoutMs);
+function start(host: Host, options: Options): void {
+  const broker = new Broker(host, options);
   offerHandle(host, { seedbedFaults: broker.faults });
   const { net } = withTls(host, "any");
   const listeners = [AMQP_PORT, AMQPS_PORT].map((port) => net.listen(port, (socket) => broker.accept(socket)));

@@ -26,7 +26,9 @@ test("the example of rabbitmq.md holds", async () => FEATURES.rabbitmq(await ins
 
 test("the patterns of the tutorials work with both clients", { timeout: LIMIT_MS }, async () => {
   const folder = await folderOf("patterns");
-  expect(await folder.expect("seedbed campaign patterns.scenario.mjs --seeds 2 --base a --workers 1")).toContain("held: 4 runs");
+  expect(await folder.expect("seedbed campaign patterns.scenario.mjs --seeds 2 --base a --workers 1")).toContain(
+    "held: 4 runs",
+  );
 });
 
 test.each(["worker.js", "client-worker.cjs"])("the correct %s holds", { timeout: LIMIT_MS }, async (file) => {
@@ -41,7 +43,12 @@ const ACK = "if (own === channel) own.ack(message);";
 test.each([
   ["an early acknowledgement", `${HANDLE}\n    ${ACK}`, `${ACK}\n${HANDLE}`, /ack tag \d+ from jobs: j\d+/],
   ["a stale delivery tag", ACK, "channel?.ack(message);", /unknown delivery tag/],
-  ["a consumer that is not renewed", "if (handle !== null) consume(own);", "if (handle !== null) globalThis.once ??= [consume(own)];", /jobs-finish/],
+  [
+    "a consumer that is not renewed",
+    "if (handle !== null) consume(own);",
+    "if (handle !== null) globalThis.once ??= [consume(own)];",
+    /jobs-finish/,
+  ],
 ])("%s is found and explained", { timeout: LIMIT_MS }, async (name, old, replacement, explanation) => {
   const folder = await folderOf(name);
   edit(folder, "worker.js", old, replacement);

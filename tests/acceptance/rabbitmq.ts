@@ -13,5 +13,7 @@ export function rabbitmqFolder(project: Project, name: string): Project {
 /** Needs the packages of packages/rabbitmq. */
 export async function rabbitmqExample(project: Project): Promise<void> {
   const command = /npx (seedbed campaign [^`]*)/.exec(readPage("docs/servers/rabbitmq.md"))![1];
-  expect(await rabbitmqFolder(project, "rabbitmq").expect(`${command} --base a --workers 1`)).toContain("held: 20 runs");
+  expect(await rabbitmqFolder(project, "rabbitmq").expect(`${command} --base a --workers 1`)).toContain(
+    "held: 20 runs",
+  );
 }

@@ -239,7 +239,7 @@ export function simulated<T>(test: (wire: Wire, control: Control) => Promise<T>,
       };
       result.then(end, end);
     };
-    control.addHost({ name: "rabbit", program: rabbitmq(options) });
+    control.addHost({ name: "rabbit", program: rabbitmq({ allowsUnknownTags: true, ...options }) });
     control.addHost({ name: "client", program });
     for (const name of ["rabbit", "client"]) control.boot(name, true);
     while (outcome === undefined && control.nowUs < 1e11) await control.run(control.nowUs + 10_000_000);

@@ -14,6 +14,7 @@ import type { Queue } from "./queue.ts";
 import { Storage } from "./storage.ts";
 import { OBJECT_BYTES, type Stored, sizeOf, Vhost } from "./vhost.ts";
 
+export type Options = { readonly consumerTimeoutMs: number; readonly allowsUnknownTags: boolean };
 type Confirm = { readonly to: Publishes; readonly tag: number; readonly isStored: boolean };
 
 /** Declarations have more room, so that a consumer can still connect and drain a queue. */
@@ -28,7 +29,7 @@ export class Broker {
   readonly faults: Faults;
   readonly connections: Set<Connection> = new Set();
   readonly vhosts: Map<string, Vhost> = new Map();
-  readonly consumerTimeoutMs: number;
+  readonly options: Options;
   /** Until then, connections wait. */
   isLoaded = false;
   readonly #host: Host;
@@ -40,7 +41,7 @@ export class Broker {
   /** At least what clients make the broker hold. It grows until `reserve` measures again. */
   #bytes = Infinity;
 
-  constructor(host: Host, consumerTimeoutMs: number) {
+  constructor(host: Host, options: Options) {
     this.#host = host;
     this.faults = new Faults(this, host.random);
     this.storage = new Storage(host, () => {
@@ -48,7 +49,7 @@ export class Broker {
       const contents = new Map<object, Stored | typeof STOPPED>(durable.map(([object, stored]) => [object, stored]));
       return this.#isStopping ? contents.set(this, STOPPED) : contents;
     });
-    this.consumerTimeoutMs = consumerTimeoutMs;
+    this.options = options;
   }
 
   async load(): Promise<void> {
@@ -140,6 +141,13 @@ export class Broker {
       }
       hasRoom = relieved.length > 0;
     }
+  }
+
+  /** A client may recover from the error. But had the tag been in use again, it would have settled another message. */
+  onUnknownTag({ client }: Connection, tag: number): void {
+    const describe = (): string =>
+      `${client} settled the unknown delivery tag ${tag}. A tag is valid once, and only on the channel that delivered it.`;
+    this.#host.always(this.options.allowsUnknownTags, "known-delivery-tags", describe);
   }
 
   /** Closes all connections, and stores what is pending. */

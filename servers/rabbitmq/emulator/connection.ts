@@ -77,6 +77,10 @@ export class Connection {
     return this.#state === "open";
   }
 
+  get client(): string {
+    return this.#socket.remote.host;
+  }
+
   get isFull(): boolean {
     return this.#backlogBytes > 0 || this.#output.length > BACKLOG_BYTES_MAX;
   }
@@ -144,7 +148,7 @@ export class Connection {
 
   fail(error: AmqpError, cause?: MethodName): void {
     if (this.#state === "closing") return;
-    this.#broker.logError(`closes the connection of ${this.#socket.remote.host}`, error);
+    this.#broker.logError(`closes the connection of ${this.client}`, error);
     this.#release();
     this.#state = "closing";
     this.send(0, "connection.close", error.fieldsFor(cause));
@@ -276,8 +280,7 @@ export class Connection {
 
   #drop(reason?: string): void {
     if (this.#state === "closed") return;
-    if (reason !== undefined)
-      this.#broker.log(`drops the connection of ${this.#socket.remote.host}, because ${reason}`);
+    if (reason !== undefined) this.#broker.log(`drops the connection of ${this.client}, because ${reason}`);
     this.#release();
     this.#state = "closed";
     this.flush();

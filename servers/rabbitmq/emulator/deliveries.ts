@@ -79,7 +79,10 @@ export class Deliveries {
   /** For `basic.ack`, `basic.nack` and `basic.reject`. */
   settle({ name, deliveryTag, multiple, requeue }: Method): void {
     const isAll = multiple && deliveryTag === 0;
-    if (!isAll && !this.#open.has(deliveryTag)) throw failed(`unknown delivery tag ${deliveryTag}`);
+    if (!isAll && !this.#open.has(deliveryTag)) {
+      this.#channel.vhost.broker.onUnknownTag(this.#channel.connection, deliveryTag);
+      throw failed(`unknown delivery tag ${deliveryTag}`);
+    }
     const tags = multiple ? [...this.#open.keys()].filter((tag) => isAll || tag <= deliveryTag) : [deliveryTag];
     for (const { queue, entry } of tags.map((tag) => this.#end(tag)))
       if (requeue) queue.requeue(entry);
@@ -117,7 +120,7 @@ export class Deliveries {
       return;
     }
     const { broker } = this.#channel.vhost;
-    const timeoutMs = queue.integer("x-consumer-timeout") ?? broker.consumerTimeoutMs;
+    const timeoutMs = queue.integer("x-consumer-timeout") ?? broker.options.consumerTimeoutMs;
     const timeout = broker.after(1000 * timeoutMs, () => this.#channel.fail(timedOut(this.#channel.id, timeoutMs)));
     if (credit) credit.open++;
     this.#open.set(deliveryTag, { ...delivery, timeout });
