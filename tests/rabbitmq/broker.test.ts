@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { matchesTopic } from "../../servers/rabbitmq/emulator/routing.ts";
 import { rabbitmq } from "../../servers/rabbitmq/program.ts";
 import { Nemesis } from "../../nemesis/execute/nemesis.ts";
-import { BAD_FRAMES, LONG_BODY } from "./scripts.fixture.ts";
+import { BAD_FRAMES, LONG_BODY, OVERSIZED_MESSAGE } from "./scripts.fixture.ts";
 import { Client, framesOf, restart, Session, simulated } from "./session.fixture.ts";
 
 const PERSISTENT = { deliveryMode: 2 };
@@ -40,6 +40,11 @@ test.each(Object.entries({ ...BAD_FRAMES, "a body that is longer than stated": [
       expect([s.clients.a.isOpen, s.clients.b.isEnded]).toEqual([true, true]);
     }),
 );
+
+test("an oversized message closes its channel before its body arrives", () =>
+  withQueue(async (s) => {
+    expect(await s.send("a", OVERSIZED_MESSAGE, "a header")).toMatchObject([{ name: "channel.close", code: 406 }]);
+  }));
 
 test("changed bytes never crash the broker", () =>
   withQueue(async (s) => {

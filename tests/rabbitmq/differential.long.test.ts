@@ -32,7 +32,8 @@ test.runIf(has("rabbitmq"))(
     expect(await broker.start()).toBe("4.2.5");
     const plays = scripts.map((script, i) => compared(script, expected[i], wireTo(broker.port)));
     for (const how of ["stop", "kill", undefined]) {
-      for (const play of plays) expect([how, undefined]).toContain((await play.next()).value);
+      for (const { value } of await Promise.all(plays.map((play) => play.next())))
+        expect([how, undefined]).toContain(value);
       if (how !== undefined) await broker.restart(how);
     }
   },

@@ -32,6 +32,8 @@ export const BAD_FRAMES = {
 
 /** The real broker keeps waiting for the end of such a body. */
 export const LONG_BODY = publishing + header(1) + encodeFrame(3, 1, "ab");
+/** The real broker gives the same error, but only after the whole body. */
+export const OVERSIZED_MESSAGE = publishing + header(16_777_217);
 
 export const SCRIPTS = {
   async *"bad frames"(s) {
@@ -39,13 +41,6 @@ export const SCRIPTS = {
       await s.call("a1", "basic.qos");
       await s.send("a", frames, name);
     }
-    await s.call("a1", "basic.qos");
-    await s.send(
-      "a",
-      publishing + contentFrames(1, { body: "x".repeat(16_777_217), properties: {} }),
-      "an oversized message",
-      2_000,
-    );
     yield "stop";
   },
 
