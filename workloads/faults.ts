@@ -1,6 +1,7 @@
 /** The faults of a workload: its defaults, and what the user's definition adds to them or puts in their place. */
 import { CONDITIONS, type Condition } from "../nemesis/draw/fitted/conditions.ts";
 import { type FaultKind, UNDETECTABLE_KINDS } from "../nemesis/kinds/registry.ts";
+import { RABBITMQ_KINDS } from "../nemesis/kinds/servers.ts";
 import { type Spared, sparingAlso } from "../nemesis/reach.ts";
 import type { FaultPolicy } from "../run/definition/fault-policy.ts";
 import { keepsData, redisServer } from "../runtime/guests/emulators.ts";
@@ -77,7 +78,8 @@ function reachOf(definition: Faulted, kills: Kills): FaultPolicy {
 /** One of Seedbed's servers may bring kinds of its own. */
 function usualOn(side: "servers" | "participants", { server, servers }: Faulted): readonly FaultKind[] {
   const all = side === "participants" ? [] : typeof servers === "object" ? Object.values(servers) : [server];
-  return [...new Set([...USUAL_KINDS, ...all.flatMap((each): FaultKind[] => Object(each).usualFaults ?? [])])];
+  const hasRabbitmq = all.some((each) => typeof each === "function" && "isRabbitmq" in each);
+  return hasRabbitmq ? [...USUAL_KINDS, ...RABBITMQ_KINDS] : USUAL_KINDS;
 }
 
 /** Whether any server is killed by default, and the names of those that are not. */

@@ -1,5 +1,4 @@
 /** Seedbed's RabbitMQ emulator as the program of a host (docs/servers/rabbitmq.md). */
-import { RABBITMQ_KINDS } from "../../nemesis/kinds/servers.ts";
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { keepingData } from "../../runtime/guests/emulators.ts";
 import { withTls } from "../../runtime/guests/tls-terminator.ts";
@@ -38,7 +37,7 @@ export function rabbitmq(options: RabbitmqOptions = {}): Program {
   if (typeof allowsUnknownTags !== "boolean")
     refuse(`allowsUnknownTags must be true or false, not ${quoted(allowsUnknownTags)}`);
   const program = keepingData((host) => start(host, { consumerTimeoutMs, allowsUnknownTags }));
-  return Object.assign(program, { usualFaults: RABBITMQ_KINDS });
+  return Object.assign(program, { isRabbitmq: true });
 }
 
 function start(host: Host, options: Options): void {
