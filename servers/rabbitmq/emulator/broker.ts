@@ -1,0 +1,193 @@
+/**
+ * One boot of the broker, which behaves as a single node of RabbitMQ 4.2. Each event changes the state, and then calls
+ * `settle`, which lets the queues work and writes the replies.
+ */
+import { current } from "../../../runtime/guards/kit.ts";
+import { messageText } from "../../../runtime/message-text.ts";
+import type { ConnectionHandlers, Host, Connection as Socket, Timer } from "../../../sim/host.ts";
+import { decoded } from "../fields.ts";
+import { Connection } from "./connection.ts";
+import { AmqpError, unsupported } from "./errors.ts";
+import { Faults } from "./faults.ts";
+import type { Publishes } from "./publishes.ts";
+import type { Queue } from "./queue.ts";
+import { Storage } from "./storage.ts";
+import { OBJECT_BYTES, type Stored, sizeOf, Vhost } from "./vhost.ts";
+
+export type Options = { readonly consumerTimeoutMs: number; readonly allowsUnknownTags: boolean };
+type Confirm = { readonly to: Publishes; readonly tag: number; readonly isStored: boolean };
+
+/** Declarations have more room, so that a consumer can still connect and drain a queue. */
+const MEBIBYTES_MAX = { message: 128, declaration: 144 };
+/** Stored by a clean shutdown. */
+const STOPPED = "stopped";
+/** No run lasts as long. */
+const DELAY_US_MAX = 1e15;
+
+export class Broker {
+  readonly storage: Storage<Stored | typeof STOPPED>;
+  readonly faults: Faults;
+  readonly connections: Set<Connection> = new Set();
+  readonly vhosts: Map<string, Vhost> = new Map();
+  readonly options: Options;
+  /** Until then, connections wait. */
+  isLoaded = false;
+  readonly #host: Host;
+  /** The queues that may have work. */
+  readonly #awake: Set<Queue> = new Set();
+  #confirms: Confirm[] = [];
+  #lastId = 0;
+  #isStopping = false;
+  /** At least what clients make the broker hold. It grows until `reserve` measures again. */
+  #bytes = Infinity;
+
+  constructor(host: Host, options: Options) {
+    this.#host = host;
+    this.faults = new Faults(this, host.random);
+    this.storage = new Storage(host, () => {
+      const durable = this.#contents().filter(([, , isDurable]) => isDurable);
+      const contents = new Map<object, Stored | typeof STOPPED>(durable.map(([object, stored]) => [object, stored]));
+      return this.#isStopping ? contents.set(this, STOPPED) : contents;
+    });
+    this.options = options;
+  }
+
+  async load(): Promise<void> {
+    await this.storage.open((all) => {
+      const hasCrashed = !all.includes(STOPPED);
+      for (const stored of all.filter((each) => each !== STOPPED)) {
+        if ("entry" in stored) this.#lastId = Math.max(this.#lastId, stored.entry.id);
+        this.vhost(stored.vhost).restore(stored, hasCrashed);
+      }
+    });
+    this.isLoaded = true;
+    for (const connection of this.connections) connection.read();
+    this.settle();
+  }
+
+  accept(socket: Socket): ConnectionHandlers {
+    const connection = new Connection(this, socket);
+    this.connections.add(connection);
+    return connection.handlers();
+  }
+
+  /** Every name is that of a virtual host. */
+  vhost(name: string): Vhost {
+    if (!this.vhosts.has(name)) this.vhosts.set(name, new Vhost(this, name));
+    return this.vhosts.get(name)!;
+  }
+
+  /** Throws AmqpError unless these bytes fit into the memory. RabbitMQ would block its publishers instead. */
+  reserve(bytes: number, purpose: keyof typeof MEBIBYTES_MAX): void {
+    const fits = (): boolean => this.#bytes + bytes <= MEBIBYTES_MAX[purpose] << 20;
+    if (!fits()) {
+      this.#bytes = this.vhosts.size * OBJECT_BYTES;
+      for (const [, stored] of this.#contents()) this.#bytes += sizeOf(stored);
+      for (const { channels } of this.connections)
+        for (const { publishes, deliveries } of channels.values())
+          this.#bytes += publishes.partialBytes + deliveries.consumers.size * OBJECT_BYTES;
+    }
+    if (!fits()) throw unsupported(`more than ${MEBIBYTES_MAX[purpose]} MiB of messages and declarations`);
+    this.#bytes += bytes;
+  }
+
+  nowMs(): number {
+    return Math.floor(this.#host.clock.wallUs() / 1000);
+  }
+
+  nextId(): number {
+    return ++this.#lastId;
+  }
+
+  newName(prefix: string): string {
+    return prefix + Buffer.from(Array.from({ length: 16 }, () => this.#host.random.below(256))).toString("base64url");
+  }
+
+  after(delayUs: number, change: () => void): Timer {
+    return this.#host.timers.after(Math.max(0, Math.min(delayUs, DELAY_US_MAX)), () => {
+      change();
+      this.settle();
+    });
+  }
+
+  wake(queue: Queue): void {
+    this.#awake.add(queue);
+    this.storage.syncLater();
+  }
+
+  runQueues(): void {
+    for (const queue of this.#awake) {
+      this.#awake.delete(queue);
+      queue.run();
+    }
+  }
+
+  /** Confirms a publish, after it is durable if it `isStored`. */
+  confirm(to: Publishes, tag: number, isStored: boolean): void {
+    const add = (): void => void this.#confirms.push({ to, tag, isStored });
+    const delayUs = this.faults.confirmDelayUs();
+    if (delayUs === 0) add();
+    else this.after(delayUs, add);
+  }
+
+  settle(): void {
+    for (let hasRoom = this.isLoaded; hasRoom; ) {
+      this.runQueues();
+      this.#sendConfirms();
+      const relieved = [...this.connections].filter((connection) => connection.flush());
+      for (const connection of relieved) {
+        connection.wakeConsumers();
+        connection.read();
+      }
+      hasRoom = relieved.length > 0;
+    }
+  }
+
+  /** A client may recover from the error. But had the tag been in use again, it would have settled another message. */
+  onUnknownTag({ client }: Connection, tag: number): void {
+    const describe = (): string =>
+      `${client} settled the unknown delivery tag ${tag}. A tag is valid once, and only on the channel that delivered it.`;
+    this.#host.always(this.options.allowsUnknownTags, "known-delivery-tags", describe);
+  }
+
+  /** Closes all connections, and stores what is pending. */
+  async shutDown(): Promise<void> {
+    const error = new AmqpError("CONNECTION_FORCED", "broker forced connection closure with reason 'shutdown'");
+    for (const connection of this.connections) connection.fail(error);
+    this.settle();
+    this.#isStopping = true;
+    await this.storage.sync();
+  }
+
+  log(what: string, body?: string): void {
+    const shown = body === undefined ? "." : `: ${messageText(Buffer.from(body.slice(0, 200), "latin1"))}`;
+    this.#host.log(`RabbitMQ ${decoded(what)}${shown}`);
+  }
+
+  logError(what: string, { message, feature }: AmqpError): void {
+    this.log(`${what}: ${message}`);
+    // A client may reconnect without a word, so the summary names the refusal too.
+    if (feature !== undefined) current()?.leaveOut?.(`${decoded(feature)}, which Seedbed's RabbitMQ has refused`);
+  }
+
+  #contents(): (readonly [object, Stored, isDurable: boolean])[] {
+    return [...this.vhosts.values()].flatMap((vhost) => [...vhost.contents()]);
+  }
+
+  #sendConfirms(): void {
+    const confirms = this.#confirms;
+    this.#confirms = [];
+    const stored = confirms.filter(({ isStored }) => isStored);
+    const durable = stored.length > 0 ? this.storage.sync() : null;
+    send(durable === null ? confirms : confirms.filter(({ isStored }) => !isStored));
+    void durable?.then(() => {
+      send(stored);
+      this.settle();
+    });
+  }
+}
+
+function send(confirms: readonly Confirm[]): void {
+  for (const channel of new Set(confirms.map(({ to }) => to)))
+    channel.confirm(confirms.flatMap(({ to, tag }) => (to === channel ? tag : [])));
+}
