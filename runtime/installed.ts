@@ -72,7 +72,9 @@ export function outputOf(program: string, flag: string): string {
 }
 
 function inGiven<T extends Installed>({ variable, needs, inFolder }: Search<T>, given: string): T | null {
-  const found = given === "none" ? null : (inFolder(path.resolve(given)) ?? inFolder(path.resolve(given, "bin")));
+  const isProgram = fs.statSync(given, { throwIfNoEntry: false })?.isFile() === true;
+  const folder = path.resolve(given, isProgram ? ".." : ".");
+  const found = given === "none" ? null : (inFolder(folder) ?? inFolder(path.join(folder, "bin")));
   if (found !== null || given === "none") return found;
   throw new UsageError(`${variable}: ${quoted(given)} has no ${needs}.`);
 }

@@ -1,0 +1,37 @@
+/** The installed MongoDB and MySQL as servers of any scenario or workload. */
+import { quoted, UsageError } from "../runtime/errors.ts";
+import { keepingData } from "../runtime/guests/emulators.ts";
+import type { Program } from "../sim/host.ts";
+import type { RealServer } from "./kit/real-server.ts";
+import { mongodbServer } from "./mongodb/real/program.ts";
+import { mysqlServer } from "./mysql/real/program.ts";
+
+/** Options of `mongodb` and `mysql`. */
+export type InstalledServerOptions = {
+  /** The server's flags, which its page in docs/servers/ lists. */
+  readonly argv?: readonly string[];
+};
+
+/**
+ * The machine's own MongoDB, on port 27017 (docs/servers/mongodb.md). Throws UsageError, with the command that installs
+ * it, if there is none.
+ */
+export function mongodb(options: InstalledServerOptions = {}): Program {
+  return programOf("mongodb()", mongodbServer, options);
+}
+
+/**
+ * The machine's own MySQL or MariaDB, on port 3306 (docs/servers/mysql-server.md). Throws UsageError, with the command
+ * that installs it, if there is none.
+ */
+export function mysql(options: InstalledServerOptions = {}): Program {
+  return programOf("mysql()", mysqlServer, options);
+}
+
+function programOf(name: string, server: RealServer, { argv = [], ...others }: InstalledServerOptions): Program {
+  const [unknown] = Object.keys(others);
+  if (unknown !== undefined) throw new UsageError(`${name} has no option ${quoted(unknown)}. It takes only argv.`);
+  if (!Array.isArray(argv) || argv.some((flag) => typeof flag !== "string"))
+    throw new UsageError(`${name}: argv must be a list of strings, not ${quoted(argv)}.`);
+  return keepingData(server.program(argv));
+}
