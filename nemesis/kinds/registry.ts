@@ -22,6 +22,7 @@ import type {
   RecordsOf,
   Where,
 } from "./record.ts";
+import { isServerKind, type ServerFaults, serverKinds } from "./servers.ts";
 
 type FieldsOfKinds = PartitionFaults &
   LinkFaults &
@@ -30,6 +31,7 @@ type FieldsOfKinds = PartitionFaults &
   ClockFaults &
   DiskFaults &
   OutsideFaults &
+  ServerFaults &
   ActionFaults;
 
 export type FaultKind = keyof FieldsOfKinds;
@@ -46,6 +48,7 @@ export const KINDS: RecordsOf<FieldsOfKinds> = {
   ...clockKinds,
   ...diskKinds,
   ...outsideKinds,
+  ...serverKinds,
   ...actionKind,
 };
 
@@ -55,11 +58,11 @@ export const PLAN_KINDS: readonly FaultKind[] = Object.keys(KINDS) as FaultKind[
 export const KNOWN_KINDS: readonly FaultKind[] = PLAN_KINDS.filter((kind) => kind !== "action");
 
 /**
- * All kinds but those that break connections, or need an outside service or a second version. Scenarios list these, so
- * a kind that is added here changes their plans.
+ * All kinds but those that break connections, or need an outside service, a certain server or a second version.
+ * Scenarios list these, so a kind that is added here changes their plans.
  */
 export const EVERY_KIND: readonly FaultKind[] = KNOWN_KINDS.filter(
-  (kind) => !(kind in outsideKinds) && !(kind in connectionKinds) && kind !== "upgrade",
+  (kind) => !(kind in outsideKinds) && !isServerKind(kind) && !(kind in connectionKinds) && kind !== "upgrade",
 );
 
 /** The kinds that apply to any program. A scenario must list the others, such as `stop`, explicitly. */

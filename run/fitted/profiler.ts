@@ -14,6 +14,7 @@ import { STREAM_DEFAULT } from "../../sim/net/segment.ts";
 import { clientHostsOf } from "../resolve.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import { drawableActions } from "../../nemesis/kinds/action.ts";
+import { serverFaultsOn } from "../../nemesis/kinds/servers.ts";
 
 /** Shorter timers schedule work. Longer ones do not fit into a run. */
 const TIMEOUT_US = { min: 20_000, max: 60_000_000 };
@@ -139,8 +140,10 @@ export class Profiler {
     if (hasConnections) all.set(this.#userTimeoutUs, Number.POSITIVE_INFINITY);
     const machines = this.#control.hosts.filter((host) => this.#roleOf(host.name) === name);
     const actions = [...new Set(machines.flatMap(drawableActions))];
+    const serverFaults = machines.flatMap(serverFaultsOn);
     return {
       ...(actions.length > 0 && { actions }),
+      ...(serverFaults.length > 0 && { serverFaults }),
       timeoutsUs: usualOfEachOctave(all),
       points: points
         .sort((x, y) => x.gapUs - y.gapUs)

@@ -1,6 +1,7 @@
 /** On which hosts a kind of fault can have an effect, according to the profile. */
 import { CONNECTION_KINDS } from "../../kinds/connections.ts";
 import { type FaultKind, familyOf, isLasting, KINDS, KNOWN_KINDS } from "../../kinds/registry.ts";
+import { isServerKind, SERVER_NEEDS } from "../../kinds/servers.ts";
 import type { Fault } from "../../plan.ts";
 import { CLIENTS, gapUsOf, type HostProfile, type Profile, type ProfiledPoint } from "./profile.ts";
 import { isSpared, type Reach } from "../../reach.ts";
@@ -41,6 +42,7 @@ export function canAffect(cluster: Cluster, kind: FaultKind, host: string): bool
 
 /** What a host would have to do for this kind to affect it; null if it does that. */
 export function lackOf(profile: HostProfile, kind: FaultKind): string | null {
+  if (isServerKind(kind)) return profile.serverFaults?.includes(kind) ? null : SERVER_NEEDS[kind];
   if (ON_CONNECTIONS.includes(kind)) return profile.hasConnections ? null : "use a TCP connection";
   if (ON_DATAGRAMS.includes(kind)) return profile.hasDatagrams ? null : "exchange datagrams";
   if (familyOf(kind) === "network") return profile.peers.length > 0 ? null : "exchange messages";

@@ -17,6 +17,8 @@ export type HostProfile = {
   readonly hasDatagrams: boolean;
   readonly hasDisk?: boolean;
   readonly actions?: readonly string[];
+  /** The kinds of nemesis/kinds/servers.ts that can affect it. */
+  readonly serverFaults?: readonly string[];
   readonly periods?: readonly Period[];
   /** The names of its `command` points, those of start-up included. Learned only for "between-commands". */
   readonly commands?: readonly string[];

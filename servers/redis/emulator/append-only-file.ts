@@ -139,7 +139,7 @@ function encode(words: readonly string[]): string {
 }
 
 /** A new file under the same name, whole after a crash at any moment. */
-function replaceFile(name: string, text: string): void {
+export function replaceFile(name: string, text: string): void {
   const part = `${path.dirname(name)}/temp-${path.basename(name)}`;
   const file = fs.openSync(part, "w");
   fs.writeFileSync(file, text);

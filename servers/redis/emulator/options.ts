@@ -11,6 +11,8 @@ export type Options = {
   "any-login": "yes" | "no";
   /** Not a setting of Redis: prints each time to live when it is first set, and each key that expires. */
   "log-expiries": "yes" | "no";
+  /** Not a setting of Redis: adds a replica and a Sentinel on further ports, so that there can be a failover. */
+  replicated: "yes" | "no";
   /** Whether changes are kept in a file, so that a restart finds them. */
   appendonly: "yes" | "no";
   /** When that file is synced: before each answer, once a second, or whenever the operating system likes. */
@@ -30,6 +32,7 @@ const DEFAULTS: Options = {
   requirepass: "",
   "any-login": "no",
   "log-expiries": "no",
+  replicated: "no",
   appendonly: "no",
   appendfsync: "everysec",
   "aof-load-corrupt-tail-max-size": 0,
@@ -43,6 +46,7 @@ const SETTINGS: { readonly [name in keyof Options]: (value: string) => boolean }
   requirepass: () => true,
   "any-login": (value) => ["yes", "no"].includes(value),
   "log-expiries": (value) => ["yes", "no"].includes(value),
+  replicated: (value) => ["yes", "no"].includes(value),
   appendonly: (value) => ["yes", "no"].includes(value),
   appendfsync: (value) => ["always", "everysec", "no"].includes(value),
   "aof-load-corrupt-tail-max-size": (value) => /^\d+$/.test(value),
@@ -63,7 +67,7 @@ export function parseOptions(argv: readonly string[]): Options {
     const setting = value === undefined ? undefined : parseSetting(flag.replace(/^--/, ""), value);
     if (setting === undefined || !flag.startsWith("--")) {
       const known =
-        "--port N, --bind IP, --requirepass PASSWORD, --any-login yes|no, --log-expiries yes|no, --appendonly yes|no, --appendfsync always|everysec|no, --aof-load-corrupt-tail-max-size BYTES, --dir FOLDER";
+        "--port N, --bind IP, --requirepass PASSWORD, --any-login yes|no, --log-expiries yes|no, --replicated yes|no, --appendonly yes|no, --appendfsync always|everysec|no, --aof-load-corrupt-tail-max-size BYTES, --dir FOLDER";
       // The value of an unknown flag, or one joined to its flag, may be a password.
       const shown = Object.hasOwn(SETTINGS, flag.slice(2)) ? `${flag} ${value ?? ""}` : flag.replace(/[= ].*/s, "");
       throw new Error(`${shown}: there is no such setting, or no such value of it. Known: ${known}.`);

@@ -24,6 +24,8 @@ export type RedisParts = {
   readonly onExpire?: (key: string) => void;
   /** Subcommands that it answers as unknown. */
   readonly lacks?: readonly string[];
+  /** Default: all of a single server. */
+  readonly commands?: ReadonlyMap<string, Command>;
 };
 
 const DATABASES = 16;
@@ -36,6 +38,8 @@ export class Redis implements Listener {
   readonly startedMs: number;
   /** While the append-only file is read again: nothing expires, and nothing is written. */
   isLoading: boolean = false;
+  /** Its clients cannot write. */
+  isReplica: boolean = false;
   /** Why changes cannot be kept at present; they are refused as long as this is so. */
   trouble: string | null = null;
   /** Null while no Lua engine is loaded. */
@@ -117,14 +121,15 @@ export class Redis implements Listener {
   commandOf(words: readonly string[]): Command {
     const [name, second] = words as readonly [string, string?];
     const id = name.toLowerCase();
+    const { commands = COMMANDS } = this.#parts;
     if (CONTAINERS.has(id)) {
       if (second === undefined) throw wrongArity(id);
-      const command = COMMANDS.get(`${id}|${second.toLowerCase()}`);
+      const command = commands.get(`${id}|${second.toLowerCase()}`);
       if (command === undefined || this.#parts.lacks?.includes(`${id}|${second.toLowerCase()}`))
         throw new RedisError(`ERR unknown subcommand '${second.slice(0, 128)}'. Try ${name.toUpperCase()} HELP.`);
       return checkArity(command, `${id}|${second.toLowerCase()}`, words);
     }
-    const command = COMMANDS.get(id);
+    const command = commands.get(id);
     if (command !== undefined) return checkArity(command, id, words);
     const args = words.slice(1).map((arg) => `'${arg.slice(0, 128)}' `);
     throw new RedisError(
@@ -134,6 +139,8 @@ export class Redis implements Listener {
 
   /** Refuses what cannot be done at present. */
   checkAllowed(client: Client, command: Command, name: string): void {
+    if (this.isReplica && !this.isLoading && command.flags.includes("write"))
+      throw new RedisError("READONLY You can't write against a read only replica.");
     if (this.trouble !== null && command.flags.includes("write"))
       throw new RedisError(`MISCONF Errors writing to the AOF file: ${this.trouble}`);
     if (client.protocol === 2 && client.isSubscribed && !command.flags.includes("subscribed"))

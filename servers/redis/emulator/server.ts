@@ -6,10 +6,11 @@ import { createServer, type Socket } from "node:net";
 import { AppendOnlyFile } from "./append-only-file.ts";
 import type { Client } from "./client.ts";
 import { needsLua } from "./commands/scripting.ts";
-import { loadWasm } from "./lua/engine.ts";
+import { Failover } from "./failover.ts";
+import { loadWasm, type Wasm } from "./lua/engine.ts";
 import { Scripts } from "./lua/scripts.ts";
 import { type Options, parseOptions } from "./options.ts";
-import { Redis } from "./redis.ts";
+import { Redis, type RedisParts } from "./redis.ts";
 import { encode, errorReply, type Reply } from "./reply.ts";
 import { RequestReader } from "./requests.ts";
 import { RedisError } from "./errors.ts";
@@ -35,7 +36,7 @@ function onExpire(key: string): void {
   if (options["log-expiries"] === "yes") log(`Key ${key} has expired.`);
 }
 
-const redis = new Redis({
+const parts: RedisParts = {
   options,
   nowMs: () => Date.now(),
   journal: (change) => file?.append(change),
@@ -44,15 +45,22 @@ const redis = new Redis({
   // Set for repros of 0.4.0, whose clients got errors for these.
   lacks:
     process.env["SEEDBED_FOLLOWS_LINUX"] === "false" ? ["client|setinfo", "client|no-evict", "client|no-touch"] : [],
-});
-const file = options.appendonly === "yes" ? load() : null;
+};
+const failover = options.replicated === "yes" ? new Failover({ ...parts, serve, settle, log }) : null;
+const replication = failover?.replication;
+const single = new Redis(parts);
+const primary = (): Redis => replication?.primary.redis ?? single;
+const file = options.appendonly === "yes" ? load(primary()) : null;
+
+/** The nemesis injects a failover through this. */
+export const seedbedFaults: Failover | null = failover;
 
 /** Text that goes out once the changes before it are kept. */
 const pending = new Map<Socket, string>();
 /** Connections that end after that text. */
 const closing: Socket[] = [];
 /** How those that wait go on. */
-const held = new Map<Client, () => void>();
+const held = new Map<Client, { readonly redis: Redis; readonly run: () => void }>();
 
 function readOptions(): Options {
   try {
@@ -68,7 +76,7 @@ function end(error: unknown): never {
   process.exit(1);
 }
 
-function load(): AppendOnlyFile {
+function load(redis: Redis): AppendOnlyFile {
   const client = redis.connect("append-only file", (reply: Reply) => {
     const text = encode(reply, 2);
     if (text.startsWith("-")) throw new Error(`A command of the append only file was refused: ${text.trim()}`);
@@ -80,7 +88,10 @@ function load(): AppendOnlyFile {
       options,
       log,
       check: (words) => redis.commandOf(words),
-      run: (words) => redis.execute(client, words),
+      run: (words) => {
+        redis.execute(client, words);
+        replication?.onLoaded(client.selected, words);
+      },
     });
   } catch (error) {
     return end(error);
@@ -92,56 +103,64 @@ function load(): AppendOnlyFile {
 
 /** Keeps what has changed, then sends the replies: with `appendfsync always` nobody hears of what a crash could take. */
 function settle(): void {
+  if (hasBlockedReaders()) replication!.catchUp();
   // A client that goes on may release one that stands before it.
   for (;;) {
-    const [client, run] = [...held].find(([each]) => !isHeld(each)) ?? [];
+    const [client, how] = [...held].find(([each, { redis }]) => !isHeld(each, redis)) ?? [];
     if (client === undefined) break;
     held.delete(client);
-    run!();
+    how!.run();
   }
   try {
     file?.flush(Date.now());
   } catch (error) {
     end(error);
   }
-  redis.trouble = file?.trouble ?? null;
+  for (const { redis } of replication?.nodes ?? []) redis.trouble = null;
+  primary().trouble = file?.trouble ?? null;
   for (const [socket, text] of pending) socket.write(text, "latin1");
   pending.clear();
   for (const socket of closing.splice(0)) socket.end();
   schedule();
 }
 
+/** Clients wait for a stream on the replica. */
+const hasBlockedReaders = (): boolean => replication !== undefined && replication.replica.redis.waiting.size > 0;
+
 let timer: NodeJS.Timeout | null = null;
 let tickedMs = 0;
 
 function schedule(): void {
+  const redis = primary();
   const hasWork = file?.isBehind === true || redis.databases.some(({ volatileSize }) => volatileSize > 0);
-  const untilLate = redis.waiting.nextDeadlineMs - Date.now();
+  const deadlinesMs = [redis, replication?.replica.redis].map((each) => each?.waiting.nextDeadlineMs ?? Infinity);
+  const untilLate = Math.min(...deadlinesMs) - Date.now();
   const delay = Math.min(hasWork ? TICK_MS : Infinity, Math.max(0, untilLate));
   if (timer !== null) clearTimeout(timer);
   timer = delay === Infinity ? null : setTimeout(tick, Math.min(delay, DELAY_MS_MAX));
 }
 
 function tick(): void {
-  redis.tick();
-  tickedMs = redis.nowMs();
+  primary().tick();
+  replication?.replica.redis.waiting.endLate(Date.now());
+  tickedMs = primary().nowMs();
   settle();
 }
 
 /** The engine costs more than the rest of a start, so the first script loads it. */
 let lua: "unused" | "loading" | "settled" = "unused";
+let wasm: Wasm | null = null;
 
 async function loadLua(): Promise<void> {
   lua = "loading";
-  const wasm = await loadWasm();
-  redis.scripts = wasm && new Scripts(wasm, log);
+  wasm = await loadWasm();
   lua = "settled";
   settle();
 }
 
-const isHeld = (client: Client): boolean => lua === "loading" || redis.waiting.has(client);
+const isHeld = (client: Client, redis: Redis): boolean => lua === "loading" || redis.waiting.has(client);
 
-function serve(socket: Socket): void {
+function serve(socket: Socket, redis: Redis): void {
   const reader = new RequestReader();
   const client: Client = redis.connect(`${socket.remoteAddress}:${socket.remotePort}`, (reply) => {
     const text = encode(reply, client.protocol);
@@ -161,10 +180,12 @@ function serve(socket: Socket): void {
   /** Runs what has come, up to a command that has to wait: what follows that one waits, too. */
   const run = (): void => {
     try {
-      while (!client.isClosing && !isHeld(client)) {
+      while (!client.isClosing && !isHeld(client, redis)) {
         const words = postponed ?? reader.next();
         if (words === null) break;
         postponed = lua === "unused" && needsLua(words) ? words : null;
+        if (wasm !== null && needsLua(words)) redis.scripts ??= new Scripts(wasm, log);
+        if (redis.isReplica) replication!.catchUp();
         if (postponed === null) redis.execute(client, words);
         else loadLua().catch(end);
       }
@@ -173,7 +194,7 @@ function serve(socket: Socket): void {
       client.send(errorReply(error.message));
       client.isClosing = true;
     }
-    if (isHeld(client)) held.set(client, run);
+    if (isHeld(client, redis)) held.set(client, { redis, run });
     if (client.isClosing) closing.push(socket);
   };
   socket.on("data", (chunk) => {
@@ -185,7 +206,7 @@ function serve(socket: Socket): void {
   });
 }
 
-createServer(serve).listen(options.port, options.bind, () =>
-  log(`Redis ${VERSION} (emulator) listens on port ${options.port}.`),
-);
+const onReady = (): void => log(`Redis ${VERSION} (emulator) listens on port ${options.port}.`);
+if (failover !== null) failover.listen(onReady);
+else createServer((socket) => serve(socket, single)).listen(options.port, options.bind, onReady);
 schedule();

@@ -36,7 +36,8 @@ export const SERVER: Commands = {
   "config|get": reads(
     -3,
     ({ redis }, patterns) => {
-      const all = Object.entries({ ...FACTS, ...redis.options });
+      const { replicated: _, ...options } = redis.options;
+      const all = Object.entries({ ...FACTS, ...options });
       const asked = all.filter(([name]) => patterns.some((pattern) => matches(pattern.toLowerCase(), name)));
       return { kind: "map", pairs: inHashOrder(asked.map(([name, value]) => [name, String(value)] as const)) };
     },

@@ -48,6 +48,10 @@ function exec({ client, redis }: Call): Reply {
   const { queue, isAborted, isOutdated, watched } = client;
   if (queue === null) throw new RedisError("ERR EXEC without MULTI");
   client.endTransaction();
+  if (redis.isReplica && queue.some((words) => redis.commandOf(words).flags.includes("write")))
+    throw new RedisError(
+      "EXECABORT Transaction discarded because of: READONLY You can't write against a read only replica.",
+    );
   if (isAborted) throw new RedisError("EXECABORT Transaction discarded because of previous errors.");
   const hasExpired = watched.some(({ database, key, wasExpired }) => !wasExpired && database.isExpired(key));
   if (isOutdated || hasExpired) return NO_ARRAY;

@@ -1,0 +1,140 @@
+/** Faults that only one of Seedbed's own servers can have. The server carries them out, and reports their effects. */
+import { z } from "zod";
+import type { EventKind } from "../../sim/kernel.ts";
+import type { Machine } from "../../sim/machine.ts";
+import type { Random } from "../../sim/random.ts";
+import { type OnHosts, onHosts, rate } from "./fields.ts";
+import type { Executor, RecordsOf } from "./record.ts";
+
+type OfRequests = OnHosts & { readonly perMillion: number };
+type OfPrimary = OnHosts & { readonly primary: "dies" | "demoted" };
+
+export type ServerFaults = {
+  "s3-slow-down": OfRequests;
+  "s3-conflict": OfRequests;
+  "sqs-duplicate": OfRequests;
+  "aws-batch-entry": OfRequests;
+  "redis-failover": OfPrimary & { readonly lagUs: number };
+  "redis-switchover": OfPrimary;
+};
+
+export type ServerFaultKind = keyof ServerFaults;
+
+type Fault = { readonly kind: ServerFaultKind };
+
+/** What a server offers in its handle, under the name `seedbedFaults`. */
+type FaultyServer = {
+  /** The kinds that would have had an effect so far. */
+  readonly kinds: readonly string[];
+  /** Returns what heals the fault, or undefined for a kind of another server. Both run in an event of the host. */
+  begin(fault: Fault, onEffect: () => void): (() => void) | undefined;
+};
+
+const CALL: EventKind = { name: "host.server-fault", sync: false, run: (call: () => void) => call() };
+/** From a replica in the same rack to one that has fallen behind. */
+const LAG_US = { min: 10_000, max: 3_000_000 };
+
+function serversOn({ offers }: Machine): FaultyServer[] {
+  // A proxy may offer a function under any name.
+  return offers.map((offer) => offer["seedbedFaults"] as FaultyServer).filter((each) => Array.isArray(each?.kinds));
+}
+
+/** For the profile. */
+export function serverFaultsOn(machine: Machine): string[] {
+  return serversOn(machine).flatMap(({ kinds }) => kinds);
+}
+
+/** The fault ends early with the boot that it has struck. */
+const strike: Executor<Fault> = (fault, { hosts }, active, { control, nodes }) => {
+  const { world } = control;
+  const machines = (hosts.length === 0 ? nodes : hosts).map((name) => control.host(name));
+  let isHealed = false;
+  const heals = machines.flatMap((machine) =>
+    serversOn(machine).map((server) => {
+      const owner = machine.incarnation!; // only a running program has offers
+      const call = (a: () => void): unknown => owner.isAlive && world.at(world.nowUs, { owner, kind: CALL, a });
+      let heal: (() => void) | undefined;
+      call(() => {
+        if (!isHealed) heal = server.begin(fault, () => world.effect(active));
+      });
+      return () => call(() => heal?.());
+    }),
+  );
+  return () => {
+    isHealed = true;
+    for (const heal of heals) heal();
+  };
+};
+
+const common = { family: "network", harm: "passing", isOptIn: true, strikesWhen: ["up"], strike } as const;
+
+const ofRequests = {
+  ...common,
+  effective: "a request was affected",
+  lane: null,
+  fields: () => ({ ...onHosts, perMillion: rate }),
+  frequency: { perMille: 1_500, minUs: 1_000_000, maxUs: 8_000_000 },
+  draw: (random: Random) => ({ perMillion: random.pick([200_000, 500_000, 1_000_000]) }),
+  directed: () => ({ perMillion: 1_000_000, forUs: 10_000_000 }),
+} as const;
+
+const ofPrimary = {
+  ...common,
+  effective: "the primary died or was demoted",
+  lane: "primary",
+  frequency: { perMille: 3_000, minUs: 100_000, maxUs: 5_000_000 },
+} as const;
+
+const primary = (): z.ZodEnum<{ dies: "dies"; demoted: "demoted" }> => z.enum(["dies", "demoted"]);
+const drawPrimary = (random: Random): OfPrimary => ({ primary: random.pick(["dies", "demoted"] as const) });
+
+export const serverKinds: RecordsOf<ServerFaults> = {
+  "s3-slow-down": { ...ofRequests, does: "S3 does not act, and responds with 503 `SlowDown`." },
+  "s3-conflict": {
+    ...ofRequests,
+    does: "A conditional write takes a while, and gets 409 if its object is written meanwhile.",
+    effective: "a write got 409",
+  },
+  "sqs-duplicate": {
+    ...ofRequests,
+    does: "A standard queue delivers a message again, even if it is invisible or deleted.",
+    effective: "a copy was made",
+  },
+  "aws-batch-entry": { ...ofRequests, does: "One entry of a batch of S3 or SQS fails, in a response with status 200." },
+  "redis-failover": {
+    ...ofPrimary,
+    does: "The replica of Redis becomes the primary, without the writes of the last `lagUs`.",
+    fields: () => ({ ...onHosts, primary: primary(), lagUs: z.int().min(0) }),
+    draw: (random) => ({ ...drawPrimary(random), lagUs: random.logarithmic(LAG_US.min, LAG_US.max) }),
+    directed: () => ({ primary: "dies", lagUs: LAG_US.max, forUs: 1_000_000 }),
+  },
+  "redis-switchover": {
+    ...ofPrimary,
+    does: "The replica of Redis becomes the primary, and has every write.",
+    fields: () => ({ ...onHosts, primary: primary() }),
+    draw: drawPrimary,
+    directed: () => ({ primary: "demoted", forUs: 1_000_000 }),
+  },
+};
+
+/** What a host must do for each kind to affect it. */
+export const SERVER_NEEDS: { readonly [kind in ServerFaultKind]: string } = {
+  "s3-slow-down": "serve S3 with aws()",
+  "s3-conflict": "get a conditional write to S3",
+  "sqs-duplicate": "serve a standard queue of SQS",
+  "aws-batch-entry": "get a batch for S3 or SQS",
+  "redis-failover": "run redisServer with a replica",
+  "redis-switchover": "run redisServer with a replica",
+};
+
+export const AWS_KINDS: readonly ServerFaultKind[] = [
+  "s3-slow-down",
+  "s3-conflict",
+  "sqs-duplicate",
+  "aws-batch-entry",
+];
+export const REDIS_KINDS: readonly ServerFaultKind[] = ["redis-failover", "redis-switchover"];
+
+export function isServerKind(kind: string): kind is ServerFaultKind {
+  return Object.hasOwn(serverKinds, kind);
+}

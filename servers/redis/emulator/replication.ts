@@ -1,0 +1,137 @@
+/**
+ * A primary and its replica in one process, for `--replicated yes`. The replica follows the primary's journal, and
+ * catches up only when somebody looks at it. So a failover can lose the last writes, unless a client has seen them there.
+ */
+import { publish } from "./channels.ts";
+import { Client } from "./client.ts";
+import { type Command, reads } from "./command.ts";
+import { COMMANDS } from "./commands/index.ts";
+import { RedisError } from "./errors.ts";
+import { integerOf } from "./numbers.ts";
+import { type Change, Redis, type RedisParts } from "./redis.ts";
+import { errorReply, type Reply } from "./reply.ts";
+
+/** `applied` counts the entries of the journal that its data has. */
+export type Node = { readonly redis: Redis; readonly port: number; applied: number };
+
+const UNBLOCKED = "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)";
+const NO_WAIT =
+  "ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if a replica is configured to " +
+  "be writable (which is not the default) writes to replicas are just local and are not propagated.";
+
+export class Replication {
+  readonly nodes: readonly [Node, Node];
+  primary: Node;
+  /** The IP address at which clients reach this process. */
+  address = "127.0.0.1";
+  readonly #parts: RedisParts;
+  readonly #journal: { readonly change: Change; readonly atMs: number }[] = [];
+
+  /** `first` is the index of the primary. */
+  constructor(parts: RedisParts, first: 0 | 1) {
+    this.#parts = parts;
+    const commands = new Map([...COMMANDS, ...this.#commands()]);
+    const nodeOf = (port: number): Node => {
+      const journal = (change: Change): void => {
+        node.applied = this.#journal.push({ change, atMs: parts.nowMs() });
+        parts.journal(change);
+      };
+      const node: Node = { redis: new Redis({ ...parts, commands, journal }), port, applied: 0 };
+      return node;
+    };
+    this.nodes = [nodeOf(parts.options.port + 1), nodeOf(parts.options.port + 2)];
+    this.primary = this.nodes[first];
+    this.replica.redis.isReplica = true;
+  }
+
+  get replica(): Node {
+    return this.nodes[this.primary === this.nodes[0] ? 1 : 0];
+  }
+
+  /** For a command of the append-only file, which the primary has run. No failover loses it. */
+  onLoaded(database: number, command: readonly string[]): void {
+    if (command[0] === "FLUSHALL") this.#journal.length = 0;
+    this.primary.applied = this.#journal.push({ change: [{ database, command }], atMs: -Infinity });
+  }
+
+  /** Call it before the replica does anything. */
+  catchUp(): void {
+    const { replica } = this;
+    const client = new Client(-1, "primary", () => {});
+    replica.redis.isLoading = true;
+    for (const { database, command } of this.#journal.slice(replica.applied).flatMap(({ change }) => change)) {
+      client.selected = database;
+      replica.redis.execute(client, command);
+    }
+    replica.redis.isLoading = false;
+    replica.applied = this.#journal.length;
+  }
+
+  /** The roles change, and the changes since that time are lost unless the replica has them. Returns their number. */
+  promote(lostFromMs: number): number {
+    const [old, journal] = [this.primary, this.#journal];
+    const kept = Math.max(this.replica.applied, journal.findLastIndex(({ atMs }) => atMs < lostFromMs) + 1);
+    const lost = journal.splice(kept).length;
+    this.catchUp();
+    this.primary = this.replica;
+    [old.redis.isReplica, this.primary.redis.isReplica] = [true, false];
+    for (const client of old.redis.clients) {
+      if (old.redis.waiting.remove(client) === undefined) continue;
+      client.send(errorReply(UNBLOCKED));
+      client.isClosing = true;
+    }
+    if (lost === 0) return 0;
+    // A full resynchronization. The file gets it too, or a restart would bring the lost writes back.
+    for (const database of old.redis.databases) database.clear();
+    old.applied = 0;
+    this.catchUp();
+    this.#parts.journal([{ database: 0, command: ["FLUSHALL"] }, ...journal.flatMap(({ change }) => change)]);
+    return lost;
+  }
+
+  /** Those that differ from a single server's. */
+  #commands(): [string, Command][] {
+    const changed = (name: string, change: (reply: Reply, redis: Redis, args: readonly string[]) => Reply) => {
+      const usual = COMMANDS.get(name)!;
+      const run: Command["run"] = (call, args) => change(usual.run(call, args), call.redis, args);
+      return [name, { ...usual, run }] satisfies [string, Command];
+    };
+    const wait: Command["run"] = ({ redis }, args) => {
+      if (redis.isReplica) throw new RedisError(NO_WAIT);
+      if (args.map((each) => integerOf(each))[0]! > 0) this.catchUp();
+      return 1;
+    };
+    return [
+      ["wait", reads(3, wait, "noscript")],
+      changed("role", (_, { isReplica }) => {
+        const [{ address, primary, replica }, offset] = [this, this.#journal.length];
+        if (isReplica) return ["slave", address, primary.port, "connected", offset];
+        return ["master", offset, [[address, String(replica.port), String(offset)]]];
+      }),
+      changed("hello", (reply, { isReplica }) => withFact(reply, "role", isReplica ? "replica" : "master")),
+      changed("info", (reply, redis) => withLines(reply, /role:master\r\n.*/, this.#infoOf(redis))),
+      changed("publish", (reply, redis, [channel, message]) => {
+        if (!redis.isReplica) publish(this.replica.redis.clients, channel!, message!);
+        return reply;
+      }),
+    ];
+  }
+
+  #infoOf({ isReplica }: Redis): string[] {
+    const { address, primary, replica } = this;
+    return isReplica
+      ? ["role:slave", `master_host:${address}`, `master_port:${primary.port}`, "master_link_status:up"]
+      : ["role:master", "connected_slaves:1", `slave0:ip=${address},port=${replica.port},state=online`];
+  }
+}
+
+/** For the reply to HELLO. */
+export function withFact(reply: Reply, name: string, value: string): Reply {
+  const { pairs } = reply as { readonly pairs: readonly (readonly [Reply, Reply])[] };
+  return { kind: "map", pairs: pairs.map(([key, usual]) => [key, key === name ? value : usual]) };
+}
+
+/** For the reply to INFO. */
+export function withLines(reply: Reply, usual: RegExp, lines: readonly string[]): Reply {
+  return { kind: "verbatim", text: (reply as { readonly text: string }).text.replace(usual, lines.join("\r\n")) };
+}
