@@ -69,7 +69,7 @@ export const LAYERS: readonly Layer[] = [
   { name: "nemesis", path: "nemesis", imports: ["sim"], ...SIMULATOR },
   { name: "tla", path: "tla", imports: [], ...CONTENT },
   { name: "runtime", path: "runtime", imports: ["sim", "systems/declarations.ts", "nemesis/issue.ts"], ...DRIVER },
-  // It and "pglite" are guest programs that emulate a server.
+  // It, "pglite" and "fauxqs" are guest programs that emulate a server.
   { name: "emulators", path: "servers/redis/emulator", imports: [], ...SHIPPED },
   // The production host. Guests run it in simulation.
   { name: "real", path: "runtime/real", imports: ["sim/host.ts", "sim/arguments.ts", "systems/kit/*.ts"], ...SHIPPED },
@@ -102,6 +102,7 @@ export const LAYERS: readonly Layer[] = [
     ...DRIVER,
   },
   { name: "pglite", path: "servers/postgres/emulator", imports: ["servers/postgres/wire.ts"], ...SHIPPED },
+  { name: "fauxqs", path: "servers/aws/emulator", imports: [], ...SHIPPED },
   // A run loads these two files only to name requests, and for the `fetch` of a script.
   {
     name: "run",

@@ -9,4 +9,5 @@ export { redisServer } from "../runtime/guests/emulators.ts";
 export { comesToRest } from "../runtime/guests/rest.ts";
 export { type PostgresEngine, type PostgresGuestOptions, postgres } from "./postgres/guest.ts";
 export { type EtcdGuestOptions, etcd } from "./etcd/guest.ts";
+export { type AwsOptions, aws } from "./aws/guest.ts";
 export { type InstalledServerOptions, mongodb, mysql } from "./installed-guests.ts";

@@ -1,5 +1,6 @@
 /** All that the rest of Seedbed knows about one kind of server. CONTRIBUTING.md explains how to add one. */
 import type { Address, Host, Program } from "../sim/host.ts";
+import type { QueueAttributes } from "./aws/sqs.ts";
 import type { RealServer } from "./kit/real-server.ts";
 import type { Standalone } from "./kit/standalone.ts";
 import type { PostgresEngine } from "./postgres/guest.ts";
@@ -15,6 +16,8 @@ export type ServerOptions = {
   readonly engine?: PostgresEngine;
   /** More flags for the server (docs/servers/guests-redis.md). */
   readonly argv?: readonly string[];
+  /** For AWS: the attributes of queues, by name (docs/servers/aws.md). */
+  readonly queues?: QueueAttributes;
 };
 
 /** One server of an application. */
@@ -54,6 +57,8 @@ export type ServerKind = {
   readonly title: string;
   /** The port on which its program listens. */
   readonly port: number;
+  /** For a server with several ports: the one that serves a client which asks for `port`. */
+  readonly portFor?: (port: number, options: ServerOptions) => number;
   /** The name that `try` gives its host. */
   readonly host: string;
   /** How `try` finds that a program needs it. */

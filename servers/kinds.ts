@@ -1,5 +1,6 @@
 /** The kinds of server, by the name that scenarios give in `server`. */
 import type { ServerKind } from "./kind.ts";
+import { AWS } from "./aws/kind.ts";
 import { ETCD } from "./etcd/kind.ts";
 import { HTTP } from "./http/kind.ts";
 import { MONGODB } from "./mongodb/kind.ts";
@@ -15,6 +16,7 @@ export const SERVERS = {
   redis: REDIS as ServerKind,
   mongodb: MONGODB as ServerKind,
   etcd: ETCD as ServerKind,
+  aws: AWS as ServerKind,
   smtp: SMTP as ServerKind,
   http: HTTP as ServerKind,
 } as const;

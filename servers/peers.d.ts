@@ -13,3 +13,7 @@ declare module "@electric-sql/pglite" {
     close(): Promise<void>;
   }
 }
+
+declare module "fauxqs" {
+  export function startFauxqs(options: { readonly port: number; readonly logger: boolean }): Promise<unknown>;
+}

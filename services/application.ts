@@ -2,6 +2,7 @@
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import { ACCESS } from "../checkers/lost-updates/lost-updates.ts";
+import { AWS_KINDS } from "../nemesis/kinds/servers.ts";
 import { callerIn } from "../runtime/caller.ts";
 import { parseDuration } from "../runtime/duration.ts";
 import { comesToRest } from "../servers/index.ts";
@@ -64,6 +65,7 @@ export function application(definition: Application): Scenario {
     faults: kinds = [
       ...DEFAULT_FAULTS,
       ...Object.values(whole.hosts).filter(isServer).filter(isOutside).flatMap(defaultFaultsOf),
+      ...(Object.values(whole.hosts).some((host) => isServer(host) && host.server === "aws") ? AWS_KINDS : []),
     ],
     setup = [],
     timeouts = ["30s"],
@@ -101,7 +103,10 @@ export function application(definition: Application): Scenario {
   const hasSqlite = Object.values(whole.hosts).some((host) => "sqlite" in host);
   const hasServers = programs.length < layout.nodes.length || hasSqlite;
   const hasSyncs =
-    hasSqlite || Object.values(whole.hosts).some((host) => isServer(host) && !isReal(host) && !isOutside(host));
+    hasSqlite ||
+    Object.values(whole.hosts).some(
+      (host) => isServer(host) && !isReal(host) && !isOutside(host) && host.server !== "aws",
+    );
   const random = scenario({
     name,
     title,

@@ -45,6 +45,7 @@ const server = z.strictObject({
   engine: z.enum(["pglite", "seedbed", "installed"]).optional(),
   at: at.optional(),
   argv: texts.optional(),
+  queues: z.record(text, z.record(text, z.unknown())).optional(),
 });
 const outside = server.pick({ server: true, at: true }).extend({
   handler: anyFunction.optional(),
@@ -219,6 +220,10 @@ function requireHosts({ hosts, findsLostUpdates, faults = [] }: Application, com
     if (!isNodeName(name)) complain("hosts", `${showValue(name)} cannot name a host.`, NODE_NAMES);
     if (isServer(host) && host.server !== "postgres" && host.engine !== undefined)
       complain(`hosts.${name}.engine`, "applies only to postgres.");
+    if (isServer(host) && host.server !== "aws" && host.queues !== undefined)
+      complain(`hosts.${name}.queues`, "applies only to aws.");
+    if (isServer(host) && host.server === "aws" && host.argv !== undefined)
+      complain(`hosts.${name}.argv`, "aws takes no flags.");
     if (!isServer(host) && host.sqlite !== undefined && (host.replicas ?? 1) > 1)
       complain(`hosts.${name}.replicas`, "cannot share a SQLite database: each host has a disk of its own.");
     if (!isServer(host) && host.at !== undefined && host.port === undefined)

@@ -1,10 +1,12 @@
 /** The hosts of an application as nodes of a simulation, and where each address that a program uses leads. */
 import { isLoopback } from "../runtime/guests/addresses.ts";
+import { isAwsName } from "../servers/aws/names.ts";
 import type { ServerNode } from "../servers/kind.ts";
 import type { Address } from "../sim/host.ts";
 import { SERVERS } from "../servers/kinds.ts";
 import { type Application, isOutside, isServer, type ProgramHost, type ServerHost } from "./definition.ts";
 import { isOutsideName } from "./outside/call.ts";
+import { responderOf } from "./outside/responder.ts";
 
 export type Node = {
   readonly name: string;
@@ -20,6 +22,11 @@ const LOOPBACK = "localhost";
 /** On these ports, every public name leads to the host of outside services. */
 export const WEB_PORTS: readonly number[] = [80, 443];
 
+/** The port of the node that serves a client which asks for `wanted`. */
+export function portOf({ definition, port }: Node, wanted: number): number | null {
+  return (isServer(definition) ? SERVERS[definition.server].portFor?.(wanted, definition) : undefined) ?? port;
+}
+
 export class Layout {
   readonly hosts: Application["hosts"];
   readonly nodes: readonly Node[];
@@ -27,6 +34,7 @@ export class Layout {
   readonly dns: { [name: string]: string } = {};
   /** The host of outside services. */
   readonly outside: Node | undefined;
+  readonly #aws: Node | undefined;
   readonly #routes: Map<string, Address> = new Map();
 
   constructor(hosts: Application["hosts"]) {
@@ -43,10 +51,12 @@ export class Layout {
     for (const [i, { name }] of this.replicasOf(this.front.group).entries()) this.dns[`n${i + 1}`] = name;
     for (const { name, group } of this.nodes.toReversed()) Object.assign(this.dns, { [group]: name, [name]: name });
     for (const group of Object.keys(hosts)) {
-      const { name, port, definition } = this.replicasOf(group)[0]!;
-      for (const address of definition.at ?? []) this.#routes.set(this.#keyOf(address), { host: name, port: port! });
+      const node = this.replicasOf(group)[0]!;
+      for (const address of node.definition.at ?? [])
+        this.#routes.set(this.#keyOf(address), { host: node.name, port: portOf(node, Number(address.split(":")[1]))! });
     }
     this.outside = this.nodes.find(({ definition }) => isOutside(definition));
+    this.#aws = this.nodes.find(({ definition }) => isServer(definition) && definition.server === "aws");
     if (this.outside === undefined) return;
     this.dns = new Proxy(this.dns, {
       get: (known, name) =>
@@ -88,9 +98,11 @@ export class Layout {
   }
 
   #outsideAt({ host, port }: Address): Address | undefined {
-    const isPublic = host.startsWith(STAND_IN) && isOutsideName(host.slice(STAND_IN.length));
-    if (this.outside === undefined || !isPublic || !WEB_PORTS.includes(port)) return undefined;
-    return { host: this.outside.name, port: SERVERS.http.port };
+    const name = host.slice(STAND_IN.length);
+    if (!host.startsWith(STAND_IN) || !isOutsideName(name) || !WEB_PORTS.includes(port)) return undefined;
+    const isDescribed = this.outside && responderOf(this.outside.definition as ServerHost).names.has(name);
+    if (this.#aws !== undefined && isAwsName(name) && !isDescribed) return { host: this.#aws.name, port };
+    return this.outside && { host: this.outside.name, port: SERVERS.http.port };
   }
 
   #keyOf(address: string): string {

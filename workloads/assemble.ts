@@ -8,7 +8,7 @@ import { type Client, type PlannedOperation, type Scenario, type ScenarioContext
 import { US_MAX } from "../run/definition/setting-rules.ts";
 import { FEW_STORMS } from "../run/definition/storm-settings.ts";
 import { COMMON_SETTINGS, type Setting } from "../run/settings.ts";
-import { keepsData, redisServer } from "../runtime/guests/emulators.ts";
+import { keepsData } from "../runtime/guests/emulators.ts";
 import { behavioursOf, behavioursOn, settingFor } from "../sim/behaviours.ts";
 import { withView } from "../sim/handles.ts";
 import type { Host } from "../sim/host.ts";
@@ -23,13 +23,14 @@ import {
   WITHIN_US,
 } from "./definition.ts";
 import { hasEdition09, unselected, withEdition, withFirstRuns } from "./edition.ts";
-import { faultsOf, isRedis, type Kills, providedHosts, testsOnlyClients } from "./faults.ts";
+import { faultsOf, type Kills, providedHosts, testsOnlyClients } from "./faults.ts";
 import { allowingBacklog, type Loaded, loadSettings, runSizes, sizeSetting } from "./load.ts";
 import { type Logged, loggerOf } from "./logged-calls.ts";
 import { viewOf } from "./offers.ts";
 import { type Contract, Participant } from "./participant.ts";
 import { register } from "./polling.ts";
 import { loaderOf, serverOf } from "./programs.ts";
+import { configured, variablesOf } from "./provided.ts";
 import { statesConverge, unreplicated } from "./replication.ts";
 import { callsMaxOf, type Step, type Stressed, stressed, stressParts, stressSettings } from "./stress.ts";
 import { withVariedLengths } from "./lengths.ts";
@@ -45,9 +46,6 @@ const SILENT = { what: "silent TCP connections (hasSilentConnections: true)", un
 
 /** A library may need a minute of real time for thousands of items. */
 const BULK_RUN_MS = 180_000;
-
-/** It loses nothing in a crash, so that its clients can be held to their guarantees while it restarts. */
-const DURABLE_REDIS = { file: redisServer, argv: ["--appendonly", "yes", "--appendfsync", "always"] };
 
 export type Parts<Functions> = Pick<Contract<Functions>, "workload" | "signatures" | "problemWith"> &
   Kills &
@@ -82,13 +80,13 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
   const isLibrary = testsOnlyClients(definition);
   const named = typeof servers === "object" && !isCluster ? Object.entries(servers) : null;
   const programOf = (each: Server): ReturnType<typeof serverOf> =>
-    serverOf(isRedis(each) && parts.needsNoStorage !== true ? DURABLE_REDIS : each);
+    serverOf(configured(each, untyped, parts.needsNoStorage !== true), variablesOf(untyped));
   const programs = new Map(named?.map(([name, each]) => [name, programOf(each)]));
   const common = server === undefined ? undefined : programOf(server);
   const contract = {
     ...parts,
     timeoutUs,
-    loader: loaderOf(definition.participant, { workload: parts.workload, timeoutUs }),
+    loader: loaderOf(definition.participant, { workload: parts.workload, timeoutUs }, variablesOf(untyped)),
   };
   const others = (names: readonly string[], own: string): string[] => names.filter((name) => name !== own);
   const given = passedOn(definition);

@@ -1,6 +1,7 @@
 /** The faults of a workload: its defaults, and what the user's definition adds to them or puts in their place. */
 import { CONDITIONS, type Condition } from "../nemesis/draw/fitted/conditions.ts";
 import { type FaultKind, UNDETECTABLE_KINDS } from "../nemesis/kinds/registry.ts";
+import { AWS_KINDS } from "../nemesis/kinds/servers.ts";
 import { type Spared, sparingAlso } from "../nemesis/reach.ts";
 import type { FaultPolicy } from "../run/definition/fault-policy.ts";
 import { keepsData, redisServer } from "../runtime/guests/emulators.ts";
@@ -42,7 +43,7 @@ export function participantKindsOf({ faults = {}, hasSilentConnections }: Faulte
 export function faultsOf(definition: Faulted, kills: Kills): FaultPolicy {
   const { faults = {} } = definition;
   const unnamed = (side: "servers" | "participants"): FaultKind[] =>
-    [...USUAL_KINDS, "kill" as const].filter((kind) => !namedKinds(faults, side).includes(kind));
+    [...usualOn(side, definition), "kill" as const].filter((kind) => !namedKinds(faults, side).includes(kind));
   const clients = unnamed("participants");
   return {
     ...reachOf(definition, kills),
@@ -67,11 +68,20 @@ function reachOf(definition: Faulted, kills: Kills): FaultPolicy {
   const conditions = CONDITIONS.filter((name) => !(name in optional) || optional[name]);
   if (!hasServers(definition)) return { kinds: participants, conditions, ...(spared && { spared }) };
   const { isKilled, others } = restartsOf(definition, kills);
-  const kinds = [...new Set<FaultKind>([...(servers ?? USUAL_KINDS), ...(also?.servers ?? [])])];
+  const kinds = [...new Set<FaultKind>([...(servers ?? usualOn("servers", definition)), ...(also?.servers ?? [])])];
   if (!isKilled || servers !== undefined || kinds.includes("kill"))
     return { kinds, clientKinds: participants, conditions, ...(spared && { spared }) };
   const all: Spared | undefined = others.length === 0 ? spared : sparingAlso(spared, "kill", others);
   return { kinds: [...kinds, "kill"], clientKinds: participants, conditions, ...(all && { spared: all }) };
+}
+
+function usualOn(side: "servers" | "participants", definition: Faulted): readonly FaultKind[] {
+  return side === "servers" && hasAws(definition) ? [...USUAL_KINDS, ...AWS_KINDS] : USUAL_KINDS;
+}
+
+export function hasAws({ server, servers }: Pick<Definition<never>, "server" | "servers">): boolean {
+  const all = typeof servers === "object" ? Object.values(servers) : [server];
+  return all.some((each) => typeof each === "function" && "isAws" in each);
 }
 
 /** Whether any server is killed by default, and the names of those that are not. */

@@ -19,10 +19,10 @@ const HERE = path.dirname(fileURLToPath(import.meta.url));
 const OWN_FOLDERS = [HERE, path.join(HERE, "general"), path.join(HERE, "maelstrom")];
 
 /** To be called while the scenario's file calls the workload. */
-export function serverOf(server: Server): (neighbors: Neighbors) => Program {
+export function serverOf(server: Server, env: GuestOptions["env"] = {}): (neighbors: Neighbors) => Program {
   if (typeof server === "function")
     return (neighbors) => Object.assign((host: Host) => offered(host, server(host, neighbors)), { hasHandle: true });
-  const { file, options } = locate(server);
+  const { file, options } = locate(server, env);
   return (neighbors) => guest(file, withNeighbors(options, neighbors));
 }
 
@@ -42,12 +42,16 @@ export type Loader = {
 };
 
 /** To be called while the scenario's file calls the workload. */
-export function loaderOf(participant: Definition<unknown>["participant"], served: Served): Loader {
+export function loaderOf(
+  participant: Definition<unknown>["participant"],
+  served: Served,
+  env: GuestOptions["env"] = {},
+): Loader {
   const starter = starterOf(Object(participant));
   if (starter !== undefined) return goLoader(starter, served);
   if (typeof participant === "function")
     return { name: "participant()", load: async (...given) => ({ functions: await participant(...given) }) };
-  const { file, options } = locate(participant);
+  const { file, options } = locate(participant, env);
   return {
     name: path.basename(file),
     load: async (host, neighbors) => {
@@ -63,14 +67,14 @@ function withNeighbors(options: GuestOptions, { peers, servers }: Neighbors): Gu
   return { ...options, env: { PEERS: peers.join(), SERVERS: servers.join(), ...options.env } };
 }
 
-/** Throws UsageError for a file that cannot be loaded, or an invalid option. */
-function locate(given: GuestFile): { readonly file: string; readonly options: GuestOptions } {
+/** Throws UsageError for a file that cannot be loaded, or an invalid option. `env` has default variables. */
+function locate(given: GuestFile, env: GuestOptions["env"]): { readonly file: string; readonly options: GuestOptions } {
   const { file: entry, ...rest } = typeof given === "string" || given instanceof URL ? { file: given } : given;
   requireOptions(rest);
   const file = typeof entry === "string" ? absolute(entry) : fileURLToPath(entry);
   const options: GuestOptions = rest.root === undefined ? rest : { ...rest, root: absolute(rest.root) };
   programOf(file, options.root, options.replace);
-  return { file, options };
+  return { file, options: { ...options, env: { ...env, ...options.env } } };
 }
 
 /** A path from the file that calls a workload. */

@@ -11,6 +11,9 @@ export const redisServer: URL = new URL(`../../servers/redis/emulator/server.${e
 /** Run by `postgres`, which prepares its first database. */
 export const postgresServer: URL = new URL(`../../servers/postgres/emulator/server.${extension}`, import.meta.url);
 
+/** Run by `aws`, behind the server that clients see. */
+export const awsServer: URL = new URL(`../../servers/aws/emulator/server.${extension}`, import.meta.url);
+
 /** Run by `postgres` with `engine: "seedbed"`. */
 export const sqlServer: URL = guestOf("sql");
 

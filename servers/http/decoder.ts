@@ -33,7 +33,12 @@ export function http(): Protocol {
       const key = isRequest ? header(/^(?:x-)?idempotency-key$/) : undefined;
       // Only the name tells one outside service from another.
       const service = /^(?:[\w-]+\.)+[a-z]{2,}(?=:|$)/i.exec(header(/^host$/) ?? "")?.[0] ?? "";
-      const start = isRequest ? `${method} ${service}${target}${key === undefined ? "" : ` (key ${key})`}` : target;
+      // All requests to SQS have one path.
+      const action =
+        header(/^x-amz-target$/)?.replace(/^AmazonSQS\.(.*)|.*/, (_, name) => (name ? ` ${name}` : "")) ?? "";
+      const start = isRequest
+        ? `${method} ${service}${target}${action}${key === undefined ? "" : ` (key ${key})`}`
+        : target;
       return {
         length: body.end,
         value: { text: `${start} ${readable(body.bytes)}`, statement: () => httpStatement(method, service) },

@@ -16,11 +16,25 @@ const FLAGS = Object.entries({
   "log-expiries": "yes",
 }).flatMap(([name, value]) => [`--${name}`, value]);
 
+/** With these flags, it has a replica and a Sentinel. */
+export const REPLICATED: readonly string[] = ["--replicated", "yes"];
+const NODE_PORTS = [6380, 6381];
+/** Sentinel listens on the first. Applications on one machine often name all three. */
+export const SENTINEL_PORTS: readonly number[] = [26_379, 26_380, 26_381];
+
 export const REDIS: ServerKind = {
   title: "Redis",
   port: 6379,
+  portFor: (port, { argv = [] }) => {
+    if (!argv.includes(REPLICATED[0]!)) return 6379;
+    return SENTINEL_PORTS.includes(port) ? SENTINEL_PORTS[0]! : NODE_PORTS.includes(port) ? port : 6379;
+  },
   host: "redis",
-  detection: { recognizes: isRedis, ports: [6379] },
+  detection: {
+    recognizes: isRedis,
+    ports: [6379],
+    flagsFor: ({ port }) => (SENTINEL_PORTS.includes(port) ? REPLICATED : []),
+  },
   urls: { redis: "redis://localhost" },
   program: ({ definition: { argv = [] } }) => guest(redisServer, { argv: [...FLAGS, ...argv] }),
   standalone: STANDALONE,

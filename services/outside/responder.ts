@@ -24,6 +24,8 @@ export type Answer =
 export type Responder = {
   /** Of the responses in files; null if there are none. */
   readonly hash: string | null;
+  /** The host names that those files describe. */
+  readonly names: ReadonlySet<string>;
   answer(request: OutsideRequest, context: OutsideContext): Answer;
 };
 
@@ -39,7 +41,9 @@ export function responderOf(options: OutsideOptions): Responder {
 function makeResponder({ handler, recorded, openapi = [], guesses = false }: OutsideOptions): Responder {
   const calls: readonly RecordedCall[] = recorded === undefined ? [] : readRecorded(recorded);
   const documents = openapi.map(documentOf);
+  const places = [...calls.map(({ request }) => request.split(" ")[1]!), ...documents.flatMap(basesOf)];
   return {
+    names: new Set(places.map((place) => place.split("/")[0]!)),
     hash:
       calls.length + documents.length === 0
         ? null

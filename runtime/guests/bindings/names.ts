@@ -13,6 +13,15 @@ const NAME_LENGTH_MAX = 255;
 const TTL_SECONDS = 60;
 const DNS_PORT = 53;
 
+/** The servers of the present run that have further names. */
+const answering = new Map<string, (name: string) => boolean>();
+
+/** Until the run ends, the names that `isOwn` accepts lead to this host, unless a guest's `dns` has them. */
+export function answerFor(hostName: string, isOwn: (name: string) => boolean): void {
+  answering.set(hostName, isOwn);
+  eventHooks().afterRun.push(() => answering.delete(hostName));
+}
+
 export function makeNames(boot: Boot): Internal {
   const { internals, errno, soon } = boot;
   const real = internals.internalBinding("cares_wrap");
@@ -42,7 +51,7 @@ export function makeNames(boot: Boot): Internal {
 function lookUp({ options: { dns = {} } }: Boot, given: string): string | null {
   const name = given.toLowerCase();
   if (name === "localhost") return "127.0.0.1";
-  const target = dns[given] ?? dns[name];
+  const target = dns[given] ?? dns[name] ?? [...answering].find(([, isOwn]) => isOwn(name))?.[0];
   if (typeof target === "string") return addressOf(target);
   if (isNumbered(name) || current()?.hasHost?.(name) === true) return addressOf(name);
   current()?.deny?.("unresolved", name);

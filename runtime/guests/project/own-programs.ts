@@ -10,7 +10,7 @@ const TOOL = path.join(toolRoot(), path.sep);
 const CARRIERS = ["runtime", "servers"].map((folder) => path.join(TOOL, folder, path.sep));
 /** The folders of the servers that import optional packages. */
 const SERVERS = [
-  path.join(TOOL, "servers", "postgres", "emulator"),
+  ...["postgres", "aws"].map((kind) => path.join(TOOL, "servers", kind, "emulator")),
   ...DECLARATIONS.filter(({ node, packages }) => node?.hasGuest && packages !== undefined).map(({ name }) =>
     path.join(TOOL, "systems", name, "node"),
   ),

@@ -1,0 +1,112 @@
+/**
+ * The package fauxqs, as a guest that outlives the boots of its host: it keeps its data in memory, and AWS forgets
+ * nothing in an outage. Its one connection is in memory too, so no fault reaches it and no trace shows it.
+ */
+import { fileURLToPath } from "node:url";
+import { runAs } from "../../runtime/guards.ts";
+import { awsServer } from "../../runtime/guests/emulators.ts";
+import { firstBasesOf } from "../../runtime/guests/project/own-programs.ts";
+import { type GuestProgram, programOf } from "../../runtime/guests/project/program.ts";
+import { bootGuest } from "../../runtime/guests/realm.ts";
+import { requirePackages } from "../../runtime/packages.ts";
+import type { Connection, ConnectionHandlers, Host, Net, Timer } from "../../sim/host.ts";
+import { Messages, NO_BODY, type Request, type Response, refuse, requestBytes } from "./wire.ts";
+
+type Pending = { readonly callback: () => void; timer?: Timer };
+
+/** Longer timers only close idle connections: sqs.ts does the long polling. */
+const TIMER_US_MAX = 10_000;
+
+/** Throws UsageError, with the command that installs the package, if there is none. */
+export function fauxqsProgram(): GuestProgram {
+  const entry = fileURLToPath(awsServer);
+  runAs(null, () => requirePackages("aws()", ["fauxqs"], firstBasesOf(entry)));
+  return programOf(entry);
+}
+
+export class Fauxqs {
+  /** The present boot. */
+  #host: Host;
+  readonly #timers: Set<Pending> = new Set();
+  readonly #responses: Messages = new Messages();
+  readonly #connected: Promise<ConnectionHandlers>;
+  /** Settles when the last task has. */
+  #last: Promise<unknown> = Promise.resolve();
+  #onBytes: () => void = () => {};
+
+  /** Call it at the first boot of the host. */
+  constructor(host: Host, program: GuestProgram) {
+    this.#host = host;
+    const { promise, resolve } = resolvers<ConnectionHandlers>();
+    this.#connected = promise;
+    const listen: Net["listen"] = (port, accept) => {
+      this.#after(0, () => resolve(accept(this.#connection(port))));
+      return { address: { host: host.name, port }, close: () => {} };
+    };
+    const timers = { ...host.timers, after: (us: number, callback: () => void) => this.#after(us, callback) };
+    const lasting = Object.create(host, { net: { value: { ...host.net, listen } }, timers: { value: timers } });
+    bootGuest(lasting, program, {}, "client");
+  }
+
+  /** Call it at each later boot. */
+  resume(host: Host): void {
+    this.#host = host;
+    for (const pending of this.#timers) this.#arm(pending, 0);
+  }
+
+  /** Runs a task after all earlier ones. Only a task may call `ask`, and it must wait for nothing else. */
+  inTurn<T>(task: () => Promise<T>): Promise<T> {
+    const result = this.#last.then(task);
+    this.#last = result.catch(() => {});
+    return result;
+  }
+
+  async ask(method: string, target: string, content: Partial<Request> = {}): Promise<Response> {
+    const server = await this.#connected;
+    // Without a signature, fauxqs keeps everything in one region.
+    const { authorization: _, ...headers } = content.headers ?? {};
+    const bytes = requestBytes({ method, target, headers: { ...headers, host: "aws" }, body: content.body ?? NO_BODY });
+    const { promise, resolve } = resolvers<Response>();
+    this.#onBytes = () => {
+      const message = this.#responses.next(method === "HEAD");
+      if (message !== undefined) resolve({ ...message, status: Number(message.first[1]) });
+    };
+    this.#after(0, () => void server.onData(bytes));
+    const response = await promise;
+    if (response.status >= 500) refuse(`${method} ${target}, on which fauxqs fails: ${response.body}`);
+    return response;
+  }
+
+  #after(delayUs: number, callback: () => void): Timer {
+    const pending: Pending = { callback };
+    if (delayUs <= TIMER_US_MAX) this.#arm(pending, delayUs);
+    return { cancel: () => void (this.#timers.delete(pending) && pending.timer!.cancel()) };
+  }
+
+  #arm(pending: Pending, delayUs: number): void {
+    this.#timers.add(pending);
+    pending.timer = this.#host.timers.after(delayUs, () => {
+      this.#timers.delete(pending);
+      pending.callback();
+    });
+  }
+
+  #connection(port: number): Connection {
+    const [local, ignore] = [{ host: this.#host.name, port }, (): void => {}];
+    const write = (bytes: Uint8Array): boolean => {
+      this.#responses.add(bytes);
+      this.#onBytes();
+      return true;
+    };
+    const controls = { end: ignore, reset: ignore, close: ignore, pause: ignore, resume: ignore, setKeepAlive: ignore };
+    return { local, remote: { ...local, port: port + 1 }, write, ...controls };
+  }
+}
+
+function resolvers<T>(): { readonly promise: Promise<T>; readonly resolve: (value: T) => void } {
+  let resolve: (value: T) => void = () => {};
+  const promise = new Promise<T>((given) => {
+    resolve = given;
+  });
+  return { promise, resolve };
+}

@@ -1,0 +1,51 @@
+/** S3 and SQS as a server of any scenario or workload (docs/servers/aws.md). */
+import { quoted, UsageError } from "../../runtime/errors.ts";
+import { eventHooks } from "../../runtime/event-hooks.ts";
+import { answerFor } from "../../runtime/guests/bindings/names.ts";
+import { keepingData } from "../../runtime/guests/emulators.ts";
+import type { Host, Program } from "../../sim/host.ts";
+import { fauxqsProgram } from "./fauxqs.ts";
+import { isAwsName } from "./names.ts";
+import { Service } from "./service.ts";
+import type { QueueAttributes } from "./sqs.ts";
+
+/** Options of `aws`. */
+export type AwsOptions = {
+  /**
+   * The attributes of queues, by name, as CreateQueue takes them: `{ jobs: { VisibilityTimeout: 5 } }`. Any other queue
+   * is created at its first use, with the defaults of SQS.
+   */
+  readonly queues?: QueueAttributes;
+};
+
+/** Without these, the SDK looks for credentials and a region that no simulated host has. */
+export const AWS_VARIABLES: { readonly [name: string]: string } = {
+  AWS_ACCESS_KEY_ID: "test",
+  AWS_SECRET_ACCESS_KEY: "test",
+  AWS_REGION: "us-east-1",
+};
+
+/** By host name, for the present run. */
+const services = new Map<string, Service>();
+
+/**
+ * S3 and SQS, under their public names and on port 4566 of the host. Throws UsageError, with the command that installs
+ * it, without the package `fauxqs`.
+ */
+export function aws({ queues = {}, ...others }: AwsOptions = {}): Program {
+  const [unknown] = Object.keys(others);
+  if (unknown !== undefined) throw new UsageError(`aws() has no option ${quoted(unknown)}. It takes only queues.`);
+  const isRecord = (value: unknown): boolean => typeof value === "object" && value !== null && !Array.isArray(value);
+  if (!isRecord(queues) || !Object.values(queues).every(isRecord))
+    throw new UsageError(`aws(): queues must be like { jobs: { VisibilityTimeout: 5 } }, not ${quoted(queues)}.`);
+  const program = fauxqsProgram();
+  const boot = (host: Host): void => {
+    if (!services.has(host.name)) {
+      services.set(host.name, new Service(host, program, queues));
+      eventHooks().afterRun.push(() => services.delete(host.name));
+      answerFor(host.name, (name) => isAwsName(name) || name.endsWith(`.${host.name}`));
+    }
+    services.get(host.name)!.listen(host);
+  };
+  return Object.assign(keepingData(boot), { isAws: true });
+}

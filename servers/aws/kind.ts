@@ -1,0 +1,37 @@
+/** S3 and SQS over the package fauxqs (docs/servers/aws.md). */
+import type { ServerKind, ServerNode } from "../kind.ts";
+import { Line } from "../kit/line.ts";
+import { type Snapshot, type Store, type StoreContext, StoreError } from "../store.ts";
+import { aws } from "./guest.ts";
+import { PORT, PORTS, SNAPSHOTS } from "./service.ts";
+import { Messages, NO_BODY, requestBytes } from "./wire.ts";
+
+type Numbered = Snapshot & { readonly number: number };
+
+export const AWS: ServerKind = {
+  title: "S3 and SQS",
+  port: PORT,
+  portFor: (port) => (PORTS.includes(port) ? port : PORT),
+  host: "aws",
+  detection: { ports: [], isCluster: true },
+  program: ({ definition: { queues = {} } }) => aws({ queues }),
+  store,
+};
+
+/** The server keeps the snapshots, so that no object has to cross the network. */
+function store({ host }: StoreContext, { address }: ServerNode): Store<Numbered> {
+  const line = new Line(host, address);
+  const ask = async (method: string, target: string): Promise<Numbered> => {
+    const { first, body } = await line.ask(requestBytes({ method, target, headers: {}, body: NO_BODY }), (bytes) => {
+      const responses = new Messages();
+      responses.add(bytes);
+      return responses.next();
+    });
+    if (first[1] !== "200") throw new StoreError(`${address.host} rejected Seedbed's own request: ${body}`);
+    return JSON.parse(body.toString());
+  };
+  return {
+    read: () => ask("GET", SNAPSHOTS),
+    restore: async ({ number }) => void (await ask("PUT", SNAPSHOTS + number)),
+  };
+}

@@ -1,0 +1,47 @@
+/** ListObjects and ListObjectsV2. fauxqs sorts keys by the machine's locale, so its pages skip and repeat keys. */
+import type { Response } from "./wire.ts";
+import { elements, errorResponse, xmlResponse } from "./xml.ts";
+
+const KEYS_MAX = 1_000;
+
+const compare = (x: string, y: string): number => Buffer.compare(Buffer.from(x), Buffer.from(y));
+
+/** `objects` has the response to a GET of each key. */
+export function listing(bucket: string, objects: ReadonlyMap<string, Response>, query: URLSearchParams): Response {
+  const [prefix, delimiter, token] = [
+    query.get("prefix") ?? "",
+    query.get("delimiter"),
+    query.get("continuation-token"),
+  ];
+  const asked = query.get("max-keys") ?? String(KEYS_MAX);
+  if (!/^\d+$/.test(asked)) return errorResponse(400, "InvalidArgument", "max-keys must be a non-negative integer.");
+  const isSecond = query.get("list-type") === "2";
+  const start = query.get(isSecond ? "start-after" : "marker");
+  const after = token === null ? (start ?? "") : Buffer.from(token, "base64url").toString();
+  const groupOf = (key: string): string | undefined => {
+    const at = delimiter ? key.indexOf(delimiter, prefix.length) : -1;
+    return at < 0 ? undefined : key.slice(0, at + delimiter!.length);
+  };
+  const keys = [...objects.keys()].filter((key) => key.startsWith(prefix) && compare(key, after) > 0);
+  const all = [...new Set(keys.map((key) => groupOf(key) ?? key))].filter((name) => name !== after).sort(compare);
+  const page = all.slice(0, Math.min(Number(asked), KEYS_MAX));
+  const last = all.length > page.length ? page.at(-1) : undefined;
+  const coded = (text?: string | null): string | undefined =>
+    text && query.has("encoding-type") ? encodeURIComponent(text) : (text ?? undefined);
+  const entryOf = (name: string): string => {
+    if (groupOf(name) !== undefined) return `<CommonPrefixes>${elements({ Prefix: coded(name) })}</CommonPrefixes>`;
+    const { headers, body } = objects.get(name)!;
+    const LastModified = new Date(headers["last-modified"]!).toISOString();
+    const fields = { Key: coded(name), LastModified, ETag: headers["etag"], Size: body.length };
+    return `<Contents>${elements({ ...fields, StorageClass: "STANDARD" })}</Contents>`;
+  };
+  const NextContinuationToken = last && Buffer.from(last).toString("base64url");
+  const head = elements({
+    ...{ Name: bucket, Prefix: coded(prefix), Delimiter: coded(delimiter), MaxKeys: asked },
+    ...{ EncodingType: query.get("encoding-type"), IsTruncated: last !== undefined },
+    ...(isSecond
+      ? { KeyCount: page.length, StartAfter: coded(start), ContinuationToken: token, NextContinuationToken }
+      : { Marker: coded(after), NextMarker: delimiter ? coded(last) : undefined }),
+  });
+  return xmlResponse("ListBucketResult", head + page.map(entryOf).join(""));
+}

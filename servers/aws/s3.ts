@@ -1,0 +1,187 @@
+/** S3 in front of fauxqs: finds the bucket, adds faults, corrects known differences, and refuses what is missing. */
+import { unescape as percentDecoded } from "node:querystring";
+import type { Faults } from "./faults.ts";
+import type { Fauxqs } from "./fauxqs.ts";
+import { listing } from "./listing.ts";
+import { bucketIn } from "./names.ts";
+import { type Headers, NO_BODY, type Request, type Response, refuse } from "./wire.ts";
+import { elements, errorResponse, textsOf, xmlResponse } from "./xml.ts";
+
+/** For each bucket, the response to a GET of each key, oldest key first. */
+export type Buckets = Map<string, Map<string, Response>>;
+
+type Call = Request & { readonly bucket: string; readonly key: string; readonly query: URLSearchParams };
+
+/** Parameters that choose no operation. */
+const PLAIN =
+  /^(?:x-id|x-amz-.*|response-.*|AWSAccessKeyId|Signature|Expires|partNumber|prefix|delimiter|marker|max-keys|list-type|start-after|continuation-token|encoding-type|fetch-owner)$/i;
+/** fauxqs takes any other operation for a plain read or write. */
+const OF_OBJECT = ["PUT uploadId", "POST uploadId", "DELETE uploadId", "POST uploads", "GET attributes"];
+/** Every client may do everything, so these have nothing to change. */
+const OF_ACCESS = /^(?:PUT|DELETE) (?:acl|policy|cors|publicAccessBlock|ownershipControls)$/;
+const STORED_HEADER = /^(?:content-(?:type|language|disposition|encoding)|cache-control|x-amz-meta-.*)$/;
+/** The limit of fauxqs. */
+const BODY_BYTES_MAX = 11 << 20;
+/** How long a conditional write takes under `s3-conflict`. */
+const WRITE_US = { min: 20_000, max: 300_000 };
+const DONE: Response = { status: 200, headers: {}, body: NO_BODY };
+
+export class S3 {
+  readonly buckets: Buckets = new Map();
+  readonly #fauxqs: Fauxqs;
+  /** Any other bucket is created at its first use. */
+  readonly #deleted: Set<string> = new Set();
+
+  constructor(fauxqs: Fauxqs) {
+    this.#fauxqs = fauxqs;
+  }
+
+  async serve(request: Request, faults: Faults): Promise<Response> {
+    const { host } = faults;
+    const call = callOf(request);
+    const { method, headers, bucket, key, query } = call;
+    if (request.body.length > BODY_BYTES_MAX) refuse("a request to S3 of more than 11 MiB");
+    if (host.clock.wallUs() / 1000 > expiryMs(query)) return errorResponse(403, "AccessDenied", "Request has expired");
+    if (faults.strikes("s3-slow-down")) return errorResponse(503, "SlowDown", "Please reduce your request rate.");
+    const isConditional = /^P/.test(method) && (headers["if-match"] ?? headers["if-none-match"]) !== undefined;
+    const fault = isConditional ? faults.draw("s3-conflict") : undefined;
+    const before = this.buckets.get(bucket)?.get(key);
+    if (fault !== undefined) await host.timers.sleep(host.random.between(WRITE_US.min, WRITE_US.max));
+    return this.#fauxqs.inTurn(async () => {
+      if (fault === undefined || this.buckets.get(bucket)?.get(key) === before) return this.#carryOut(call, faults);
+      fault.onEffect();
+      return errorResponse(409, "ConditionalRequestConflict", "A conflicting operation occurred. Retry the request.");
+    });
+  }
+
+  /** Call it in a task of fauxqs. Buckets that were created later stay, empty. */
+  async restore(wanted: Buckets): Promise<void> {
+    const summary = (object?: Response): string => JSON.stringify(object && [object.headers["etag"], storedOf(object)]);
+    for (const bucket of new Set([...wanted.keys(), ...this.buckets.keys()])) {
+      this.#deleted.delete(bucket);
+      await this.#open(bucket);
+      const [was, is] = [wanted.get(bucket) ?? new Map<string, Response>(), this.buckets.get(bucket)!];
+      for (const key of new Set([...was.keys(), ...is.keys()])) {
+        const object = was.get(key);
+        if (summary(object) === summary(is.get(key))) continue;
+        const content = object && { headers: storedOf(object), body: object.body };
+        await this.#fauxqs.ask(object ? "PUT" : "DELETE", pathOf(bucket, key), content);
+        await this.#refresh(bucket, key);
+      }
+    }
+  }
+
+  async #carryOut(call: Call, faults: Faults): Promise<Response> {
+    const { method, bucket, key, query } = call;
+    const operation = [method, ...[...query.keys()].filter((name) => !PLAIN.test(name))].join(" ");
+    if (bucket === "") return this.#fauxqs.ask("GET", "/");
+    if (key === "" && operation === "PUT") this.#deleted.delete(bucket);
+    const refused = await this.#open(bucket);
+    if (refused !== undefined) return refused;
+    const objects = this.buckets.get(bucket)!;
+    if (OF_ACCESS.test(operation)) return DONE;
+    if (key !== "" && (operation === method || OF_OBJECT.includes(operation))) return this.#onObject(call);
+    if (key === "" && operation === "GET") return listing(bucket, objects, query);
+    if (operation === "GET location") return xmlResponse("LocationConstraint", "");
+    if (operation === "POST delete") return this.#deleteObjects(call, faults);
+    if (operation !== method) refuse(`${operation.replace(" ", " ?")} of S3`);
+    const response = await this.#fauxqs.ask(method, pathOf(bucket), call);
+    if (method === "POST") await this.#refresh(bucket, keyOfForm(call.body.toString()));
+    if (method === "DELETE" && response.status < 300 && this.buckets.delete(bucket)) this.#deleted.add(bucket);
+    return response;
+  }
+
+  async #onObject({ method, bucket, key, query, headers: given, body }: Call): Promise<Response> {
+    const isWrite = method !== "GET" && method !== "HEAD";
+    const [etag, wanted] = [this.buckets.get(bucket)!.get(key)?.headers["etag"], given["if-match"]];
+    if (isWrite && wanted !== undefined && etag === undefined)
+      return errorResponse(404, "NoSuchKey", "The specified key does not exist.");
+    if (method === "DELETE" && wanted !== undefined && ![etag, `"*"`].includes(`"${wanted.replaceAll('"', "")}"`))
+      return errorResponse(412, "PreconditionFailed", "At least one of the pre-conditions you specified did not hold");
+    const source = given["x-amz-copy-source"];
+    if (
+      source !== undefined &&
+      (source.includes("?") || Object.keys(given).some((name) => name.includes("source-if-")))
+    )
+      refuse("a copy in S3 with a condition on its source, or with a version");
+    // A presigned URL has headers in its query.
+    const hoisted = Object.fromEntries([...query].filter(([name]) => name.startsWith("x-amz-meta-")));
+    const headers = { ...(/^P/.test(method) && { "content-type": "binary/octet-stream" }), ...hoisted, ...given };
+    const response = await this.#fauxqs.ask(method, `${pathOf(bucket, key)}?${query}`, { headers, body });
+    const isOfUpload = query.has("uploads") || (query.has("uploadId") && method !== "POST");
+    if (isWrite && !isOfUpload && response.status < 300) await this.#refresh(bucket, key);
+    const asked = [...query].flatMap(([name, value]) => (name.startsWith("response-") ? [[name.slice(9), value]] : []));
+    return response.status < 300
+      ? { ...response, headers: { ...response.headers, ...Object.fromEntries(asked) } }
+      : response;
+  }
+
+  async #deleteObjects({ bucket, body }: Call, faults: Faults): Promise<Response> {
+    const xml = body.toString();
+    if (/<(?:VersionId|ETag)>/.test(xml)) refuse("DeleteObjects of S3 with versions or conditions");
+    const keys = textsOf(xml, "Key");
+    if (keys.length === 0 || keys.length > 1_000 || keys.includes(""))
+      return errorResponse(400, "MalformedXML", "The XML you provided did not validate against our published schema");
+    const failing = faults.failingAmong(keys);
+    const deleted = keys.filter((key) => key !== failing);
+    for (const key of deleted)
+      if (this.buckets.get(bucket)!.delete(key)) await this.#fauxqs.ask("DELETE", pathOf(bucket, key));
+    const error = {
+      Key: failing,
+      Code: "InternalError",
+      Message: "We encountered an internal error. Please try again.",
+    };
+    const shown =
+      textsOf(xml, "Quiet")[0] === "true" ? [] : deleted.map((Key) => `<Deleted>${elements({ Key })}</Deleted>`);
+    return xmlResponse(
+      "DeleteResult",
+      shown.join("") + (failing === undefined ? "" : `<Error>${elements(error)}</Error>`),
+    );
+  }
+
+  /** Returns the error if there can be no such bucket. */
+  async #open(bucket: string): Promise<Response | undefined> {
+    if (this.#deleted.has(bucket)) return errorResponse(404, "NoSuchBucket", "The specified bucket does not exist");
+    if (this.buckets.has(bucket)) return undefined;
+    const response = await this.#fauxqs.ask("PUT", pathOf(bucket));
+    if (response.status >= 300) return response;
+    this.buckets.set(bucket, new Map());
+    return undefined;
+  }
+
+  async #refresh(bucket: string, key: string): Promise<void> {
+    if (key === "") return;
+    const object = await this.#fauxqs.ask("GET", pathOf(bucket, key));
+    if (object.status === 200) this.buckets.get(bucket)!.set(key, object);
+    else this.buckets.get(bucket)!.delete(key);
+  }
+}
+
+/** The headers that belong to an object. */
+export function storedOf({ headers }: Response): Headers {
+  return Object.fromEntries(Object.entries(headers).filter(([name]) => STORED_HEADER.test(name)));
+}
+
+function callOf(request: Request): Call {
+  const [, path = "", query = ""] = /^\/([^?]*)\??(.*)/.exec(request.target) ?? [];
+  const inHost = bucketIn((request.headers["host"] ?? "").replace(/:\d+$/, "").toLowerCase());
+  const [bucket = "", ...rest] = [...(inHost === undefined ? [] : [inHost]), ...path.split("/")];
+  return { ...request, bucket, key: percentDecoded(rest.join("/")), query: new URLSearchParams(query) };
+}
+
+function pathOf(bucket: string, key?: string): string {
+  return `/${[bucket, ...(key?.split("/") ?? [])].map(encodeURIComponent).join("/")}`;
+}
+
+/** Of a presigned URL; NaN for any other. */
+function expiryMs(query: URLSearchParams): number {
+  const signed = query.get("X-Amz-Date")?.replace(/^(....)(..)(..T..)(..)/, "$1-$2-$3:$4:");
+  if (signed === undefined) return 1000 * Number(query.get("Expires") ?? Number.NaN);
+  return Date.parse(signed) + 1000 * Number(query.get("X-Amz-Expires"));
+}
+
+/** Of an upload through a presigned POST. */
+function keyOfForm(form: string): string {
+  const file = /; filename="(?:[^"]*[/\\])?([^"]*)"/.exec(form)?.[1] ?? "";
+  return /name="key".*?\r\n\r\n(.*?)\r\n/s.exec(form)?.[1]?.replace(/\$\{filename\}/g, () => file) ?? "";
+}

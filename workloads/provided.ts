@@ -1,0 +1,26 @@
+/** What Seedbed's own servers add to a workload's programs: credentials for `aws()`, and a replica for Redis. */
+import { REDIS_KINDS } from "../nemesis/kinds/servers.ts";
+import { AWS_VARIABLES } from "../servers/aws/guest.ts";
+import { REPLICATED } from "../servers/redis/kind.ts";
+import { type Definition, namedKinds, type Server } from "./definition.ts";
+import { hasAws, isRedis } from "./faults.ts";
+
+type Provided = Pick<Definition<never>, "server" | "servers" | "faults">;
+
+/** It loses nothing in a crash, so that its clients can be held to their guarantees while it restarts. */
+const DURABLE = ["--appendonly", "yes", "--appendfsync", "always"];
+
+/** The server with the flags that this workload needs. */
+export function configured(server: Server, { faults = {} }: Provided, needsStorage: boolean): Server {
+  if (typeof server !== "object") return server;
+  const given = server instanceof URL ? { file: server } : server;
+  if (!isRedis(given.file)) return server;
+  const failsOver = REDIS_KINDS.some((kind) => namedKinds(faults, "servers").includes(kind));
+  const added = [...(isRedis(server) && needsStorage ? DURABLE : []), ...(failsOver ? REPLICATED : [])];
+  return added.length === 0 ? server : { ...given, argv: [...added, ...(given.argv ?? [])] };
+}
+
+/** The variables that every guest of the workload has by default. */
+export function variablesOf(definition: Provided): { readonly [name: string]: string } {
+  return hasAws(definition) ? AWS_VARIABLES : {};
+}
