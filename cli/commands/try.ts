@@ -58,10 +58,16 @@ async function tryOnce(
   choice: EngineChoice,
   isRepeated: boolean,
 ): Promise<number> {
-  const { scenario, retention, isFailing, failing, record, isSilent } = prepare(args, terminal, choice, isRepeated);
+  const { scenario, retention, isFailing, failing, record, isSilent, isEmpty } = prepare(
+    args,
+    terminal,
+    choice,
+    isRepeated,
+  );
   if (isFailing) return EXIT.failed;
-  const { workers, base, color, seeds = SEEDS } = args;
-  const shared = { ...CAMPAIGN_FLAGS, scenarios: [scenario], workers, color };
+  if (isEmpty) return EXIT.unknown;
+  const { workers, base, color, runTimeout, seeds = SEEDS } = args;
+  const shared = { ...CAMPAIGN_FLAGS, scenarios: [scenario], workers, color, runTimeout };
   const kinds = new FailureKinds();
   let refusal = null as string | null;
   const endsAt = (properties: readonly PropertyResult[]): boolean => {

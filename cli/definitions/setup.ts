@@ -38,6 +38,7 @@ export const STARTING: CommandGroup = {
         seeds: text("number of runs (default 30)"),
         base: BASE,
         workers: WORKERS,
+        "run-timeout": text("kill a run that takes longer (default 30s); above 5m, it also extends the probe's limit"),
         ...PROCESSES,
         budget: text(
           "with --start: how long to race each write with other requests; its other checks get multiples of this (default 15s)",

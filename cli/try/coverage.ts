@@ -176,7 +176,7 @@ export function failuresOf(looked: Probed): Failure[] {
   // No guess excuses a connection that is closed without a response.
   const errors = [
     ...requestsOf(looked).filter(
-      ({ status, isGuessed, isClosed }) => isClosed || ((status ?? 500) >= 500 && !isGuessed),
+      ({ status, isGuessed, isClosed, isRefused }) => isClosed || ((status ?? 500) >= 500 && !isGuessed && !isRefused),
     ),
     ...looked.replayed.flatMap(({ dropped }) => dropped.filter(({ isClosed }) => isClosed)),
   ];
@@ -220,7 +220,8 @@ export function refusalLines(looked: Probed): string[] {
 }
 
 /** The status and the message of a response, on one line. */
-function responseOf({ status, text }: Answer): string {
+function responseOf({ status, text, isRefused }: Answer): string {
+  if (isRefused) return escapeControls(text);
   const messages = [
     ...text.matchAll(/"(?:messages?|msg|errors?|errorMessage|detail|body)":\s*\[?\s*"((?:[^"\\]|\\.)+)"/g),
   ].map(([, each]) => each!);

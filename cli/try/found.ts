@@ -3,7 +3,7 @@ import { SERVERS } from "../../servers/kinds.ts";
 import type { Looked, Missing, Spoken } from "../../services/probe/looked.ts";
 import { formatDuration } from "../../runtime/duration.ts";
 import { guessAdvice, outsideLines } from "./outside.ts";
-import { type Coverage, routeLines } from "./coverage.ts";
+import { type Coverage, requestsOf, routeLines } from "./coverage.ts";
 import { escapeControls } from "../../runtime/printable.ts";
 
 /** A name in capitals, but not an error code such as ENOENT or ERR_INVALID_URL. */
@@ -61,6 +61,18 @@ function portLines(port: string, spoken: Spoken | undefined, coverage: Coverage)
   if (spoken === undefined) return [port];
   if (spoken.speaks !== "http") return [`${port}: ${spoken.speaks === "websocket" ? "WebSocket" : "TCP"}`];
   return [`${port}: HTTP`, ...routeLines(spoken.requests, coverage)];
+}
+
+/** Empty if a route other than GET / is known. `flows` and `record` are commands. */
+export function routelessLines(looked: Looked, flows: string, record: string | null): string[] {
+  const requests = requestsOf(looked);
+  const isKnown = requests.some(({ route, isUndeclared }) => route !== "GET /" || !isUndeclared);
+  if (isKnown || looked.replayed.some(({ flow }) => flow.steps.length > 0)) return [];
+  return [
+    `no route was found${requests.length === 0 ? "" : " apart from GET /"}, so no write can be tested`,
+    `next: ${record === null ? "put working requests in an .http, HAR or Postman file" : `record the project's tests (${record})`}, and run try again.`,
+    `To write a flow yourself, start with ${flows}`,
+  ];
 }
 
 export function hasPort({ hosts }: Pick<Looked, "hosts">): boolean {

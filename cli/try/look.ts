@@ -9,19 +9,21 @@ import { ownProgram } from "../../runtime/spawn.ts";
 const LOOK_MS_MAX = 300_000;
 const OUTPUT_BYTES_MAX = 10_000_000;
 
-/** Throws UsageError for a program that cannot be loaded. */
-export function lookAt(request: LookRequest): Looked | Refused {
+/** Throws UsageError for a program that cannot be loaded. `runMsMax` can raise the time limit. */
+export function lookAt(request: LookRequest, runMsMax = 0): Looked | Refused {
+  const timeout = Math.max(LOOK_MS_MAX, runMsMax);
   const { status, signal, stdout, stderr, error } = spawnSync(
     process.execPath,
     ownProgram("../../services/probe/main", import.meta.url),
     {
       input: JSON.stringify(request),
-      ...{ encoding: "utf8", timeout: LOOK_MS_MAX, killSignal: "SIGKILL", maxBuffer: OUTPUT_BYTES_MAX },
+      ...{ encoding: "utf8", timeout, killSignal: "SIGKILL", maxBuffer: OUTPUT_BYTES_MAX },
     },
   );
   if ((error as NodeJS.ErrnoException | undefined)?.code === "ETIMEDOUT")
     throw new UsageError(
-      `The application blocked the event loop for ${LOOK_MS_MAX / 1000} s without any fault. Check it for an infinite loop.`,
+      `Probing the application without faults took more than ${timeout / 1000} s. If it is large, or the machine is busy, ` +
+        "pass a longer --run-timeout to try. Otherwise check it for an infinite loop.",
     );
   // Ctrl-C reaches the whole process group, but no listener of this process can run while it waits.
   if (signal === "SIGINT" || signal === "SIGTERM" || status === EXIT.interrupted) process.exit(EXIT.interrupted);
@@ -34,9 +36,9 @@ export function lookAt(request: LookRequest): Looked | Refused {
  * Probes one program on the hosts n1, n2, …, which its replicas and a user's client may rely on. A program that turns out
  * to need servers gets its own name back.
  */
-export function lookAtNumbered(request: LookRequest): Looked | Refused {
+export function lookAtNumbered(request: LookRequest, runMsMax = 0): Looked | Refused {
   const [name, program] = Object.entries(request.programs)[0]!;
-  const looked = lookAt({ ...request, programs: { n: program } });
+  const looked = lookAt({ ...request, programs: { n: program } }, runMsMax);
   if ("refusal" in looked || Object.keys(looked.hosts).length === 1 || Object.hasOwn(looked.hosts, name)) return looked;
   const renamed = <T>(all: { readonly [host: string]: T }): { [host: string]: T } =>
     Object.fromEntries(Object.entries(all).map(([host, value]) => [host === "n" ? name : host, value]));

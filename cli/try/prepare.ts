@@ -4,6 +4,7 @@ import { createRequire } from "node:module";
 import * as path from "node:path";
 import type { Looked, ProgramHost } from "../../services/probe/looked.ts";
 import { UsageError } from "../../runtime/errors.ts";
+import { millisecondsOf } from "../../runtime/command/values.ts";
 import { escapeControls } from "../../runtime/printable.ts";
 import { shellPath } from "../../runtime/shell.ts";
 import { pairs } from "../arguments.ts";
@@ -14,12 +15,21 @@ import { isRecorded } from "../../services/importers/stamp.ts";
 import type { Terminal } from "../report/reporters.ts";
 import { clientText } from "../../services/project/clients.ts";
 import { choiceLines } from "./choices.ts";
-import { coverageOf, failingLines, failuresOf, flowLines, refusalLines, refusalOf, ruleOf } from "./coverage.ts";
+import {
+  coverageOf,
+  failingLines,
+  failuresOf,
+  flowLines,
+  refusalLines,
+  refusalOf,
+  requestsOf,
+  ruleOf,
+} from "./coverage.ts";
 import { draftOf } from "./draft.ts";
 import type { EngineChoice } from "./engine.ts";
 import { Environment } from "../../services/project/environment.ts";
 import { FlowsFile } from "./flows-file.ts";
-import { addressesOf, foundLines, hasPort, troubleLines, unservedLines } from "./found.ts";
+import { addressesOf, foundLines, hasPort, routelessLines, troubleLines, unservedLines } from "./found.ts";
 import { isEarlierScenario, writeGenerated } from "./generated-files.ts";
 import { lookAt, lookAtNumbered } from "./look.ts";
 import { guessAdvice, outsideFilesOf } from "./outside.ts";
@@ -40,6 +50,7 @@ export type PrepareArguments = {
   readonly flows?: readonly string[];
   readonly acceptGaps?: readonly string[];
   readonly durable: boolean;
+  readonly runTimeout?: string | undefined;
   /** For `seedbed flows`, which needs no request that works. */
   readonly isForFlows?: true;
 };
@@ -56,6 +67,8 @@ export type Prepared = {
   readonly record?: string | null;
   /** No program has opened a port. */
   readonly isSilent?: boolean;
+  /** No route was found. That has been printed, and nothing is left to test. */
+  readonly isEmpty?: true;
 };
 
 /** `isRepeated`: an earlier campaign had to leave its engine. Throws UsageError if there is nothing to test. */
@@ -67,6 +80,7 @@ export function prepare(
 ): Prepared {
   const project = projectOf(args.programs, process.cwd());
   const { stem } = project;
+  const limitMs = args.runTimeout === undefined ? 0 : millisecondsOf("--run-timeout", args.runTimeout);
   const rule = ruleOf(args.acceptGaps);
   const given = args.client === undefined ? null : existingFile(args.client, "Pass a file that exports invoke.");
   if (args.durable && given !== null)
@@ -117,7 +131,7 @@ export function prepare(
       engine: choice.engine,
       outside: outsideFilesOf(project.root),
     };
-    const found = (isNumbered ? lookAtNumbered : lookAt)(request);
+    const found = (isNumbered ? lookAtNumbered : lookAt)(request, limitMs);
     if (!("refusal" in found)) return found;
     choice.fallBack(found.refusal);
     return look(setup, mayMigrate);
@@ -230,6 +244,10 @@ export function prepare(
         REAL_PROCESSES,
       ].join("\n"),
     );
+  const routeless = isHttp ? routelessLines(looked, terminal.command(`flows ${shellPath(scenario)}`), record) : [];
+  say(routeless);
+  if (routeless.length > 0 && requestsOf(looked).length === 0 && !looked.jobs?.length)
+    return { scenario, retention: null, isFailing: false, failing, isEmpty: true };
   if (args.durable && draft.remembers === null)
     throw new UsageError("--durable has nothing to check: no path returns written data in a later GET.");
   return {

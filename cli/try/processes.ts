@@ -43,6 +43,7 @@ export async function tryProcesses(args: TryArguments, terminal: Terminal): Prom
     workers,
     color,
     exhaustive,
+    runTimeout,
     isolation = true,
   } = args;
   if (args.programs.length > 0)
@@ -52,6 +53,7 @@ export async function tryProcesses(args: TryArguments, terminal: Terminal): Prom
     "applies to a simulation, and --start runs real processes.",
   );
   if (budget !== undefined) millisecondsOf("--budget", budget);
+  if (runTimeout !== undefined) millisecondsOf("--run-timeout", runTimeout);
   workerCount(workers);
   const rule = ruleOf(args.acceptGaps);
   const launch = launchOf(args);
@@ -143,7 +145,7 @@ export async function tryProcesses(args: TryArguments, terminal: Terminal): Prom
   writeGenerated({ [scenario]: processesText(definition) }, "processes");
   say([`wrote ${scenario}`, ...generated.write(kept), ...keeper.replacedLines, ...keeper.save([settings, kept])]);
 
-  const campaign = { ...CAMPAIGN_FLAGS, scenarios: [scenario], workers, color, exhaustive, isolation };
+  const campaign = { ...CAMPAIGN_FLAGS, scenarios: [scenario], workers, color, exhaustive, isolation, runTimeout };
   const { exitCode, report } = await runEpisodes(campaign, terminal, { prepared });
   say(accountLines(report?.account));
   if (exitCode === EXIT.interrupted) return exitCode;

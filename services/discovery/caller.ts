@@ -18,6 +18,8 @@ export type Outcome = {
   readonly errors: readonly string[];
   /** A program has exited, or has had an uncaught error. */
   readonly isCrash: boolean;
+  /** Seedbed could not simulate its work. `response` has the reason, in place of what the program made of that. */
+  readonly isRefused?: true;
   readonly headersRead?: readonly string[];
   readonly hmacs?: readonly Computed[];
   /** Waits for what follows the response, and measures all work. Call it before the next request. */
@@ -51,7 +53,9 @@ export async function onClient<T>(probe: Probe, task: (host: Host) => Promise<T>
   const { parse } = JSON;
   control.addHost({ name, program, isSupervised: false });
   control.boot(name, true);
+  probe.refusals.isAsking = true;
   await probe.runWhile(CALLING_US, () => end === null);
+  probe.refusals.isAsking = false;
   control.kill(name);
   JSON.parse = parse; // a request may have been under way
   if (end !== null && "error" in end) throw end.error;
@@ -63,6 +67,7 @@ export function callerOf(probe: Probe, host: Host, to: Address): Call {
     probe.takeEnds();
     probe.takePrints();
     probe.tables.takeErrors();
+    probe.refusals.take();
     const [headersRead, hmacs, measure] = [[] as string[], [] as Computed[], probe.measureWork()];
     probe.headersRead = isWatched ? headersRead : undefined;
     const unwatch = isWatched && request.sign !== undefined ? watchHmacs(hmacs) : undefined;
@@ -78,6 +83,9 @@ export function callerOf(probe: Probe, host: Host, to: Address): Call {
     const ends = probe.takeEnds();
     const log = [...ends, ...probe.takePrints()].map(({ host, text }) => `${host}: ${stripVTControlCharacters(text)}`);
     const outcome = { request, response, reads, log, errors: probe.tables.takeErrors(), isCrash: ends.length > 0 };
+    const error = probe.refusals.take();
+    if (error !== undefined)
+      return { ...outcome, response: { status: null, error, isSent: true }, isCrash: false, isRefused: true };
     return { ...outcome, headersRead, hmacs, work: () => host.timers.sleep(WORK_US).then(measure) };
   };
   let hasAnswered = false;

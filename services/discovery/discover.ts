@@ -18,7 +18,7 @@ import type { HttpRequest, HttpResponse } from "../flows/http.ts";
 import { Session } from "../flows/session.ts";
 import { wordOf } from "../default-client/http-request.ts";
 import type { DeclaredRoute, Foreign } from "./frameworks/framework.ts";
-import type { Keeps, Known, Spoken } from "../probe/looked.ts";
+import type { Answer, Keeps, Known, Spoken } from "../probe/looked.ts";
 import { schemesOf } from "./accounts.ts";
 import { type Call, type Outcome, textOf, upgrades } from "./caller.ts";
 import { Explorer } from "./explorer.ts";
@@ -153,12 +153,13 @@ export async function discover(
 }
 
 /** What a request has got, for the summary. */
-export function answerOf({ response, log, isCrash }: Outcome): Pick<Known, "status" | "text" | "log" | "isClosed"> {
+export function answerOf({ response, log, isCrash, isRefused }: Outcome): Omit<Answer, "route" | "method" | "path"> {
   const isFailure = (response.status ?? 500) >= 500 || isCrash;
   return {
     status: response.status,
     text: textOf(response).slice(0, TEXT_MAX),
     ...(response.status === null && response.isClosed && { isClosed: true }),
+    ...(isRefused && { isRefused }),
     ...(isFailure ? { log: log.slice(0, LOG_LINES_MAX) } : {}),
   };
 }

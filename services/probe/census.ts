@@ -1,6 +1,7 @@
 /** What one boot of a program has loaded and registered: its own source files, and the routes of its framework. */
 import { watchExpress } from "../discovery/frameworks/express.ts";
 import { watchFastify } from "../discovery/frameworks/fastify.ts";
+import { watchFeathers } from "../discovery/frameworks/feathers.ts";
 import { afterCall, type DeclaredRoute, type Foreign, type Framework } from "../discovery/frameworks/framework.ts";
 import { watchHono } from "../discovery/frameworks/hono.ts";
 import { watchKoa } from "../discovery/frameworks/koa.ts";
@@ -16,7 +17,7 @@ export class Census {
   readonly asked: Set<Foreign> = new Set();
   /** The HTTP ports that also take upgrades, as to a WebSocket. */
   readonly upgradingPorts: Set<number> = new Set();
-  readonly #frameworks: readonly Framework[] = [watchExpress, watchKoa, watchHono].map((watch) =>
+  readonly #frameworks: readonly Framework[] = [watchExpress, watchKoa, watchHono, watchFeathers].map((watch) =>
     watch((router) => this.asked.add(router)),
   );
   readonly #fastifyRoutes: DeclaredRoute[] = [];

@@ -1,4 +1,4 @@
-/** The channels, lists and streams on which a program waits for messages, as read from the wire. */
+/** The channels, lists, streams and queues on which a program waits for messages, as read from the wire. */
 import { PUSHED } from "../../servers/redis/decoder.ts";
 
 /** By command: those of its arguments that name the sources. */
@@ -20,6 +20,8 @@ const OF_LIBRARY = /^(?:socket\.io|__redis__:|worker:migrate$)/;
 /** Postgres's NotificationResponse, which the decoder skips: a length, a process and the channel. */
 const NOTIFICATION = /A\0\0.{6}([^\0]+)\0/gs;
 
+const SQS_POLL = /^POST \S+ ReceiveMessage .*"QueueUrl":"[^"]*\/([\w.-]+)"/;
+
 /** Whether each source has delivered a message. */
 export class Consumers extends Map<string, boolean> {
   onRequest(protocol: unknown, request: string): void {
@@ -30,6 +32,7 @@ export class Consumers extends Map<string, boolean> {
   /** `sent` is undefined for a reply that Redis has pushed. */
   onReply(sent: { readonly protocol: string; readonly request: string } | undefined, reply: string): void {
     if (reply.startsWith(PUSHED)) this.#feed(/^\S+ \[[ps]?message, (\S+),/.exec(reply)?.[1]);
+    if (sent?.protocol === "http" && reply.includes('"Messages"')) this.#feed(sourcesOf("http", sent.request)[0]);
     if (sent?.protocol !== "redis" || /^[PS]?SUBSCRIBE /.test(sent.request)) return;
     if (/^(?:nil$|\[\]$|QUEUED$|(?:ERR|NOGROUP|WRONGTYPE) )/.test(reply)) return;
     // A read of a group's pending entries names the stream even if there are none.
@@ -54,6 +57,7 @@ function sourcesOf(protocol: unknown, request: string): string[] {
     return [...request.matchAll(/(?:^|;)\s*LISTEN\s+(?:"([^"]+)"|(\w+))/gi)].map(
       ([, quoted, plain]) => quoted ?? plain!.toLowerCase(),
     );
+  if (protocol === "http") return SQS_POLL.exec(request)?.slice(1) ?? [];
   const select = protocol === "redis" ? SOURCES.find(([command]) => command.test(request))?.[1] : undefined;
   return select?.(request.split(" ").slice(1)) ?? [];
 }

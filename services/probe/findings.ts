@@ -4,11 +4,13 @@ import { UsageError } from "../../runtime/errors.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
 import { GUEST_ROOT, isWithin, manifestFolder } from "../../runtime/guests/project/project.ts";
 import { isNodeName } from "../../run/definition/node-names.ts";
+import { isAwsName } from "../../servers/aws/names.ts";
 import { SERVERS } from "../../servers/kinds.ts";
 import { type Application, fileOf, type ProgramHost, type ServerHost } from "../definition.ts";
 import { WEB_PORTS } from "../layout.ts";
 import { isOutsideName } from "../outside/call.ts";
-import type { Source } from "../outside/responder.ts";
+import { responderOf, type Source } from "../outside/responder.ts";
+import { canServe, dataServiceIn, guessedIn } from "./aws.ts";
 import type { Looked, LookRequest, Missing } from "./looked.ts";
 import type { Probe, Stray } from "./probe.ts";
 import { protocolOf } from "./protocols.ts";
@@ -59,13 +61,18 @@ export class Findings {
     const { strays, ports, tables } = probe;
     for (const [call, source] of probe.outside?.sources ?? []) this.#calls.set(call, source);
     if (this.#addSqlite(probe) && this.#hasScripts) return true;
+    if (this.#addAws(probe)) return true;
     const found = [...strays].map(([address, stray]) => ({
       address,
       stray,
-      protocol: protocolOf(stray.port, stray.sent),
+      protocol: this.#isForAws(address, dataServiceIn(stray.sent)) ? "aws" : protocolOf(stray.port, stray.sent),
     }));
-    const calls = found.filter(({ address, protocol }) => protocol === "HTTP" && isOutsideName(address.split(":")[0]!));
-    for (const { address, stray } of calls) this.#addOutside(WEB_PORTS.includes(stray.port) ? [] : [address]);
+    const isPublic = (address: string): boolean => isOutsideName(address.split(":")[0]!);
+    const calls = found.filter(
+      ({ address, stray, protocol }) => protocol === "HTTP" && (isPublic(address) || dataServiceIn(stray.sent)),
+    );
+    for (const { address, stray } of calls)
+      this.#addOutside(isPublic(address) && WEB_PORTS.includes(stray.port) ? [] : [address]);
     const servers = found.filter(({ protocol }) => Object.hasOwn(SERVERS, protocol ?? ""));
     for (const { address, protocol, stray } of servers) {
       const kind = protocol as ServerHost["server"];
@@ -117,6 +124,26 @@ export class Findings {
     return isNew;
   }
 
+  /** A description by the user takes precedence. */
+  #isForAws(address: string, service: string | undefined): boolean {
+    return canServe(service) && !responderOf(this.#outside ?? {}).names.has(address.split(":")[0]!);
+  }
+
+  /** Returns whether the host of outside services has got calls that now go to the server for AWS. */
+  #addAws({ outside }: Probe): boolean {
+    const before = JSON.stringify(this.hosts());
+    for (const { call, service } of guessedIn(outside)) {
+      const isRouted = [...this.#servers.values()].some(({ at }) =>
+        at?.some((each) => each.startsWith(`${call.host}:`)),
+      );
+      if (isRouted || !this.#isForAws(call.host, service)) continue;
+      for (const port of isAwsName(call.host) ? [443] : WEB_PORTS) this.#addServer(`${call.host}:${port}`, "aws");
+    }
+    const isNew = JSON.stringify(this.hosts()) !== before;
+    if (isNew) this.#calls.clear();
+    return isNew;
+  }
+
   /** One host answers for all of them. */
   #addOutside(addresses: readonly string[]): void {
     const free = [SERVERS.http.host, "outside-services"].find((name) => !this.#programs.has(name))!;
@@ -132,13 +159,15 @@ export class Findings {
   }
 
   #addServer(address: string, server: ServerHost["server"], argv: readonly string[] = []): void {
-    const isCluster = SERVERS[server].detection?.isCluster;
-    const cluster = [...this.#servers].find(([, other]) => isCluster && other.server === server);
+    // The Sentinels of an application watch one Redis.
+    const isSame = (other: ServerHost): boolean =>
+      SERVERS[server].detection?.isCluster ?? (server === "redis" && argv.length > 0 && other.argv !== undefined);
+    const cluster = [...this.#servers].find(([, other]) => other.server === server && isSame(other));
     if (cluster !== undefined) {
-      this.#servers.set(cluster[0], { server, at: [...(cluster[1].at ?? []), address] });
+      this.#servers.set(cluster[0], { ...cluster[1], at: [...(cluster[1].at ?? []), address] });
       return;
     }
-    const label = address.split(/[.:]/)[0]!;
+    const label = server === "aws" ? "aws" : address.split(/[.:]/)[0]!;
     const isFree = (name: string): boolean => isNodeName(name) && !this.#servers.has(name) && !this.#programs.has(name);
     const fallbacks = [SERVERS[server].host, `${server}-${this.#servers.size + 1}`];
     const name = [label, ...fallbacks].find(isFree) ?? `${server}-server-${this.#servers.size + 1}`;

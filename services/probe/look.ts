@@ -44,7 +44,7 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
         const found = isNew ? null : await task(probe);
         await probe.runWhile(WORKING_US, () => [...own].some(([name, isFed]) => !isFed && !consumers.get(name)));
         for (const [name, isFed] of own) if (!consumers.get(name)) consumers.set(name, isFed);
-        refusal ??= probe.refusal;
+        refusal ??= probe.refusals.fatal;
         return refusal !== null || isNew || findings.learn(probe) ? null : found;
       });
     const first = await booted((probe) => lookOnce(probe, findings, request));

@@ -33,6 +33,8 @@ export type Answer = {
   readonly text: string;
   /** The service closed the connection instead of responding. */
   readonly isClosed?: true;
+  /** Seedbed could not simulate its work, and `text` says why. */
+  readonly isRefused?: true;
   /** What the hosts printed during a request that failed. */
   readonly log?: readonly string[];
 };

@@ -2,7 +2,7 @@
 import { MODULE_LOADED } from "../../runtime/guests/modules/loader.ts";
 import { type Executed, sqliteOn } from "../../runtime/guests/sqlite/databases.ts";
 import { timerDurationsOn } from "../../runtime/guests/timer-census.ts";
-import { SQLITE_STATEMENT, UNDECIDED, type Undecided } from "../../runtime/undecided.ts";
+import { SQLITE_STATEMENT } from "../../runtime/undecided.ts";
 import { Control } from "../../sim/control.ts";
 import type { Engine } from "../../sim/engine.ts";
 import type { Address, Host, Net, Program } from "../../sim/host.ts";
@@ -11,11 +11,12 @@ import { hostWith } from "../simulated/connections.ts";
 import { type Application, isServer, type SetupStep } from "../definition.ts";
 import { fromNewAddress } from "../episodes/tap.ts";
 import { isErrorLine } from "../first-error.ts";
-import { Layout, type Node, STAND_IN } from "../layout.ts";
+import { Layout, type Node, portOf, STAND_IN } from "../layout.ts";
 import { Supervisor } from "../simulated/supervisor.ts";
 import { templateOf } from "../simulated/template.ts";
 import { Census } from "./census.ts";
 import { FASTIFY_CHANNEL } from "../discovery/frameworks/fastify.ts";
+import { Refusals } from "./refusals.ts";
 import { sniff } from "./sniffer.ts";
 import { TableCensus, WRITE } from "./tables.ts";
 import { Jobs } from "../jobs/jobs.ts";
@@ -57,8 +58,7 @@ export class Probe {
   readyUs = 0;
   /** If set, it receives the names of the headers that programs look for. */
   headersRead: string[] | undefined;
-  /** Why a server could not serve the application. The world stops then. */
-  refusal: Undecided | null = null;
+  readonly refusals: Refusals;
   readonly #supervisor: Supervisor;
   readonly #missing: ReadonlySet<string>;
   readonly #stepCount: number;
@@ -78,9 +78,7 @@ export class Probe {
     );
     this.#missing = missing;
     this.#stepCount = setup.length;
-    this.control.world.onObservation(UNDECIDED, (_host, _incarnation, record) => {
-      this.refusal ??= record as Undecided;
-    });
+    this.refusals = new Refusals(this.control, this.layout, this.outside);
     this.control.world.onObservation(SQLITE_STATEMENT, (_host, _incarnation, record) =>
       this.tables.onSqlite(record as Executed),
     );
@@ -198,7 +196,7 @@ export class Probe {
   async runWhile(forUsMax: number, isNeeded: () => boolean): Promise<void> {
     const { control } = this;
     const endUs = control.nowUs + forUsMax;
-    while (control.nowUs < Math.min(endUs, this.#strayUs + SNIFF_US) && this.refusal === null && isNeeded())
+    while (control.nowUs < Math.min(endUs, this.#strayUs + SNIFF_US) && this.refusals.fatal === null && isNeeded())
       if ((await control.run(control.nowUs + STEP_US)) === "events-max") return;
   }
 
@@ -240,7 +238,8 @@ export class Probe {
 
   #strayOf(from: string, group: string, { host, port }: Address): Stray | null {
     const target = this.layout.nodes.find(({ name }) => name === host);
-    const isServed = host === from ? this.ports.get(group)?.has(port) === true : target?.port === port;
+    const isServed =
+      host === from ? this.ports.get(group)?.has(port) === true : target !== undefined && portOf(target, port) === port;
     // A replica may look for its peers before they listen.
     const isProgram = host !== from && target !== undefined && !isServer(target.definition);
     const address = `${host === from ? "localhost" : host.replace(STAND_IN, "")}:${port}`;

@@ -1,6 +1,7 @@
 /** The variables that `try` gives to programs: those of `.env` files, of start scripts and of `--env`, without secrets. */
 import { generateKeyPairSync, type KeyPairKeyObjectResult } from "node:crypto";
 import * as path from "node:path";
+import { AWS_VARIABLES } from "../../servers/aws/guest.ts";
 import { SERVERS } from "../../servers/kinds.ts";
 import { composeVariablesIn, exampleBelow, exampleIn, expanded, readEnvFile, type Variables } from "./env-file.ts";
 import { isFile, textOf } from "./manifest.ts";
@@ -20,6 +21,9 @@ const OWN_SECRET_LENGTH = 64;
 const STAGED = ["knexfile", "config/config", "config/database"].flatMap((stem) =>
   ["js", "cjs", "ts", "json"].map((extension) => `${stem}.${extension}`),
 );
+
+/** In production, these get their credentials and region from the machine. */
+const AWS_CLIENT = /"(?:@aws-sdk\/client-(?:s3|sqs|dynamodb)|aws-sdk|sqs-consumer|sqs-producer)":/;
 
 /** One for each project, so that a secret has the same placeholder in all programs. */
 export class Environment {
@@ -71,7 +75,9 @@ export class Environment {
       else set(name, value, withoutSecrets(name, value, this.placeholders));
     }
     const names = Object.keys({ ...all, ...this.#given }).filter((name) => env.has(name));
-    return Object.fromEntries(names.map((name) => [name, env.get(name)!]));
+    const own = Object.fromEntries(names.map((name) => [name, env.get(name)!]));
+    if (!AWS_CLIENT.test(textOf(path.join(folder, "package.json")))) return own;
+    return { ...own, ...Object.fromEntries(Object.entries(AWS_VARIABLES).filter(([name]) => !own[name])) };
   }
 
   /** Where a variable of `of` comes from, for the user. */
@@ -160,7 +166,7 @@ function withoutBlanks(name: string, value: string): string {
   const about = `${name} ${value}`.toLowerCase();
   // A database that is not named is taken for Postgres.
   const kind =
-    Object.entries(SERVERS).find(([key]) => key !== "http" && about.includes(key.slice(0, 5)))?.[1] ??
+    Object.entries(SERVERS).find(([key]) => !["http", "aws"].includes(key) && about.includes(key.slice(0, 5)))?.[1] ??
     (/(?<![a-z])(?:pg|db|database)/.test(about) ? SERVERS.postgres : undefined);
   const fills: readonly (readonly [RegExp, string])[] = [
     [/(?<!trans|sup|ex|im|re|pass)port$/, String(kind?.port ?? 3000)],
