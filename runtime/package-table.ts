@@ -15,7 +15,7 @@ function ofPrograms(version: string): OptionalPackage {
 const OPTIONAL_PACKAGES: { readonly [name: string]: OptionalPackage } = {
   ...Object.fromEntries(DECLARATIONS.flatMap(({ packages = {} }) => Object.entries(packages))),
   "@electric-sql/pglite": { from: "0.5.17", below: "0.7.0", install: "0.6", folder: "servers/postgres/emulator" },
-  fauxqs: { from: "2.8.0", below: "2.9.0", install: "2.8", folder: "tests/guests/aws" },
+  fauxqs: { from: "2.8.0", below: "2.9.0", install: "2.8", folder: "tests/guests/backends" },
   "@stryker-mutator/instrumenter": { from: "9.0.0", below: "10.0.0", install: "9" },
   bullmq: { from: "5.0.0", below: "7.0.0", install: "6" },
   ioredis: { from: "5.0.0", below: "7.0.0", install: "6", isPeer: true },
