@@ -45,6 +45,13 @@ if [ -z "${SEEDBED_MONGODB_BIN:-}" ] && ! command -v mongod >/dev/null && comman
   [ -x "$mongodb/bin/mongod" ] || step "install MongoDB" 10m micromamba create --yes --quiet --prefix "$mongodb" --channel conda-forge mongodb=8
   export SEEDBED_MONGODB_BIN=$mongodb/bin
 fi
+# MinIO is the real server that the S3 of aws() is compared with.
+if [ -z "${SEEDBED_TEST_MINIO:-}" ] && command -v micromamba >/dev/null; then
+  minio=${XDG_CACHE_HOME:-$HOME/.cache}/seedbed/minio
+  [ -x "$minio/bin/minio" ] || step "install MinIO" 10m micromamba create --yes --quiet --prefix "$minio" --channel conda-forge minio-server=2025.01
+  export SEEDBED_TEST_MINIO=$minio/bin/minio
+fi
+[ -n "${SEEDBED_TEST_MINIO:-}" ] || SEEDBED_TEST_MAY_LACK+=" minio"
 # The newest Go. Without micromamba, the tests use the one on PATH or Debian's.
 if [ -z "${SEEDBED_GO_BIN:-}" ] && command -v micromamba >/dev/null; then
   go=${XDG_CACHE_HOME:-$HOME/.cache}/seedbed/go-toolchain

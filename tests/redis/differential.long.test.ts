@@ -3,12 +3,12 @@ import * as fs from "node:fs";
 import * as net from "node:net";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { COMMANDS } from "../../servers/redis/emulator/commands/index.ts";
-import { Random } from "../../sim/random.ts";
 import { temporaryFolder } from "../cli/seedbed.ts";
-import { comparable, contentsOf, withSortedJobs } from "./answers.ts";
+import { contentsOf, withSortedJobs } from "./answers.ts";
 import { recordBullmq } from "./bullmq-session.ts";
 import { DIALOGUES } from "./dialogues.ts";
-import { drawCommand, FORMS } from "./grammar.ts";
+import { FORMS } from "./grammar.ts";
+import { playSeed } from "./random-commands.ts";
 import { type Answer, Connection, type Server, startServer } from "./servers.ts";
 import { sweep } from "../sweep.ts";
 
@@ -44,32 +44,7 @@ async function expectSame(session: Session, mask: (line: string) => string = Str
   for (const [i, line] of expected!.entries()) expect(found![i]).toBe(line);
 }
 
-/** Even seeds speak RESP3. One step in twenty is a transaction. */
-async function playSeed(connection: Connection, seed: number): Promise<Answer[]> {
-  const random = new Random(String(seed), "commands");
-  const answers: Answer[] = [];
-  await connection.ask("hello", seed % 2 === 0 ? "3" : "2");
-  while (answers.length < COMMANDS_PER_SEED) {
-    const isTransaction = random.chance(50_000);
-    const queued: string[][] = [[]];
-    if (isTransaction) await connection.ask("multi");
-    for (let i = 0; i < (isTransaction ? 3 : 1); i++) {
-      const words = drawCommand(random);
-      const answer = await connection.ask(...words);
-      if (answer === "+QUEUED") queued.push(words);
-      answers.push([words.join(" "), comparable(words, answer)]);
-    }
-    if (!isTransaction) continue;
-    const results = await connection.ask("exec");
-    answers.push([
-      queued,
-      typeof results === "string" ? results : results.map((each, i) => comparable(queued[i]!, each)),
-    ]);
-  }
-  return answers;
-}
-
-test.each(SEEDS)("the commands of seed %i", (seed) => expectSame((connection) => playSeed(connection, seed)));
+test.each(SEEDS)("the commands of seed %i", (seed) => expectSame((connection) => playSeed(connection, seed, COMMANDS_PER_SEED)));
 
 test.each(SCRIPTS)("the script %s", (script) =>
   expectSame(async (connection) => [await connection.ask("eval", script, "1", "k", "1", "\xff\x00\xc3")]),
@@ -162,7 +137,7 @@ test("after a SIGKILL the emulator and redis-server both find the data in the em
     const connection = new Connection(server);
     try {
       for (const seed of seeds) {
-        await playSeed(connection, seed);
+        await playSeed(connection, seed, COMMANDS_PER_SEED);
         // Moved aside, so that later seeds do not overwrite what this one has left.
         await connection.ask(
           "eval",

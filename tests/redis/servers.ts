@@ -33,8 +33,8 @@ export class Connection {
   readonly #socket: net.Socket;
   #text = "";
 
-  constructor({ port }: Server) {
-    this.#socket = net.connect({ port, host: "127.0.0.1", noDelay: true }).setEncoding("latin1");
+  constructor({ port, host = "127.0.0.1" }: { readonly port: number; readonly host?: string }) {
+    this.#socket = net.connect({ port, host, noDelay: true }).setEncoding("latin1");
     this.#socket.on("data", (chunk) => (this.#text += chunk));
   }
 
@@ -52,6 +52,11 @@ export class Connection {
     this.send(["quit"]);
     await once(this.#socket, "close");
     return this.#text;
+  }
+
+  /** Resolves to all that it has not returned yet, once the server has closed or reset the connection. */
+  closed(): Promise<string> {
+    return new Promise((resolve) => this.#socket.on("error", () => {}).on("close", () => resolve(this.#text)));
   }
 
   async #answer(): Promise<Answer> {

@@ -16,6 +16,7 @@ const FINDERS = {
   "any-mysql": () => installedMysql() !== null,
   mariadb: () => FLAVOURS.some(({ kind }) => kind === "mariadb"),
   mysql: () => FLAVOURS.some(({ kind }) => kind === "mysql"),
+  minio: () => Boolean(process.env["SEEDBED_TEST_MINIO"]),
   wine: () => Boolean(process.env["SEEDBED_TEST_WINDOWS_NODE"]),
 };
 

@@ -1,0 +1,78 @@
+// Random conditional writes and listings. As a program, it prints the responses of the server in ENDPOINT.
+import { createHash } from "node:crypto";
+import * as sdk from "@aws-sdk/client-s3";
+
+// MinIO hides the keys below one that is also an object, so no key here is a folder of another.
+const KEYS = ["a", "B", "a-b", "a.b", "_", "d/1", "d/10", "d/2", "d/e/f", "d-e", "é", "x y", "x+y", "q&<r>", "Z/z"];
+const BODIES = ["", "one", "two"];
+
+const s3 = new sdk.S3Client({
+  endpoint: process.env.ENDPOINT,
+  forcePathStyle: true,
+  region: "us-east-1",
+  credentials: { accessKeyId: "testing", secretAccessKey: "not-a-secret" },
+  maxAttempts: 1,
+});
+
+const digestOf = (text) => createHash("md5").update(text).digest("hex");
+
+async function* responsesOf(seed, count) {
+  let draws = 0;
+  const pick = (all) => all[Number.parseInt(digestOf(`${seed} ${draws++}`).slice(0, 8), 16) % all.length];
+  const etag = () => `"${digestOf(pick(BODIES))}"`;
+  const ifMatch = () => pick([{}, { IfMatch: etag() }]);
+  const page = () => ({
+    Prefix: pick([undefined, undefined, "a", "d", "d/", "d/1", "none"]),
+    Delimiter: pick([undefined, "/"]),
+    MaxKeys: pick([undefined, 1, 2, 5]),
+  });
+  const put = () => ["PutObject", { Key: pick(KEYS), Body: pick(BODIES), ...pick([ifMatch(), { IfNoneMatch: "*" }]) }];
+  const forms = [
+    ...[put, put, put, put],
+    () => ["GetObject", { Key: pick(KEYS), ...pick([ifMatch(), { IfNoneMatch: etag() }]) }],
+    () => ["HeadObject", { Key: pick(KEYS), ...ifMatch() }],
+    () => ["DeleteObject", { Key: pick(KEYS) }],
+    () => ["CopyObject", { Key: "copy", CopySource: `${Bucket}/${encodeURIComponent(pick(KEYS))}` }],
+    () => ["ListObjectsV2", { ...page(), StartAfter: pick([undefined, undefined, pick(KEYS)]) }],
+    () => ["ListObjects", page()],
+  ];
+  const Bucket = `seed-${seed}`;
+  const send = (name, input) =>
+    s3.send(new sdk[`${name}Command`]({ Bucket, ...input })).catch((error) => {
+      if (error.$metadata?.httpStatusCode === undefined) throw error;
+      return { $metadata: error.$metadata, error: error.name };
+    });
+  await send("CreateBucket", {});
+  for (let i = 0; i < count; i++) {
+    const [name, input] = pick(forms)();
+    // MinIO ignores If-Match in a write of a missing key. S3 answers 404.
+    if (name === "PutObject" && input.IfMatch && (await send("HeadObject", { Key: input.Key })).error) continue;
+    for (let next = {}; next !== undefined; ) {
+      const output = await send(name, { ...input, ...next });
+      yield JSON.stringify([name, input, await comparable(output)]);
+      const { IsTruncated, NextContinuationToken, NextMarker, Contents } = output;
+      const position = name === "ListObjects" ? { Marker: NextMarker ?? Contents?.at(-1).Key } : {};
+      next = IsTruncated ? { ...position, ContinuationToken: NextContinuationToken } : undefined;
+    }
+  }
+}
+
+async function comparable({ $metadata, error, ETag, ContentLength, Body, Contents, CommonPrefixes, ...more }) {
+  return {
+    ...{ status: $metadata.httpStatusCode, error, ContentLength, ETag: ETag ?? more.CopyObjectResult?.ETag },
+    body: await Body?.transformToString(),
+    keys: Contents?.map((each) => [each.Key, each.Size, each.ETag]),
+    folders: CommonPrefixes?.map(({ Prefix }) => Prefix),
+    ...{ KeyCount: more.KeyCount, IsTruncated: more.IsTruncated },
+  };
+}
+
+export async function print() {
+  for (let seed = 1; seed <= Number(process.env.SEEDS); seed++)
+    for await (const line of responsesOf(seed, 250)) console.log(`response ${line}`);
+}
+
+export async function invoke() {
+  await print();
+  return { type: "ok", result: null };
+}
