@@ -55,7 +55,7 @@ export async function realPair(how: How): Promise<Pair> {
   const file = path.join(temporaryFolder(), "sentinel.conf");
   fs.writeFileSync(file, `bind 127.0.0.1\nport ${sentinel}\nsentinel monitor mymaster 127.0.0.1 ${first} 1\n`);
   const watcher = await start("redis-sentinel", [file], /\+slave/);
-  await ask(sentinel, "sentinel debug info-period 100 ping-period 100 publish-period 100 tilt-trigger 600000");
+  await ask(sentinel, "sentinel debug info-period 100 publish-period 100 tilt-trigger 600000");
   await expect.poll(() => ask(sentinel, "sentinel replicas mymaster"), PATIENCE).toContain("master-link-status,$ok");
   return {
     host: "127.0.0.1",

@@ -73,14 +73,14 @@ export class Failover {
 
   #promote(lostFromMs: number): void {
     const { replication } = this;
+    // Sentinel disconnects the clients of each node that it reconfigures, so a blocked one gets no error.
+    for (const [socket, { isDirect }] of this.#sockets) if (isDirect) socket.destroy();
     const lost = replication.promote(lostFromMs);
     this.#parts.log(`The replica is promoted, and lacks the last ${lost} of the changes.`);
     replaceFile(this.#file, String(replication.nodes.indexOf(replication.primary)));
     this.#sentinel.onPromotion();
     this.listen();
     this.#parts.settle();
-    // Sentinel disconnects the clients of each node that it reconfigures.
-    for (const [socket, { isDirect }] of this.#sockets) if (isDirect) socket.destroySoon();
   }
 
   #listen(port: number, accept: (socket: Socket) => void, onReady?: () => void): void {

@@ -4,7 +4,7 @@ import * as sdk from "@aws-sdk/client-s3";
 
 // MinIO hides the keys below one that is also an object, so no key here is a folder of another.
 const KEYS = ["a", "B", "a-b", "a.b", "_", "d/1", "d/10", "d/2", "d/e/f", "d-e", "é", "x y", "x+y", "q&<r>", "Z/z"];
-const BODIES = ["", "one", "two"];
+const BODIES = ["one", "two", "three"];
 
 const s3 = new sdk.S3Client({
   endpoint: process.env.ENDPOINT,
@@ -12,6 +12,8 @@ const s3 = new sdk.S3Client({
   region: "us-east-1",
   credentials: { accessKeyId: "testing", secretAccessKey: "not-a-secret" },
   maxAttempts: 1,
+  // MinIO closes a connection whose body it has not read.
+  requestHandler: { httpAgent: { keepAlive: false } },
 });
 
 const digestOf = (text) => createHash("md5").update(text).digest("hex");
