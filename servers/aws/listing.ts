@@ -22,8 +22,9 @@ export function listing(bucket: string, objects: ReadonlyMap<string, Response>, 
     const at = delimiter ? key.indexOf(delimiter, prefix.length) : -1;
     return at < 0 ? undefined : key.slice(0, at + delimiter!.length);
   };
-  const keys = [...objects.keys()].filter((key) => key.startsWith(prefix) && compare(key, after) > 0);
-  const all = [...new Set(keys.map((key) => groupOf(key) ?? key))].filter((name) => name !== after).sort(compare);
+  const keys = [...objects.keys()].filter((key) => key.startsWith(prefix));
+  const names = new Set(keys.map((key) => groupOf(key) ?? key));
+  const all = [...names].filter((name) => compare(name, after) > 0).sort(compare);
   const page = all.slice(0, Math.min(Number(asked), KEYS_MAX));
   const last = all.length > page.length ? page.at(-1) : undefined;
   const coded = (text?: string | null): string | undefined =>

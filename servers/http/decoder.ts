@@ -1,7 +1,15 @@
 /** Describes the messages of HTTP/1.1 as "POST /orders {…}" and "201 {…}". */
+import { signedService } from "../aws/names.ts";
+import type { Advice } from "../kit/advice.ts";
 import { ALL, EMPTY, type Statement } from "../kit/statement.ts";
 import { bodyOf, headOf } from "./message.ts";
 import { type Decoder, type Parser, type Protocol, type Request, readable } from "../kit/reader.ts";
+
+const S3_ADVICE: Advice = {
+  anomalies: {
+    any: 'write with IfMatch and the ETag that was read, or with IfNoneMatch: "*", and start again after a 412 or 409.',
+  },
+};
 
 export function isHttp(bytes: Buffer): boolean {
   return /^[A-Z]+ \S+ HTTP\/1\.[01]\r\n/.test(bytes.toString("latin1", 0, 4096));
@@ -34,8 +42,8 @@ export function http(): Protocol {
       // Only the name tells one outside service from another.
       const service = /^(?:[\w-]+\.)+[a-z]{2,}(?=:|$)/i.exec(header(/^host$/) ?? "")?.[0] ?? "";
       // All requests to SQS have one path.
-      const action =
-        header(/^x-amz-target$/)?.replace(/^AmazonSQS\.(.*)|.*/, (_, name) => (name ? ` ${name}` : "")) ?? "";
+      const operation = /^AmazonSQS\.(.+)/.exec(header(/^x-amz-target$/) ?? "")?.[1];
+      const action = operation === undefined ? "" : ` ${operation}`;
       const start = isRequest
         ? `${method} ${service}${target}${action}${key === undefined ? "" : ` (key ${key})`}`
         : target;
@@ -53,6 +61,9 @@ export function httpStatement(method: string, host = ""): Statement {
 }
 
 export const DECODER: Decoder = {
-  open: (sent) => (isHttp(sent) ? http() : null),
+  open: (sent) => {
+    if (!isHttp(sent)) return null;
+    return signedService(sent.toString("latin1", 0, 4096)) === "s3" ? { ...http(), advice: S3_ADVICE } : http();
+  },
   shown: { statement: (text) => httpStatement(text.split(" ", 1)[0]!) },
 };

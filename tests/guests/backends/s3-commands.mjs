@@ -26,7 +26,8 @@ async function* responsesOf(seed, count) {
   const page = () => ({
     Prefix: pick([undefined, undefined, "a", "d", "d/", "d/1", "none"]),
     Delimiter: pick([undefined, "/"]),
-    MaxKeys: pick([undefined, 1, 2, 5]),
+    // With 1, MinIO stops at a key that equals the prefix.
+    MaxKeys: pick([undefined, 2, 3, 5]),
   });
   const put = () => ["PutObject", { Key: pick(KEYS), Body: pick(BODIES), ...pick([ifMatch(), { IfNoneMatch: "*" }]) }];
   const forms = [
@@ -51,8 +52,10 @@ async function* responsesOf(seed, count) {
     if (name === "PutObject" && input.IfMatch && (await send("HeadObject", { Key: input.Key })).error) continue;
     for (let next = {}; next !== undefined; ) {
       const output = await send(name, { ...input, ...next });
-      yield JSON.stringify([name, input, await comparable(output)]);
-      const { IsTruncated, NextContinuationToken, NextMarker, Contents } = output;
+      const { IsTruncated, NextContinuationToken, NextMarker, Contents, CommonPrefixes } = output;
+      // MinIO may end with an empty page.
+      if (!("ContinuationToken" in next) || Contents || CommonPrefixes)
+        yield JSON.stringify([name, input, await comparable(output)]);
       const position = name === "ListObjects" ? { Marker: NextMarker ?? Contents?.at(-1).Key } : {};
       next = IsTruncated ? { ...position, ContinuationToken: NextContinuationToken } : undefined;
     }
@@ -65,7 +68,7 @@ async function comparable({ $metadata, error, ETag, ContentLength, Body, Content
     body: await Body?.transformToString(),
     keys: Contents?.map((each) => [each.Key, each.Size, each.ETag]),
     folders: CommonPrefixes?.map(({ Prefix }) => Prefix),
-    ...{ KeyCount: more.KeyCount, IsTruncated: more.IsTruncated },
+    KeyCount: more.KeyCount,
   };
 }
 

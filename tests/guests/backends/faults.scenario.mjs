@@ -1,0 +1,3 @@
+import { oneCall } from "./one-call.mjs";
+
+export const faults = oneCall("./faults.mjs");
