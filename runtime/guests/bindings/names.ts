@@ -25,9 +25,9 @@ export function answerFor(hostName: string, isOwn: (name: string) => boolean): v
 export function makeNames(boot: Boot): Internal {
   const { internals, errno, soon } = boot;
   const real = internals.internalBinding("cares_wrap");
-  const answer = (request: Request, ...results: unknown[]): number => {
+  const answer = (request: Request, results: () => unknown[]): number => {
     // The connection that follows belongs to the caller of the lookup.
-    const [caller, complete] = [eventHooks().holdStack?.(), () => request.oncomplete(...results)];
+    const [caller, complete] = [eventHooks().holdStack?.(), () => request.oncomplete(...results())];
     soon(caller === undefined ? complete : () => caller.resume(complete), LOOKUP_US);
     return 0;
   };
@@ -37,12 +37,15 @@ export function makeNames(boot: Boot): Internal {
     ...{ AI_ADDRCONFIG: 32, AI_ALL: 16, AI_V4MAPPED: 8 },
     getaddrinfo: (request: Request, name: string) => {
       if (name.length > NAME_LENGTH_MAX) return errno("EINVAL");
-      const address = lookUp(boot, name);
-      return address === null ? answer(request, errno("EAI_NONAME"), null) : answer(request, null, [address]);
+      // The name is looked up at the end, because its server may boot later in the same microsecond.
+      return answer(request, () => {
+        const address = lookUp(boot, name);
+        return address === null ? [errno("EAI_NONAME"), null] : [null, [address]];
+      });
     },
     getnameinfo: (request: Request, address: string, port: number) => {
       const name = nameAt(address);
-      return name === null ? answer(request, errno("EAI_NONAME"), null, null) : answer(request, null, name, `${port}`);
+      return answer(request, () => (name === null ? [errno("EAI_NONAME"), null, null] : [null, name, `${port}`]));
     },
     ChannelWrap: makeChannel(boot, Object.getOwnPropertyNames(real["ChannelWrap"].prototype)),
   };
