@@ -8,6 +8,7 @@ import { Control, type ControlOptions } from "../../sim/control.ts";
 import type { Program } from "../../sim/host.ts";
 import { makeChatter } from "../fixtures/chatter.ts";
 import { FAULT_KINDS, type FaultKind, familyOf } from "./registry.ts";
+import { AWS_KINDS, REDIS_KINDS } from "./servers.ts";
 import { Nemesis, type NemesisOptions } from "../execute/nemesis.ts";
 import type { Fault } from "../plan.ts";
 
@@ -59,6 +60,12 @@ const STRONG: { readonly [K in FaultKind]: Omit<Fault & { readonly kind: K }, "k
   "http-slow": { perMillion: 1_000_000, delayUs: 1_000 },
   "http-5xx-applied": { perMillion: 1_000_000 },
   "http-lost-reply": { perMillion: 1_000_000 },
+  "s3-slow-down": { perMillion: 1_000_000 },
+  "s3-conflict": { perMillion: 1_000_000 },
+  "sqs-duplicate": { perMillion: 1_000_000 },
+  "aws-batch-entry": { perMillion: 1_000_000 },
+  "redis-failover": { primary: "dies", lagUs: 1_000_000 },
+  "redis-switchover": { primary: "demoted" },
 };
 
 function faultOf(kind: FaultKind, parameters: object): Fault {
@@ -108,6 +115,10 @@ describe("where nothing happens, nothing is effective", () => {
   test.each(FAULT_KINDS.filter((kind) => familyOf(kind) !== "process"))("%s", async (kind) => {
     expect(await silent(faultOf(kind, STRONG[kind]))).toEqual({ [kind]: idle });
   });
+});
+
+test.each([...AWS_KINDS, ...REDIS_KINDS])("%s has no effect on hosts that run other programs", async (kind) => {
+  expect(await busy(faultOf(kind, STRONG[kind]))).toEqual({ [kind]: idle });
 });
 
 describe("where all happens, the same faults are effective", () => {

@@ -108,7 +108,10 @@ export class S3 {
     const hoisted = Object.fromEntries([...query].filter(([name]) => name.startsWith("x-amz-meta-")));
     const headers = { ...(/^P/.test(method) && { "content-type": "binary/octet-stream" }), ...hoisted, ...given };
     // fauxqs ignores the conditions of HEAD.
-    const response = await this.#fauxqs.ask(isWrite ? method : "GET", `${pathOf(bucket, key)}?${query}`, { headers, body });
+    const response = await this.#fauxqs.ask(isWrite ? method : "GET", `${pathOf(bucket, key)}?${query}`, {
+      headers,
+      body,
+    });
     const isOfUpload = query.has("uploads") || (query.has("uploadId") && method !== "POST");
     if (isWrite && !isOfUpload && response.status < 300) await this.#refresh(bucket, key);
     const asked = [...query].flatMap(([name, value]) => (name.startsWith("response-") ? [[name.slice(9), value]] : []));

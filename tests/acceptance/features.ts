@@ -107,6 +107,7 @@ export type FeatureName =
   | "gatewayScenarios"
   | "live"
   | "lua"
+  | "aws"
   | "postgres"
   | "postgresEngine"
   | "postgresFromWorkspaceRoot"
@@ -317,6 +318,9 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   },
   lua: async (project) => {
     expect(await project.expect("npx --no-install seedbed run lua.scenario.mjs --seed 1")).toContain(":42");
+  },
+  aws: async (project) => {
+    expect(await project.expect("seedbed run aws.scenario.mjs --seed 1")).toContain("the bucket has stored");
   },
   postgres: async (project) => {
     expect(await project.expect("seedbed run postgres.scenario.mjs --seed 1")).toContain("answer 42");

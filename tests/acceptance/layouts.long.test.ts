@@ -45,12 +45,13 @@ const LAYOUTS: readonly Layout[] = [
         "pnpm-workspace.yaml":
           "hoist: false\nallowBuilds:\n  '@swc/core': false\n  esbuild: false\n  msgpackr-extract: false\n",
       });
-      const packages = `ioredis@6.2.0 bullmq@6.9.0 react@19.3.1 ink@8.0.0 vitest@5.1.2 fast-check@5.0.1 abstract-level@3.1.1 ${PGLITE}@0.6.4 pg@8.23.1`;
+      const packages = `ioredis@6.2.0 bullmq@6.9.0 react@19.3.1 ink@8.0.0 vitest@5.1.2 fast-check@5.0.1 abstract-level@3.1.1 ${PGLITE}@0.6.4 pg@8.23.1 fauxqs@2.8.0`;
       await root.expect(`${PNPM} add --save-dev --prefer-offline ${packages} ${COVERAGE} ${tarball()}`);
       return root;
     },
     features: [
       ...WITH_PACKAGES,
+      "aws",
       "coverage",
       "record",
       "services",

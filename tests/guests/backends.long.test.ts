@@ -84,7 +84,9 @@ test("try restores the queues of SQS, and finds a job that is sent twice", async
 
 test.runIf(has("mongodb"))("try lists a route with a refused command as a gap, and tests the others", async () => {
   const { code, output } = await outcomeOf(serviceOf("users-service.cjs"), TRY);
-  expect(output).toMatch(/duplicate rows in users.*untested GET \/search Seedbed cannot simulate .*createSearchIndexes/);
+  expect(output).toMatch(
+    /duplicate rows in users.*untested GET \/search Seedbed cannot simulate .*createSearchIndexes/,
+  );
   expect(code).toBe(EXIT.failed);
 });
 

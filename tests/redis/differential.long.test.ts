@@ -44,7 +44,9 @@ async function expectSame(session: Session, mask: (line: string) => string = Str
   for (const [i, line] of expected!.entries()) expect(found![i]).toBe(line);
 }
 
-test.each(SEEDS)("the commands of seed %i", (seed) => expectSame((connection) => playSeed(connection, seed, COMMANDS_PER_SEED)));
+test.each(SEEDS)("the commands of seed %i", (seed) =>
+  expectSame((connection) => playSeed(connection, seed, COMMANDS_PER_SEED)),
+);
 
 test.each(SCRIPTS)("the script %s", (script) =>
   expectSame(async (connection) => [await connection.ask("eval", script, "1", "k", "1", "\xff\x00\xc3")]),

@@ -1,7 +1,14 @@
 import { redisServer } from "seedbed/guests";
 import { keyValue } from "seedbed/workloads";
 
-const test = (name, env) => keyValue({ name, edition: "0.9", servers: { redis: redisServer }, participant: { file: "./redis.cjs", env }, faults: { also: { servers: ["redis-switchover"] } } });
+const test = (name, env) =>
+  keyValue({
+    name,
+    edition: "0.9",
+    servers: { redis: redisServer },
+    participant: { file: "./redis.cjs", env },
+    faults: { also: { servers: ["redis-switchover"] } },
+  });
 
 export const bug = test("bug", { BUG: "1" });
 export const twin = test("twin", {});

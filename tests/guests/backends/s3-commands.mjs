@@ -1,12 +1,12 @@
 // Random conditional writes and listings. As a program, it prints the responses of the server in ENDPOINT.
 import { createHash } from "node:crypto";
-import * as sdk from "@aws-sdk/client-s3";
+import { S3 } from "@aws-sdk/client-s3";
 
 // MinIO hides the keys below one that is also an object, so no key here is a folder of another.
 const KEYS = ["a", "B", "a-b", "a.b", "_", "d/1", "d/10", "d/2", "d/e/f", "d-e", "é", "x y", "x+y", "q&<r>", "Z/z"];
 const BODIES = ["one", "two", "three"];
 
-const s3 = new sdk.S3Client({
+const s3 = new S3({
   endpoint: process.env.ENDPOINT,
   forcePathStyle: true,
   region: "us-east-1",
@@ -41,7 +41,7 @@ async function* responsesOf(seed, count) {
   ];
   const Bucket = `seed-${seed}`;
   const send = (name, input) =>
-    s3.send(new sdk[`${name}Command`]({ Bucket, ...input })).catch((error) => {
+    s3[name[0].toLowerCase() + name.slice(1)]({ Bucket, ...input }).catch((error) => {
       if (error.$metadata?.httpStatusCode === undefined) throw error;
       return { $metadata: error.$metadata, error: error.name };
     });

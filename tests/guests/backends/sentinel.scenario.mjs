@@ -1,7 +1,14 @@
 import { redisServer } from "seedbed/guests";
 import { set } from "seedbed/workloads";
 
-const test = (name, env) => set({ name, edition: "0.9", servers: { redis: redisServer }, participant: { file: "./sentinel.cjs", env }, faults: { also: { servers: ["redis-failover"] } } });
+const test = (name, env) =>
+  set({
+    name,
+    edition: "0.9",
+    servers: { redis: redisServer },
+    participant: { file: "./sentinel.cjs", env },
+    faults: { also: { servers: ["redis-failover"] } },
+  });
 
 export const bug = test("bug", { BUG: "1" });
 export const twin = test("twin", {});
