@@ -1,3 +1,5 @@
 import { oneCall } from "./one-call.mjs";
 
-export const faults = oneCall("./faults.mjs");
+const kinds = ["s3-slow-down", "s3-conflict", "sqs-duplicate", "aws-batch-entry", "kill"];
+
+export const faults = oneCall("./faults.mjs", { kinds });
