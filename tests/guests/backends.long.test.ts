@@ -17,7 +17,7 @@ beforeAll(() => install(path.relative(repository, FOLDER)));
 
 async function outcomeOf(cwd: string, command: string, env = {}) {
   const { code, stdout, stderr } = await seedbed(command.split(" "), { cwd, env });
-  return { code, output: (stdout + stderr).replace(/\s+/g, " ") };
+  return { code, output: (stderr + stdout).replace(/\s+/g, " ") };
 }
 
 /** A project with one of the services in the folder. */
@@ -75,6 +75,24 @@ test("try finds a lost update in S3, and lists a route with DynamoDB as a gap", 
   expect(output).toMatch(/POST \/notes twice at once: a lost update in data\/\* in S3.*remedy: write with IfMatch/);
   expect(output).toMatch(/untested POST \/visits its data is in DynamoDB/);
   expect(code).toBe(EXIT.failed);
+});
+
+test("without fauxqs, a route with data in S3 is a gap", async () => {
+  const cwd = serviceOf("notes-service.cjs");
+  const packages = path.join(cwd, "node_modules");
+  fs.unlinkSync(packages);
+  const filter = (file: string): boolean => path.basename(file) !== "fauxqs";
+  fs.cpSync(path.join(FOLDER, "node_modules"), packages, { recursive: true, filter });
+  const { code, output } = await outcomeOf(cwd, TRY);
+  expect(output).toMatch(/untested POST \/notes its data is in S3, .*?npm install --save-dev fauxqs@/);
+  expect(code).toBe(EXIT.unknown);
+});
+
+test("recorded responses of S3 take precedence", async () => {
+  const object = "data.s3.us-east-1.amazonaws.com/notes.json";
+  const calls = [{ request: `GET ${object}`, body: { notes: ["recorded"] } }, { request: `PUT ${object}` }];
+  const cwd = serviceOf("notes-service.cjs", { "notes.outside.json": { format: 1, calls } });
+  expect((await outcomeOf(cwd, "flows")).output).toContain('GET /notes -> 200 {"notes":["recorded"]}');
 });
 
 test("try restores the queues of SQS, and finds a job that is sent twice", async () => {
