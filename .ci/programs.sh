@@ -51,6 +51,12 @@ if [ -z "${SEEDBED_TEST_RABBITMQ:-}" ] && command -v micromamba >/dev/null; then
   [ -x "$rabbitmq/bin/rabbitmq-server" ] || step "install RabbitMQ" 10m micromamba create --yes --quiet --prefix "$rabbitmq" --channel conda-forge rabbitmq-server=4.2.5
   export SEEDBED_TEST_RABBITMQ=$rabbitmq
 fi
+# MinIO is the real server that the S3 of aws() is compared with.
+if [ -z "${SEEDBED_TEST_MINIO:-}" ] && command -v micromamba >/dev/null; then
+  minio=${XDG_CACHE_HOME:-$HOME/.cache}/seedbed/minio
+  [ -x "$minio/bin/minio" ] || step "install MinIO" 10m micromamba create --yes --quiet --prefix "$minio" --channel conda-forge minio-server=2025.01
+  export SEEDBED_TEST_MINIO=$minio/bin/minio
+fi
 # The newest Go. Without micromamba, the tests use the one on PATH or Debian's.
 if [ -z "${SEEDBED_GO_BIN:-}" ] && command -v micromamba >/dev/null; then
   go=${XDG_CACHE_HOME:-$HOME/.cache}/seedbed/go-toolchain
@@ -62,4 +68,5 @@ fi
 [ -n "${SEEDBED_TEST_MYSQL:-}" ] || SEEDBED_TEST_MAY_LACK+=" mysql"
 [ -n "${SEEDBED_MONGODB_BIN:-}" ] || command -v mongod >/dev/null || SEEDBED_TEST_MAY_LACK+=" mongodb"
 [ -n "${SEEDBED_TEST_RABBITMQ:-}" ] || SEEDBED_TEST_MAY_LACK+=" rabbitmq"
+[ -n "${SEEDBED_TEST_MINIO:-}" ] || SEEDBED_TEST_MAY_LACK+=" minio"
 step "find the programs" 3m node runtime/boot.mjs tests/setup/find-programs.ts

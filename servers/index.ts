@@ -10,3 +10,5 @@ export { comesToRest } from "../runtime/guests/rest.ts";
 export { type PostgresEngine, type PostgresGuestOptions, postgres } from "./postgres/guest.ts";
 export { type EtcdGuestOptions, etcd } from "./etcd/guest.ts";
 export { type RabbitmqOptions, rabbitmq } from "./rabbitmq/program.ts";
+export { type AwsOptions, aws } from "./aws/guest.ts";
+export { type InstalledServerOptions, mongodb, mysql } from "./installed-guests.ts";

@@ -1,5 +1,6 @@
 /** The kinds of server, by the name that scenarios give in `server`. */
 import type { ServerKind } from "./kind.ts";
+import { AWS } from "./aws/kind.ts";
 import { ETCD } from "./etcd/kind.ts";
 import { HTTP } from "./http/kind.ts";
 import { MONGODB } from "./mongodb/kind.ts";
@@ -17,6 +18,7 @@ export const SERVERS = {
   mongodb: MONGODB as ServerKind,
   etcd: ETCD as ServerKind,
   rabbitmq: RABBITMQ as ServerKind,
+  aws: AWS as ServerKind,
   smtp: SMTP as ServerKind,
   http: HTTP as ServerKind,
 } as const;

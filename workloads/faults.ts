@@ -1,7 +1,7 @@
 /** The faults of a workload: its defaults, and what the user's definition adds to them or puts in their place. */
 import { CONDITIONS, type Condition } from "../nemesis/draw/fitted/conditions.ts";
 import { type FaultKind, UNDETECTABLE_KINDS } from "../nemesis/kinds/registry.ts";
-import { RABBITMQ_KINDS } from "../nemesis/kinds/servers.ts";
+import { usualKindsOf } from "../nemesis/kinds/servers.ts";
 import { type Spared, sparingAlso } from "../nemesis/reach.ts";
 import type { FaultPolicy } from "../run/definition/fault-policy.ts";
 import { keepsData, redisServer } from "../runtime/guests/emulators.ts";
@@ -77,11 +77,14 @@ function reachOf(definition: Faulted, kills: Kills): FaultPolicy {
   return { kinds: [...kinds, "kill"], clientKinds: participants, conditions, ...(all && { spared: all }) };
 }
 
-/** One of Seedbed's servers may bring kinds of its own. */
-function usualOn(side: "servers" | "participants", { server, servers }: Faulted): readonly FaultKind[] {
-  const all = side === "participants" ? [] : typeof servers === "object" ? Object.values(servers) : [server];
-  const hasRabbitmq = all.some((each) => typeof each === "function" && "isRabbitmq" in each);
-  return hasRabbitmq ? [...USUAL_KINDS, ...RABBITMQ_KINDS] : USUAL_KINDS;
+function usualOn(side: "servers" | "participants", definition: Faulted): readonly FaultKind[] {
+  return side === "servers" ? [...USUAL_KINDS, ...usualKindsOf(serverKindsOf(definition))] : USUAL_KINDS;
+}
+
+/** The kinds of the servers of `seedbed/guests` that bring faults or variables of their own. */
+export function serverKindsOf({ server, servers }: Pick<Definition<never>, "server" | "servers">): string[] {
+  const all = typeof servers === "object" ? Object.values(servers) : [server];
+  return all.flatMap((each) => (typeof each === "function" && "serverKind" in each ? String(each.serverKind) : []));
 }
 
 /** Whether any server is killed by default, and the names of those that are not. */

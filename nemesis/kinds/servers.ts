@@ -156,8 +156,13 @@ export const AWS_KINDS: readonly ServerFaultKind[] = [
   "aws-batch-entry",
 ];
 export const REDIS_KINDS: readonly ServerFaultKind[] = ["redis-failover", "redis-switchover"];
-/** The defaults. A single node cancels no consumer, so a test must ask for that. */
+/** A single node cancels no consumer, so a test must ask for that. */
 export const RABBITMQ_KINDS: readonly ServerFaultKind[] = ["rabbitmq-close", "rabbitmq-late-confirms"];
+
+/** The faults that these kinds of servers add to the defaults of a test. */
+export function usualKindsOf(servers: readonly string[]): ServerFaultKind[] {
+  return [...(servers.includes("aws") ? AWS_KINDS : []), ...(servers.includes("rabbitmq") ? RABBITMQ_KINDS : [])];
+}
 
 export function isServerKind(kind: string): kind is ServerFaultKind {
   return Object.hasOwn(serverKinds, kind);

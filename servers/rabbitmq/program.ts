@@ -37,7 +37,7 @@ export function rabbitmq(options: RabbitmqOptions = {}): Program {
   if (typeof allowsUnknownTags !== "boolean")
     refuse(`allowsUnknownTags must be true or false, not ${quoted(allowsUnknownTags)}`);
   const program = keepingData((host) => start(host, { consumerTimeoutMs, allowsUnknownTags }));
-  return Object.assign(program, { isRabbitmq: true });
+  return Object.assign(program, { serverKind: "rabbitmq" });
 }
 
 function start(host: Host, options: Options): void {

@@ -20,6 +20,8 @@ const OF_LIBRARY = /^(?:socket\.io|__redis__:|amq\.rabbitmq\.|worker:migrate$)/;
 /** Postgres's NotificationResponse, which the decoder skips: a length, a process and the channel. */
 const NOTIFICATION = /A\0\0.{6}([^\0]+)\0/gs;
 
+const SQS_POLL = /^POST \S+ ReceiveMessage .*"QueueUrl":"[^"]*\/([\w.-]+)"/;
+
 /** Whether each source has delivered a message. */
 export class Consumers extends Map<string, boolean> {
   onRequest(protocol: unknown, request: string): void {
@@ -31,6 +33,7 @@ export class Consumers extends Map<string, boolean> {
   onReply(sent: { readonly protocol: string; readonly request: string } | undefined, reply: string): void {
     if (reply.startsWith(PUSHED)) this.#feed(/^\S+ \[[ps]?message, (\S+),/.exec(reply)?.[1]);
     this.#feed(/^\(pushed\) (?:re)?deliver tag \d+ from (.*?):(?: |$)/.exec(reply)?.[1]);
+    if (sent?.protocol === "http" && reply.includes('"Messages"')) this.#feed(sourcesOf("http", sent.request)[0]);
     if (sent?.protocol !== "redis" || /^[PS]?SUBSCRIBE /.test(sent.request)) return;
     if (/^(?:nil$|\[\]$|QUEUED$|(?:ERR|NOGROUP|WRONGTYPE) )/.test(reply)) return;
     // A read of a group's pending entries names the stream even if there are none.
@@ -56,6 +59,7 @@ function sourcesOf(protocol: unknown, request: string): string[] {
       ([, quoted, plain]) => quoted ?? plain!.toLowerCase(),
     );
   if (protocol === "rabbitmq") return /^consume (.+?)(?: \(no-wait\))?$/.exec(request)?.slice(1) ?? [];
+  if (protocol === "http") return SQS_POLL.exec(request)?.slice(1) ?? [];
   const select = protocol === "redis" ? SOURCES.find(([command]) => command.test(request))?.[1] : undefined;
   return select?.(request.split(" ").slice(1)) ?? [];
 }

@@ -17,6 +17,7 @@ const FINDERS = {
   mariadb: () => FLAVOURS.some(({ kind }) => kind === "mariadb"),
   mysql: () => FLAVOURS.some(({ kind }) => kind === "mysql"),
   rabbitmq: () => Boolean(process.env["SEEDBED_TEST_RABBITMQ"]),
+  minio: () => Boolean(process.env["SEEDBED_TEST_MINIO"]),
   wine: () => Boolean(process.env["SEEDBED_TEST_WINDOWS_NODE"]),
 };
 

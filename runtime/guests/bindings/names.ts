@@ -13,12 +13,21 @@ const NAME_LENGTH_MAX = 255;
 const TTL_SECONDS = 60;
 const DNS_PORT = 53;
 
+/** The servers of the present run that have further names. */
+const answering = new Map<string, (name: string) => boolean>();
+
+/** Until the run ends, the names that `isOwn` accepts lead to this host, unless a guest's `dns` has them. */
+export function answerFor(hostName: string, isOwn: (name: string) => boolean): void {
+  answering.set(hostName, isOwn);
+  eventHooks().afterRun.push(() => answering.delete(hostName));
+}
+
 export function makeNames(boot: Boot): Internal {
   const { internals, errno, soon } = boot;
   const real = internals.internalBinding("cares_wrap");
-  const answer = (request: Request, ...results: unknown[]): number => {
+  const answer = (request: Request, results: () => unknown[]): number => {
     // The connection that follows belongs to the caller of the lookup.
-    const [caller, complete] = [eventHooks().holdStack?.(), () => request.oncomplete(...results)];
+    const [caller, complete] = [eventHooks().holdStack?.(), () => request.oncomplete(...results())];
     soon(caller === undefined ? complete : () => caller.resume(complete), LOOKUP_US);
     return 0;
   };
@@ -28,12 +37,15 @@ export function makeNames(boot: Boot): Internal {
     ...{ AI_ADDRCONFIG: 32, AI_ALL: 16, AI_V4MAPPED: 8 },
     getaddrinfo: (request: Request, name: string) => {
       if (name.length > NAME_LENGTH_MAX) return errno("EINVAL");
-      const address = lookUp(boot, name);
-      return address === null ? answer(request, errno("EAI_NONAME"), null) : answer(request, null, [address]);
+      // The name is looked up at the end, because its server may boot later in the same microsecond.
+      return answer(request, () => {
+        const address = lookUp(boot, name);
+        return address === null ? [errno("EAI_NONAME"), null] : [null, [address]];
+      });
     },
     getnameinfo: (request: Request, address: string, port: number) => {
       const name = nameAt(address);
-      return name === null ? answer(request, errno("EAI_NONAME"), null, null) : answer(request, null, name, `${port}`);
+      return answer(request, () => (name === null ? [errno("EAI_NONAME"), null, null] : [null, name, `${port}`]));
     },
     ChannelWrap: makeChannel(boot, Object.getOwnPropertyNames(real["ChannelWrap"].prototype)),
   };
@@ -42,7 +54,7 @@ export function makeNames(boot: Boot): Internal {
 function lookUp({ options: { dns = {} } }: Boot, given: string): string | null {
   const name = given.toLowerCase();
   if (name === "localhost") return "127.0.0.1";
-  const target = dns[given] ?? dns[name];
+  const target = dns[given] ?? dns[name] ?? [...answering].find(([, isOwn]) => isOwn(name))?.[0];
   if (typeof target === "string") return addressOf(target);
   if (isNumbered(name) || current()?.hasHost?.(name) === true) return addressOf(name);
   current()?.deny?.("unresolved", name);
