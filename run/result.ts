@@ -91,7 +91,7 @@ export type Happened = {
   readonly clientWasHit?: boolean;
   /** What this run has not tested of the scenario's `leftOut`. */
   readonly leftOut?: readonly string[];
-  /** Those of the scenario's `leftOut` that do not apply to this run, because it opened no connection. */
+  /** Those of the scenario's `leftOut` that do not apply to this run, such as one that opened no connection. */
   readonly inapplicable?: readonly string[];
   /** Those of `leftOut` that are limits of Seedbed. A campaign reports one even if a single run has met it. */
   readonly limits?: readonly string[];

@@ -298,7 +298,12 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
    * monitor of that name has checked something. A campaign's summary lists what no run has tested. Default: storms
    * and final reads, if the scenario lacks them.
    */
-  readonly leftOut?: readonly { readonly what: string; readonly unless?: string }[];
+  readonly leftOut?: readonly {
+    readonly what: string;
+    readonly unless?: string;
+    /** Asked at the end of each run. The summary omits what applied to no run. */
+    readonly applies?: (control: Control) => boolean;
+  }[];
   /** A TLA+ specification that the system's steps must follow (docs/simulation/tla.md#validation). */
   readonly specification?: Specification<S>;
   /** Returns the system's wording of its observations. Called once for each explanation, never in other runs. */

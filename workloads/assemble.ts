@@ -34,7 +34,7 @@ import { register } from "./polling.ts";
 import { loaderOf, serverOf } from "./programs.ts";
 import { configured, variablesOf } from "./provided.ts";
 import { statesConverge, unreplicated } from "./replication.ts";
-import { callsMaxOf, type Step, type Stressed, stressed, stressParts, stressSettings } from "./stress.ts";
+import { callsMaxOf, type LeftOut, type Step, type Stressed, stressed, stressParts, stressSettings } from "./stress.ts";
 import { withVariedLengths } from "./lengths.ts";
 import { callLogOf } from "../run/calls/call-log.ts";
 import { workloadTopics } from "../run/verdict/tested.ts";
@@ -44,7 +44,11 @@ import { reordersByDefault } from "../runtime/file-order.ts";
 const USER_TIMEOUT_US = 924_600_000;
 
 const NO_ACTIONS = { what: "actions (hasActions is true, but no program has any)", unless: ACTION_ROW };
-const SILENT = { what: "silent TCP connections (hasSilentConnections: true)", unless: HALF_OPEN };
+const SILENT: LeftOut[number] = {
+  what: "silent TCP connections (hasSilentConnections: true)",
+  unless: HALF_OPEN,
+  applies: ({ network }) => network.connectionsOpened > 0,
+};
 
 /** A library may need a minute of real time for thousands of items. */
 const BULK_RUN_MS = 180_000;

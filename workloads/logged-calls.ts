@@ -137,8 +137,9 @@ function logError(log: CallLog, policy: Policy, call: LoggedCall, error: unknown
   const isAllowed = policy.exempt.includes(f) || (policy.excusesByFacts && call.hasTimedOut && mayWait.includes(f));
   const blamesLoad = policy.isCrowded && (excusesNeedFacts ? call.hasTimedOut : says(TIMEOUT));
   const mayHaveConflict = hasFacts && !isExpected && !isAllowed && !namesTimeout && log.isCalm;
-  const isConflict = policy.conflicts.some(says) || (mayHaveConflict && log.activity.hasMetConflict(call));
-  const claim = isConflict ? "conflict" : blamesLoad ? "load" : null;
+  const hasMetConflict = mayHaveConflict && log.activity.hasMetConflict(call);
+  if (hasMetConflict) log.conflicts.add(describe(error));
+  const claim = hasMetConflict || policy.conflicts.some(says) ? "conflict" : blamesLoad ? "load" : null;
   const readDetails = (): string[] => [...fieldsOf(error), ...framesOf(error), ...causes.map((it) => `cause: ${it}`)];
   log.threw(call, { text, isExpected, isAllowed, claim }, readDetails);
 }

@@ -48,10 +48,9 @@ export function naming(preposition: string, name: Name): string {
 
 /** Gives each drawn operation a name. */
 export function withNames(noun: string, definition: Names, parts: Parts<never>["scenario"]): typeof parts {
-  const isOn = definition?.names !== undefined;
-  const what = `a second ${noun} (${isOn ? "more seeds, or --set hasTwoNames=true" : "names"})`;
+  if (definition?.names === undefined) return parts;
+  const what = `a second ${noun} (more seeds, or --set hasTwoNames=true)`;
   const leftOut = [...(parts.leftOut ?? []), { what, unless: "hasTwoNames" }];
-  if (!isOn) return { ...parts, leftOut };
   const hasTwoNames = { kind: "boolean", inOlderRepros: false, about: `the run uses a second ${noun}` } as const;
   return {
     ...parts,

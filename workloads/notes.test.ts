@@ -5,7 +5,7 @@ import { RepeatedError } from "../campaign/failures/repeated-error.ts";
 import { run } from "../run/execute.ts";
 import type { Scenario } from "../run/scenario.ts";
 import type { Host } from "../sim/host.ts";
-import { lock, uniqueIds } from "./index.ts";
+import { lock, replicas, uniqueIds } from "./index.ts";
 
 const SECOND = 1_000_000;
 const SILENT = "silent TCP connections (hasSilentConnections: true)";
@@ -88,6 +88,16 @@ test("a failure names its half-open connection, and silent connections are then 
   };
   expect([isUntested(held), isUntested(held, withoutTcp), isUntested(withoutTcp, held)]).toEqual([true, true, true]);
   expect([isUntested(held, failed), isUntested(withoutTcp)]).toEqual([false, false]);
+});
+
+test.each([false, true])("durability is untested only if a program writes to its disk: %s", async (writes) => {
+  const participant = async ({ disk }: Host) => {
+    if (writes) await (await disk.open("/items", { create: true })).write(0, new Uint8Array(1));
+    const items: string[] = [];
+    return { edit: (item: string) => void items.push(item), read: () => items };
+  };
+  const { happened } = await runOf(replicas({ participant, participants: 1 }));
+  expect(happened.leftOut.some((what) => what.startsWith("durability"))).toBe(writes);
 });
 
 /** A lock that is always granted. The first grant of n1 takes 2 s, and is lost after `lostUs`. */

@@ -43,14 +43,14 @@ test.each([
   expect(await routing((name) => name === "a" && name)).toMatch(dead);
 });
 
-test("without names, a function gets no further argument, and the second name is untested", async () => {
+test("without names, a function gets no further argument, and no second name is called untested", async () => {
   const counts = new Set();
   const note = (...given) => void counts.add(given.length);
   const { happened } = await run(queue({ ...common, participant: () => ({ enqueue: note, work: note }) }), {
     seed: "1",
   });
   expect([...counts]).toEqual([1]);
-  expect(happened.leftOut).toContain("a second queue (names)");
+  expect(happened.leftOut.join()).not.toContain("a second queue");
 });
 
 test("each lock has its own holders, tokens and bounds", async () => {

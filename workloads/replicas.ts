@@ -16,7 +16,7 @@ import { offerUpdate, updateListeners } from "./lost-updates.ts";
 import { jsonOfState } from "./offers.ts";
 import { type Answer, outcomeOf, type Participant, toJson } from "./participant.ts";
 import { polled } from "./polling.ts";
-import type { Step } from "./stress.ts";
+import type { LeftOut, Step } from "./stress.ts";
 
 export type ReplicaFunctions = {
   /**
@@ -69,6 +69,15 @@ type Edit = { readonly item: string; readonly action: "add" | "remove"; readonly
 const EDITS = 12;
 const KEYS = 3;
 
+const NO_DURABILITY: LeftOut[number] = {
+  what: 'durability (durableAfterUs, or guarantee: "durable")',
+  applies: ({ hosts }) => hosts.some(({ disk }) => disk.hasWritten),
+};
+const NO_UPDATES = {
+  what: "updates of removable items (more seeds, or --set updatesItems=true)",
+  unless: "updatesItems",
+};
+
 const UPDATES_PER_MILLION = 300_000;
 /** Not in every run, because the removal of an updated item need not last. */
 const UPDATES_ITEMS = {
@@ -89,7 +98,6 @@ export function replicas(definition: ReplicasDefinition): Scenario {
   const isDurable = guarantee === "durable";
   const survivesCrashes = isDurable || durableAfterUs !== undefined;
   const noBound = z.custom(() => false, 'expected no bound, because guarantee "durable" allows no loss');
-  const toUpdate = hasItemUpdates ? "more seeds, or --set updatesItems=true" : "hasItemUpdates: true";
   return assemble(definition, {
     workload: "replicas",
     fields: {
@@ -129,10 +137,7 @@ export function replicas(definition: ReplicasDefinition): Scenario {
       settings: { latencyUs: LATENCIES.internet, ...(hasItemUpdates && { updatesItems: UPDATES_ITEMS }) },
       // The participant may lack this function. If it has it, its calls are accounted for as "remove()".
       acceptedGaps: ["operations: remove"],
-      leftOut: [
-        ...(survivesCrashes ? [] : [{ what: 'durability (durableAfterUs, or guarantee: "durable")' }]),
-        { what: `updates of removable items (${toUpdate})`, unless: "updatesItems" },
-      ],
+      leftOut: [...(survivesCrashes ? [] : [NO_DURABILITY]), ...(hasItemUpdates ? [NO_UPDATES] : [])],
       operations: (random, context) =>
         spread(EDITS, (_, id) => {
           const isUpdate = context.settings["updatesItems"] === true && random.chance(UPDATES_PER_MILLION);

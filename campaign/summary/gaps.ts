@@ -9,7 +9,8 @@ import { acceptsGap, type GapKind, readTest } from "../../run/definition/floors.
 import { isGiven, readyOperations } from "../../run/definition/optional-parts.ts";
 import type { OperationRow } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import { alwaysThrows, errorKey } from "../../run/verdict/tested.ts";
+import { errorKey } from "../../run/verdict/error-rows.ts";
+import { alwaysThrows } from "../../run/verdict/tested.ts";
 import { isMistake } from "../../run/verdict/text-kinds.ts";
 import { quoted } from "../../runtime/errors.ts";
 import { UNCONFIRMED_PROPERTY } from "../corpus/known-failures.ts";

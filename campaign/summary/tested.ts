@@ -1,7 +1,7 @@
 /** Adds up the account of a scenario from those of its runs. The sum does not depend on their order. */
 import { compareText } from "../../checkers/values.ts";
 import type { Counts, Tested } from "../../run/result.ts";
-import { errorKey } from "../../run/verdict/tested.ts";
+import { errorKey } from "../../run/verdict/error-rows.ts";
 import { compareSeeds } from "../runs/seed-order.ts";
 import type { RunLine } from "../store/run-line.ts";
 import type { ScenarioReport } from "./aggregate.ts";

@@ -129,6 +129,8 @@ export class CallLog {
   readonly expected: Set<string> = new Set();
   /** The errors that their words do not show to be timeouts, and with which a call's own timer has ended it. */
   readonly timeouts: Set<string> = new Set();
+  /** The errors that followed a reply in which a server reported a conflict. */
+  readonly conflicts: Set<string> = new Set();
   /** The functions that only threw expected errors after healing, so that liveness was not tested. */
   declined: readonly string[] = [];
   /** What `atRest()` has reported in its latest round. */

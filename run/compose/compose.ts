@@ -139,7 +139,7 @@ function leftOutOf(parts: readonly Part[], { faults, plan }: Definition): Scenar
       const shared = [HALF_OPEN, OUTSIDERS, CALLS_SUCCEED, ACTION_ROW];
       if (gap.unless === undefined || shared.includes(gap.unless) || gap.unless in COMMON_SETTINGS) return gap;
       const unless = gap.unless in settings ? `${part.name}.${gap.unless}` : nameOf(part, gap.unless);
-      return { what: `${gap.what} in ${part.name}`, unless };
+      return { ...gap, what: `${gap.what} in ${part.name}`, unless };
     });
     return nodesAreClients
       ? [...own, { what: `crashes of the clients of ${part.name} together with their nodes` }]

@@ -102,7 +102,7 @@ const scenarioSchema = z.strictObject({
   checksNeedFinal: z.boolean().optional(),
   acceptedGaps: gapsSchema.optional(),
   optionalMonitors: z.union([z.literal(true), texts], "expected true or a list of names").optional(),
-  leftOut: z.array(z.strictObject({ what: text, unless: text.optional() })).optional(),
+  leftOut: z.array(z.strictObject({ what: text, unless: text.optional(), applies: anyFunction.optional() })).optional(),
   specification: specification.optional(),
   sentences: anyFunction.optional(),
   plan: anyFunction.optional(),

@@ -12,7 +12,7 @@ import { coveredSettings } from "../settings.ts";
 import type { Run } from "../run.ts";
 import type { Judgement } from "./judge.ts";
 import { readData } from "./read-data.ts";
-import { errorKind, isOutage } from "./text-kinds.ts";
+import { countErrors, ERROR_LENGTH_MAX, errorRows } from "./error-rows.ts";
 import { allKindsOf } from "../../nemesis/reach.ts";
 import { injectedFaults } from "../../nemesis/execute/injected.ts";
 import { HALF_OPEN, halfOpenNotes } from "./connections.ts";
@@ -22,7 +22,6 @@ import type { HistoryEvent } from "../../checkers/history.ts";
 import { AGREE } from "../../sim/agreement.ts";
 import type { Exit } from "../../sim/control.ts";
 import { ACTION_ROW, actionFates, hasAnyAction } from "../actions/actions.ts";
-import { unexcusedErrors } from "../calls/excuses.ts";
 import { ASSERTIONS } from "./claims.ts";
 
 type Facts = Judgement & {
@@ -45,11 +44,9 @@ const DAMAGED = "kept restarting after lasting damage to its disk";
 const LOOP_EXITS = 3;
 /** An exit this soon after a fault may still be its consequence. */
 const AFTERMATH_US = 2_000_000;
-/** The rows are bounded, because a workload may put an id into each name or error. */
+/** The rows are bounded, because a workload may put an id into each name. */
 const NAMES_MAX = 100;
 const OTHER_NAMES = "(other operations)";
-const ERRORS_MAX = 10;
-const ERROR_LENGTH_MAX = 160;
 
 export function accountOf(run: Run, facts: Facts): RunAccount {
   const { floors, script } = run.scenario;
@@ -116,43 +113,6 @@ function countsIn(run: Run, facts: Facts): Tested {
   };
 }
 
-type ErrorRows = Pick<Tested, "excused" | "errors" | "errorsWithExcuse" | "errorsWithFaults">;
-
-function errorRows(run: Run, { verdicts, counts, windows }: Facts): ErrorRows {
-  const { context, workload, calls } = run;
-  // With `healing: core`, nodes go down after the chaos phase even in a run without faults.
-  const isCalm = ({ endUs }: CallFate): boolean =>
-    windows.length + run.input.choices.length === 0 &&
-    (calls.isCalm || !calls.requires("excusesNeedFacts")) &&
-    (context.settings.healing === "all" || context.nodes.length < 3 || endUs < (run.faultsEndUs ?? Infinity));
-  const thrown = [...workload.fates, ...actionFates(run)].filter(({ isThrown }) => isThrown);
-  // An operation may put the name of its step before the error.
-  const isUnexpected = ({ error }: Tested["errors"][number]): boolean =>
-    ![...calls.expected].some((it) => error.endsWith(it));
-  const provoked = countErrors(thrown.filter((call) => !isCalm(call) && !isOutage(call.error ?? ""))).filter(
-    isUnexpected,
-  );
-  const isOfCall = (call: CallFate): boolean => isCalm(call) && calls.wasThrownByCall(call.error ?? "");
-  const unprovoked = countErrors(thrown.filter((call) => isCalm(call) && !isOfCall(call))).filter(isUnexpected);
-  const isNamed = verdicts.some(({ name, verdict }) => name === CALLS_SUCCEED && verdict.kind === "invalid");
-  // The log also has the calls that belong to no operation, and those before a run's first fault.
-  const logged = unexcusedErrors(run).map(({ call: { f }, text, times }) => ({ f, error: text, times }));
-  const excusedCalls = isNamed ? [] : thrown.filter(isOfCall);
-  const doubtful = countErrors(excusedCalls.filter(({ error = "" }) => !isOutage(error))).filter(isUnexpected);
-  const excused = Object.fromEntries(Object.entries(counts).filter(([name]) => name.startsWith("excused")));
-  return {
-    excused: excusedCalls.length > 0 ? { ...excused, excusedErrors: excusedCalls.length } : excused,
-    errors: isNamed ? [] : (unprovoked.length > 0 ? unprovoked : logged).slice(0, ERRORS_MAX),
-    ...(doubtful.length > 0 && { errorsWithExcuse: doubtful.slice(0, ERRORS_MAX) }),
-    ...(provoked.length > 0 && { errorsWithFaults: provoked.toReversed().slice(0, ERRORS_MAX) }),
-  };
-}
-
-/** The key under which errors are counted: the operation and the kind of the error. */
-export function errorKey({ f, error }: Tested["errors"][number]): string {
-  return `${f} ${errorKind(error, [])}`;
-}
-
 /** Whether an operation throws in place of succeeding. Faults may make some of its calls time out instead. */
 export function alwaysThrows({ invoked, succeeded, threw }: OperationRow): boolean {
   return succeeded === 0 && threw * 2 > invoked;
@@ -178,19 +138,6 @@ function operationRows(
     return [f, first === undefined ? row : { ...row, error: first.error }];
   });
   return Object.fromEntries(rows);
-}
-
-/** Counts the errors of these operations by kind, the most frequent first. */
-function countErrors(calls: readonly CallFate[]): Tested["errors"] {
-  const found = new Map<string, { f: string; error: string; times: number }>();
-  for (const { operation, error } of calls) {
-    if (error === undefined) continue;
-    const first = { f: operation.f, error: error.split("\n")[0]!.slice(0, ERROR_LENGTH_MAX), times: 0 };
-    const key = errorKey(first);
-    const entry = found.get(key) ?? first;
-    found.set(key, { ...entry, times: entry.times + 1 });
-  }
-  return [...found.values()].sort((x, y) => y.times - x.times);
 }
 
 /** A fault of the network reaches both ends of a link, whichever of them it names. */
@@ -247,7 +194,14 @@ function testedLittle({ scenario, context }: Run, facts: Facts, loops: ReadonlyM
   return reasons.length === 0 ? {} : { untested: { reasons, isStrict: floors?.mustTest === true, ...errors } };
 }
 
-function leftOutParts({ scenario, control, context, keptDown, watch }: Run, { verdicts, counts }: Facts): Happened {
+/** An HTTP client that gives up closes its connection, so a silent one tests no more than a lost reply does. */
+function abandonsConnections({ traffic, calls }: Run): boolean {
+  const isOnlyHttp = traffic.messages.size === 0 && [...traffic.requests.keys()].every((it) => it.startsWith("http"));
+  return isOnlyHttp && traffic.requests.size > 0 && calls.all.some(({ hasTimedOut }) => hasTimedOut);
+}
+
+function leftOutParts(run: Run, { verdicts, counts }: Facts): Happened {
+  const { scenario, control, context, keptDown, watch } = run;
   const leftOut: NonNullable<Run["scenario"]["leftOut"]> = [
     ...(scenario.leftOut ?? lacksOf(scenario)),
     ...[...control.world.properties.leftOut].map((what) => ({ what })),
@@ -256,7 +210,8 @@ function leftOutParts({ scenario, control, context, keptDown, watch }: Run, { ve
   const { properties } = control.world;
   const isTested = (unless: string): boolean =>
     unless === HALF_OPEN
-      ? verdicts.some(({ verdict }) => verdict.kind !== "valid") && halfOpenNotes(control).length > 0
+      ? abandonsConnections(run) ||
+        (verdicts.some(({ verdict }) => verdict.kind !== "valid") && halfOpenNotes(control).length > 0)
       : context.settings[unless] === true ||
         (counts[unless] ?? 0) > 0 ||
         (unless === ACTION_ROW && hasAnyAction({ control })) ||
@@ -265,7 +220,7 @@ function leftOutParts({ scenario, control, context, keptDown, watch }: Run, { ve
         watch.eventually?.some(({ name, applies }) => name === unless && applies?.()) ||
         verdicts.some(({ name, verdict }) => name === unless && verdict.operations > 0);
   const untested = leftOut.filter(({ unless = "" }) => !isTested(unless));
-  const moot = untested.filter(({ unless }) => unless === HALF_OPEN && control.network.connectionsOpened === 0);
+  const moot = untested.filter(({ applies }) => applies?.(control) === false);
   return {
     leftOut: untested.filter((each) => !moot.includes(each)).map(({ what }) => what),
     ...(control.world.properties.leftOut.size > 0 && { limits: [...control.world.properties.leftOut] }),

@@ -1,5 +1,6 @@
 /** The calls to AWS that the host of outside services has answered with a guess, which never returns what was stored. */
-import { findPackage, installCommand } from "../../runtime/packages.ts";
+import { installCommand } from "../../runtime/package-manager.ts";
+import { findPackage } from "../../runtime/packages.ts";
 import { optionalPackage } from "../../runtime/package-table.ts";
 import { runAs } from "../../runtime/guards.ts";
 import { signedService } from "../../servers/aws/names.ts";

@@ -195,7 +195,8 @@ class ApiReader {
     if (target.isTupleType()) {
       const of = args.map((element) => this.#shape(element));
       const min = (target.elementFlags ?? []).filter((flags) => flags & ts.ElementFlags.Required).length;
-      const rest = of.length > target.fixedLength ? { rest: { or: of.slice(target.fixedLength) } } : {};
+      const open = of.slice(target.fixedLength);
+      const rest = open.length === 0 ? {} : { rest: open.length === 1 ? open[0]! : { or: open } };
       const tuple = { of: of.slice(0, target.fixedLength), min, ...rest };
       return { tuple, ...(target.readonly ? { isReadonly: true } : {}) };
     }
