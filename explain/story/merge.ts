@@ -8,10 +8,10 @@ const ECHOED: readonly Line["sort"][] = ["message", "receipt", "stored", "senten
 /** These only tell one message from the next: its own id or that of its request, a time, or a random number. */
 const SERIAL = /\b(?:id|msg_id|in_reply_to)\\?":\s*\\?"?[\w.-]+|[\d.]{10,}/g;
 
-function contentsOf({ data, sort, shape, message, isUnsynced }: Line): string {
+function contentsOf({ data, sort, shape, message, isUnsynced, source }: Line): string {
   // The line of a late message has the time of its arrival.
   const fate = message?.fates.includes("late") ? message.deliveries.map(({ at }) => at) : message?.fates;
-  return `${shape} ${sort === "message" ? data.replace(SERIAL, "") : data} ${fate} ${isUnsynced}`;
+  return `${shape} ${sort === "message" ? data.replace(SERIAL, "") : data} ${fate} ${isUnsynced} ${source}`;
 }
 
 /** Replicas that do the same at about the same time share the line of the first. */

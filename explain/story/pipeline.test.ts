@@ -4,6 +4,7 @@ import { scenario } from "../../run/scenario.ts";
 import { openJournal } from "../../systems/kit/json-journal.ts";
 import { rpc } from "../../systems/kit/rpc.ts";
 import { record } from "../reruns/recording.ts";
+import { withRepeats } from "./merge.ts";
 import { stepsTo } from "./pipeline.ts";
 
 const api = rpc(7000, ["put", "sweep", "ping"]);
@@ -68,6 +69,12 @@ test("only lines with the same contents are merged, and no handshake is a step",
   expect(text).toMatch(/"count":29\} to \/journal$/m);
   expect(text).not.toMatch(/count.*more like it/);
   expect(stepsFor({ lines: [""] }, true)).not.toContain("rpc-");
+});
+
+test("equal writes stay apart if different lines of the program made them", () => {
+  const write = (source, at) => ({ at, source, host: "n1", peers: [], sort: "file", shape: "append", data: "commit" });
+  const merged = (...sources) => withRepeats(sources.map(write), [], () => false).length;
+  expect([merged("store.js:1", "store.js:1"), merged("store.js:1", "store.js:2")]).toEqual([1, 2]);
 });
 
 test("the wording of a violation changes no step, and its names stand in for data that it lacks", () => {
