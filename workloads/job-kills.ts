@@ -15,7 +15,7 @@ export const JOB_KILLS: Setting = {
 };
 
 export const NO_JOB_KILL = {
-  what: 'a worker that is killed during a job (more seeds, with the fault "kill")',
+  what: 'a worker that is killed during a job (more seeds or --set hasJobKills=true, with the fault "kill")',
   unless: "killsDuringJobs",
 };
 

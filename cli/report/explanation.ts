@@ -60,7 +60,7 @@ function operationParagraph(operation: Operation, clients: ClientNames, values: 
     f,
     key,
     input !== null && !isRepeated && textOf(input),
-    isPending ? "(no response)" : `-> ${textOf(output)}`,
+    isPending ? "(outcome unknown)" : `-> ${textOf(output)}`,
   ];
   const when = `${(callUs / 1000).toFixed(1)} - ${isPending ? "?" : (returnUs / 1000).toFixed(1)} ms`;
   return paragraph("  ", withClientNames(`process ${process} ${what.filter(Boolean).join(" ")}, ${when}`, clients));

@@ -150,7 +150,7 @@ function describeOperation(operation: Operation): string {
     .join(" ");
   // A write is often answered with nothing; a read of nothing says so.
   const isDone = input !== null && (output === input || output === null);
-  const answer = isPending ? "(no response)" : isDone ? "ok" : `-> ${show(output)}`;
+  const answer = isPending ? "(outcome unknown)" : isDone ? "ok" : `-> ${show(output)}`;
   const when = `${(callUs / 1000).toFixed(1)} - ${isPending ? "?" : (returnUs / 1000).toFixed(1)} ms`;
   return `process ${String(process).padEnd(3)} ${`${what} ${answer}`.padEnd(36)} ${when}`;
 }

@@ -45,7 +45,7 @@ test("an expired lock is told in Redis commands, with their source lines, the pa
     worker-2 prints: issued inv-1
     worker-2 to redis: DEL lock -> 1
     worker-1 resumes (1 queued event)
-    worker-1 to redis: RPUSH invoices inv-1 -> 3  at invoices.cjs:9 < invoices.cjs:16 <- wrong value written
+    worker-1 to redis: RPUSH invoices inv-1 -> 3  at invoices.cjs:9 < invoices.cjs:16 <- last write of the value
     worker-1 prints: issued inv-1
     worker-1 to redis: DEL lock -> 0
     c1 completes invariant numbers are unique -> {"rows":[], "reply":["inv-0","inv-1","inv-1","inv-3","inv-4"], "seen":5} <- violation"

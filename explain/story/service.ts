@@ -46,7 +46,7 @@ export type Findings = {
 };
 
 /** The mark of the last write that carries a value of the violation. */
-export const WRONG_WRITE = "wrong value written";
+export const WRONG_WRITE = "last write of the value";
 /** The same, if its server never replied. */
 export const UNANSWERED = "last write of the value, possibly lost";
 /** Begins the mark of a write that lacks its usual second write. */
@@ -70,7 +70,10 @@ export function serviceFindings(failure: ServiceFailure): Findings | null {
   // What comes before the first request is setup, which every run has.
   // Without a program between the clients and their servers, the clients' own traffic is the story.
   if (told.length === 0) return null;
-  const served = told.slice(Math.max(0, told.findIndex(isOfClient)));
+  // A client may also begin with a write to a server, such as a job for a queue.
+  const firstRequest = told.find(isOfClient);
+  const opening = firstRequest && all.find((each) => each === firstRequest || (isOfClient(each) && isWrite(each)));
+  const served = told.filter(({ at }) => at >= (opening?.at ?? 0));
   const exchanges = (served.some(isInTime) ? served : told).filter(isInTime);
   const weights = weightsOf(valuesIn(evidence), exchanges);
   const carriers = carriersOf(exchanges, weights);

@@ -7,8 +7,8 @@ function told(lines, violation = 'the query returned {"stock":985}', proof = [])
     .flatMap((line) => {
       if (typeof line === "string")
         return [{ action: "nemesis.strike", host: null, data: { fault: 0, kind: line, hosts: ["api"], links: [] } }];
-      const [request, response, code] = line;
-      const [host, to, protocol] = code === undefined ? ["c1", "api", "http"] : ["api", "db", "postgres"];
+      const [request, response, code, sender = "api"] = line;
+      const [host, to, protocol] = code === undefined ? ["c1", "api", "http"] : [sender, "db", "postgres"];
       const data = { protocol, connection: protocol };
       return [
         { action: "net.write", host, data: { ...data, to, code, requests: [request] } },
@@ -51,7 +51,20 @@ test("the value in an assertion's message is followed, also deep in a long respo
     ["update outbox set sent = true", `UPDATE 12: ${rows}`, "relay.js:3"],
   ];
   const steps = told(lines, ["no event for w11w@example.com", 'the query returned {"email":"w1w@example.com"}']);
-  expect(steps).toEqual([expect.stringMatching(/^api .*….*w11w@example.com.* at relay.js:3 <- wrong value written$/)]);
+  expect(steps).toEqual([
+    expect.stringMatching(/^api .*….*w11w@example.com.* at relay.js:3 <- last write of the value$/),
+  ]);
+});
+
+test("a client's write to a server ends the setup, although its first HTTP request comes last", () => {
+  const lines = [
+    ["insert into jobs values ('w5w')", "INSERT 0 1", "client.js:1", "c1"],
+    ["delete from jobs where id = 'w5w'", "DELETE 1", "a.js:7"],
+    ["GET /results", "200"],
+  ];
+  expect(told(lines, "w5w is lost")).toEqual([
+    expect.stringMatching(/delete from jobs .* <- last write of the value$/),
+  ]);
 });
 
 test("a stale value is told by the read that fetched it and the write that brought it back", () => {
@@ -64,6 +77,6 @@ test("a stale value is told by the read that fetched it and the write that broug
   expect(told(lines, '"w2w" was lost', [{ input: "w2w" }, { output: ["w1w"] }])).toEqual([
     expect.stringContaining("select name"),
     expect.stringMatching(/'w2w' -> UPDATE 1 {2}at a.js:5$/),
-    expect.stringMatching(/'w1w' -> UPDATE 1 {2}at a.js:2 <- wrong value written$/),
+    expect.stringMatching(/'w1w' -> UPDATE 1 {2}at a.js:2 <- last write of the value$/),
   ]);
 });

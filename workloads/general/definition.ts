@@ -75,7 +75,7 @@ export type WorkloadDefinition<Functions = UntypedFunctions, State = Untyped> = 
   readonly assert?: NoInfer<(calls: RecordedCall<Functions>[], finalReads: RecordedCall<Functions>[]) => unknown>;
   /** Checks of the history, as in a scenario. */
   readonly checks?: readonly Check[];
-  /** The pause before the final reads, for a system whose replicas need time to agree. Default: 0. */
+  /** The pause before the final reads, for replicas that need time to agree, or workers with a backlog. Default: 0. */
   readonly settleUs?: number;
 };
 

@@ -141,7 +141,7 @@ test("a service's page opens at the cause, hides idle polling, and offers no sta
   await page.waitForFunction("document.documentElement.dataset.read === 'all'");
   const cause = page.locator(".steps .selected");
   expect(await cause.textContent()).toMatch(
-    /worker-\d → redis.*invoices\.cjs:16RPUSH invoices inv-1 wrong value written3$/s,
+    /worker-\d → redis.*invoices\.cjs:16RPUSH invoices inv-1 last write of the value3$/s,
   );
   expect((await cause.boundingBox())!.y).toBeLessThan(700);
   expect(await page.locator(".tools").textContent()).not.toMatch(/state|leader/);
