@@ -180,6 +180,7 @@ const CORRECTIONS = {
       // Workloads.
       classifiesByFacts: "A call's own timer shows a timeout, and a server's last reply shows a conflict.",
       triesOtherWrites: "After healing, an expected error leads to the other writes, and to reruns without faults.",
+      refusesCallsAfterExit: "A participant gets no call in the tick in which its process has exited.",
       hasEdition010: 'The edition "0.10" has its own checks and draws. Otherwise it runs as "0.9" does.',
     },
   },

@@ -22,6 +22,16 @@ test("a library is called as soon as it has been created", async () => {
   expect((await outcomeOf(scenario, [], { startsOnDemand: true })).kinds[0]).toMatch(/^calls-succeed.*TypeError/);
 });
 
+test("the start excuses no error that the language throws for a wrong value", async () => {
+  const participant = (host) => {
+    let entries = null;
+    host.timers.after(1, () => void (entries = {}));
+    return { call: () => Object.keys(entries).length };
+  };
+  const { kinds } = await outcomeOf(echo(never, { edition: "0.10", participant }), [], { startsOnDemand: true });
+  expect(kinds[0]).toMatch(/^calls-succeed.*TypeError/);
+});
+
 test("participants that must run without calls, and earlier editions, start at their boot", () => {
   const library = { edition: "0.10", participant: () => ({}), participants: 1 };
   const has = (scenario) => "startsOnDemand" in scenario.settings;

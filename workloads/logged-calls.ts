@@ -94,7 +94,7 @@ export function loggerOf(definition: Definition<never>, parts: CallLogOptions & 
         participants: context.clients,
         writes: new Map(writes),
       });
-      return viewOf(log, boot, policyOf(context));
+      return viewOf(log, boot, policyOf(context), behavioursOf(context.settings).refusesCallsAfterExit);
     },
     ofHost(control, context, name) {
       const log = callLogOf(control);
@@ -144,11 +144,13 @@ function logError(log: CallLog, policy: Policy, call: LoggedCall, error: unknown
   log.threw(call, { text, isExpected, isAllowed, claim }, readDetails);
 }
 
-function viewOf(log: CallLog, boot: Boot, policy: Policy): View {
+function viewOf(log: CallLog, boot: Boot, policy: Policy, refusesAfterExit = false): View {
   const threw = (call: LoggedCall, error: unknown): void => logError(log, policy, call, error);
   const returned = (call: LoggedCall, value: unknown): void =>
     log.end(call, policy.exempt.includes(call.f) ? "ended" : value === "refused" ? "refused" : "succeeded");
   const logged = (name: string, task: () => unknown, args: readonly unknown[]): unknown => {
+    // Another call of the same tick may have ended the process.
+    if (refusesAfterExit && !log.boots.includes(boot)) throw new Error("the process has exited");
     const call = log.begin(boot, name, args);
     try {
       const value = task();

@@ -1,7 +1,7 @@
 /** What the simulator knows about the time of a call: whether it waited, what ended it, and what else went on. */
 import type { DueTimer } from "../../sim/engine.ts";
 import type { Run } from "../run.ts";
-import type { LoggedCall } from "./call-log.ts";
+import { endUsOf, type LoggedCall } from "./call-log.ts";
 import { Exchanges } from "./exchanges.ts";
 
 /** A prompt reply may take twice as long as the quickest success, plus the longer of these two. */
@@ -102,8 +102,16 @@ export class Activity {
   }
 
   /** Whether a server's last reply to a call that ends now has reported a conflict. */
-  hasMetConflict({ boot, startUs }: LoggedCall): boolean {
-    return this.#exchanges.hasConflictSince(boot.host, startUs);
+  hasMetConflict(call: LoggedCall): boolean {
+    const { boot, startUs } = call;
+    const conflict = this.#exchanges.conflictSince(boot.host, startUs);
+    if (conflict === null || !conflict.isFollowed) return conflict !== null;
+    // The later request is the call's own, unless another call or an earlier timer of its host may have made it.
+    const mayHaveAsked = (other: LoggedCall): boolean =>
+      other !== call && other.boot === boot && endUsOf(other) >= conflict.timeUs;
+    const isOfBackground = ({ timeUs, setUs }: Firing): boolean =>
+      timeUs >= conflict.timeUs && setUs.some((us) => us < conflict.timeUs);
+    return this.#run.calls.all.some(mayHaveAsked) || (this.#firings.get(boot.host) ?? []).some(isOfBackground);
   }
 
   /** A background transaction shows only where it begins or ends, which may be some time before or after the call. */

@@ -9,6 +9,7 @@ type Connection = {
   readonly undecoded: { readonly bytes: Buffer; readonly isOfClient: boolean }[];
   read?: ConflictReader | undefined;
   isConflict: boolean;
+  askedUs: number;
   repliedUs: number;
 };
 
@@ -48,10 +49,10 @@ export class Exchanges implements Meter {
     else client.unanswered.delete(key);
     // After a fault, no error needs this excuse.
     if (!calls.isCalm) return;
-    const connection = client.connections.get(key) ?? { undecoded: [], isConflict: false, repliedUs: -1 };
+    const connection = client.connections.get(key) ?? { undecoded: [], isConflict: false, askedUs: -1, repliedUs: -1 };
     client.connections.set(key, connection);
     connection.undecoded.push({ bytes: Buffer.from(bytes), isOfClient });
-    if (!isOfClient) connection.repliedUs = control.nowUs;
+    connection[isOfClient ? "askedUs" : "repliedUs"] = control.nowUs;
   }
 
   /** When a participant last sent anything, and when it last wrote a request that has had no reply; or -1. */
@@ -60,15 +61,23 @@ export class Exchanges implements Meter {
     return { sentUs, unansweredUs: Math.max(-1, ...(unanswered?.values() ?? [])) };
   }
 
-  /** Whether the last reply on a connection of this participant came since this time, and reported a conflict. */
-  hasConflictSince(host: string, sinceUs: number): boolean {
-    return [...(this.#senders.get(host)?.connections.values() ?? [])].some((connection) => {
-      if (connection.repliedUs < sinceUs) return false;
-      connection.read ??= this.#run.traffic.newConflictReader();
-      for (const { bytes, isOfClient } of connection.undecoded.splice(0))
-        connection.isConflict = connection.read?.(bytes, isOfClient) === true;
-      return connection.isConflict;
-    });
+  /**
+   * The latest conflict since this time that is still the last reply on its connection. `isFollowed`: the participant
+   * has since asked something else on another connection, and has got a reply.
+   */
+  conflictSince(host: string, sinceUs: number): { readonly timeUs: number; readonly isFollowed: boolean } | null {
+    const all = [...(this.#senders.get(host)?.connections.values() ?? [])];
+    const conflicts = all.filter((connection) => connection.repliedUs >= sinceUs && this.#isConflict(connection));
+    if (conflicts.length === 0) return null;
+    const timeUs = Math.max(...conflicts.map(({ repliedUs }) => repliedUs));
+    return { timeUs, isFollowed: all.some(({ askedUs, repliedUs }) => askedUs > timeUs && repliedUs > askedUs) };
+  }
+
+  #isConflict(connection: Connection): boolean {
+    connection.read ??= this.#run.traffic.newConflictReader();
+    for (const { bytes, isOfClient } of connection.undecoded.splice(0))
+      connection.isConflict = connection.read?.(bytes, isOfClient) === true;
+    return connection.isConflict;
   }
 
   #sent(host: string | null): void {

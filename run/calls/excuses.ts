@@ -4,7 +4,7 @@
  */
 import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Run } from "../run.ts";
-import { errorKind, isMistake, isOutage } from "../verdict/text-kinds.ts";
+import { errorKind, isMistake, isOutage, isProgrammingError } from "../verdict/text-kinds.ts";
 import { backloggedCalls } from "./backlog.ts";
 import { beganBeforeEndOf, endUsOf, type LoggedCall, type LoggedError } from "./call-log.ts";
 
@@ -80,7 +80,8 @@ export function hasDoubtfulErrors(run: Run): boolean {
 }
 
 function mayBeStarting({ call, text }: LoggedError, { calls, context, goesOn, isOverdue }: Run): boolean {
-  if (!call.isWarm) return !(call.boot.rules.blamesEarlyMistakes && isMistake(text));
+  if (call.boot.rules.blamesEarlyMistakes && isProgrammingError(text)) return false;
+  if (!call.isWarm) return true;
   // Only a whole run without faults shows that a function never starts.
   const hadTime = calls.isCalm && (goesOn || isOverdue) && calls.boots.includes(call.boot);
   const neverStarts = hadTime && !call.boot.started.has(call.f);

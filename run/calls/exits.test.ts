@@ -29,3 +29,20 @@ test.each([
   expect(await verdictOf(code, {})).toBe("held");
   expect(await verdictOf(code, { hasFixes010: false })).toBe("failed");
 });
+
+test("a process that has exited answers no other call of the same tick", async () => {
+  const code = `const fs = require("node:fs");
+    let hasExited = false;
+    exports.call = () => {
+      if (hasExited) return "ghost";
+      if (fs.existsSync("/tmp/once")) return;
+      fs.writeFileSync("/tmp/once", "");
+      hasExited = true;
+      process.exit(0);
+    };`;
+  const scenario = echo(never, { edition: "0.9", stress: true, participant: project({ "main.js": code }) });
+  const burst = [1, 2].map((id) => ({ process: 0, afterUs: 0, f: "call", value: [id], isConcurrent: true }));
+  const hasGhost = async (hasFixes010) =>
+    JSON.stringify((await outcomeOf(scenario, [], { hasFixes010 }, burst)).history).includes("ghost");
+  expect([await hasGhost(true), await hasGhost(false)]).toEqual([false, true]);
+});

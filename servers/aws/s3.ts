@@ -41,6 +41,7 @@ export class S3 {
     const call = callOf(request);
     const { method, headers, bucket, key, query } = call;
     if (request.body.length > BODY_BYTES_MAX) refuse("a request to S3 of more than 11 MiB");
+    if (headers["x-amz-write-offset-bytes"] !== undefined) refuse("an append to an object of S3");
     if (host.clock.wallUs() / 1000 > expiryMs(query)) return errorResponse(403, "AccessDenied", "Request has expired");
     if (faults.strikes("s3-slow-down")) return errorResponse(503, "SlowDown", "Please reduce your request rate.");
     const isConditional = /^P/.test(method) && (headers["if-match"] ?? headers["if-none-match"]) !== undefined;

@@ -1,4 +1,5 @@
 /** SQS in front of fauxqs: creates queues at their first use, waits in long polls, and adds faults. */
+import { current } from "../../runtime/guards/kit.ts";
 import type { Faults } from "./faults.ts";
 import type { Fauxqs } from "./fauxqs.ts";
 import { type Request, type Response, refuse } from "./wire.ts";
@@ -44,6 +45,7 @@ const ACCOUNT = "000000000000";
 const COPY = "Copy";
 const COPY_DELAY_MS_MAX = 3_000;
 const WAIT_SECONDS_MAX = 20;
+const NO_GROUP_BATCHES = "several messages of one FIFO group in a batch (fauxqs returns only the first)";
 const CONTENT_TYPE = { "content-type": "application/x-amz-json-1.0" };
 
 export class Sqs {
@@ -222,6 +224,7 @@ export class Sqs {
     const response = await this.#call("ReceiveMessage", { ...input, WaitTimeSeconds: 0 });
     const { Messages } = JSON.parse(response.body.toString());
     if (Messages === undefined) return response;
+    if (isFifo(name) && input.MaxNumberOfMessages > 1) current()?.leaveOut?.(NO_GROUP_BATCHES);
     for (const message of Messages) {
       // fauxqs also returns the attributes that nobody has asked for.
       if (!input.MessageAttributeNames?.length) message.MessageAttributes = message.MD5OfMessageAttributes = undefined;
@@ -237,9 +240,12 @@ export class Sqs {
     queue.version = ++this.#changes;
     // A message may go on to a dead-letter queue.
     const policy = String(queue.attributes.RedrivePolicy);
-    for (const [name, other] of this.#queues) if (policy.includes(`:${name}"`)) other.version = this.#changes;
-    for (const wake of queue.waiting) wake();
-    queue.waiting.clear();
+    const targets = [...this.#queues].flatMap(([name, other]) => (policy.includes(`:${name}"`) ? other : []));
+    for (const other of targets) other.version = this.#changes;
+    for (const { waiting } of [queue, ...targets]) {
+      for (const wake of waiting) wake();
+      waiting.clear();
+    }
   }
 
   /** Those in flight come first, because they are the oldest of a FIFO queue. */

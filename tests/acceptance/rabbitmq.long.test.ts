@@ -60,7 +60,7 @@ test("the summary names a feature that the broker has refused", { timeout: LIMIT
   const folder = await folderOf("refused");
   edit(folder, "worker.js", "{ durable: true }", "{ durable: true, maxLength: 5 }");
   const { code, output } = await folder.run(`${CAMPAIGN} --seeds 2 --no-shrink`);
-  expect([code === 0, output]).toEqual([false, expect.stringContaining("the argument x-max-length")]);
+  expect([code, output]).toEqual([2, expect.stringContaining("the argument x-max-length")]);
 });
 
 test("try finds the broker by its URL", { timeout: LIMIT_MS }, async () => {

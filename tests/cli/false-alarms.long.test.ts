@@ -58,7 +58,7 @@ const SPIN = "function spin() { for (;;); }";
 test("a hang stops --bail at its first run, shrinks, and replays", async () => {
   const { tool } = project(SPIN, "node: () => spin");
   const { code, stdout, stderr } = await tool(
-    "campaign s.mjs --seeds 1..99 -j 1 -x --run-timeout 2s --shrink-attempts 1",
+    "campaign s.mjs --seeds 1..99 -j 1 -x --run-timeout 400ms --shrink-attempts 1",
   );
   expect(stderr.match(/.*killed.*/g)).toEqual([
     expect.stringMatching(

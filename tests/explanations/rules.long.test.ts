@@ -95,7 +95,7 @@ test("the violation is the result that the heading names, also if only a later o
     model: { initial: () => ({ takers: 0 }), take: (state) => state.takers++ === 0 },
   });
   const { text } = await explained(subject, [{ ...call("take", "slow"), process: 1 }, call("take", "quick", 50_000)]);
-  expect(text).toMatch(/c1 completes take "quick" -> false <- violation\nLater, c2 completes take "slow" -> false/);
+  expect(text).toMatch(/c1 completes take "quick" -> false <- violation\nc2 completes take "slow" -> false\nLater, /);
 });
 
 test("each holder of a lock has the replies that it counted", async () => {

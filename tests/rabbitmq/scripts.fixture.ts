@@ -118,6 +118,8 @@ export const SCRIPTS = {
     await s.call("b1", "basic.consume", { queue: work, consumerTag: "c" });
     await publish(s, wait, "m", { expiration: "10" }, 100);
     for (const deliveryTag of [1, 2]) await s.call("b1", "basic.reject", { deliveryTag }, 100);
+    const deaths = [{ count: 5, queue: wait, reason: "expired" }];
+    await publish(s, wait, "republished", { headers: { "x-death": deaths } }, 100);
     await s.call("b1", "channel.close");
     await declare(s, q, deadTo(q));
     await publish(s, q, "first", { expiration: "3600000" });

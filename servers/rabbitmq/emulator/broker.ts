@@ -2,8 +2,8 @@
  * One boot of the broker, which behaves as a single node of RabbitMQ 4.2. Each event changes the state, and then calls
  * `settle`, which lets the queues work and writes the replies.
  */
-import { current } from "../../../runtime/guards/kit.ts";
 import { messageText } from "../../../runtime/message-text.ts";
+import { UNDECIDED, type Undecided } from "../../../runtime/undecided.ts";
 import type { ConnectionHandlers, Host, Connection as Socket, Timer } from "../../../sim/host.ts";
 import { decoded } from "../fields.ts";
 import { Connection } from "./connection.ts";
@@ -13,6 +13,8 @@ import type { Publishes } from "./publishes.ts";
 import type { Queue } from "./queue.ts";
 import { Storage } from "./storage.ts";
 import { OBJECT_BYTES, type Stored, sizeOf, Vhost } from "./vhost.ts";
+
+const REMEDY = "Test without that feature: docs/servers/rabbitmq.md lists the limits.";
 
 export type Options = { readonly consumerTimeoutMs: number; readonly allowsUnknownTags: boolean };
 type Confirm = { readonly to: Publishes; readonly tag: number; readonly isStored: boolean };
@@ -166,8 +168,10 @@ export class Broker {
 
   logError(what: string, { message, feature }: AmqpError): void {
     this.log(`${what}: ${message}`);
-    // A client may reconnect without a word, so the summary names the refusal too.
-    if (feature !== undefined) current()?.leaveOut?.(`${decoded(feature)}, which Seedbed's RabbitMQ has refused`);
+    if (feature === undefined) return;
+    // A client may reconnect without a word, so the run itself reports the refusal.
+    const cause = `Seedbed's RabbitMQ does not support ${decoded(feature)}.`;
+    this.#host.observe(UNDECIDED, (): Undecided => ({ property: "rabbitmq", cause, remedy: REMEDY }));
   }
 
   #contents(): (readonly [object, Stored, isDurable: boolean])[] {

@@ -45,6 +45,7 @@ export function deadLetterOf(message: Message, { queue, reason, nowMs, exchange,
     exchange,
     routingKey: routingKey ?? message.routingKey,
     body: message.body,
+    isDeadLetter: true,
     properties: {
       ...properties,
       headers: withFields(headers, [["x-death", { type: "A", value: history }], ...summaries]),
@@ -60,9 +61,9 @@ export function isCycle(message: Message, queue: string): boolean {
   return last !== undefined && textIn(last, "reason") !== "rejected";
 }
 
-/** The latest first. */
-function deathsOf({ properties }: Message): Table[] {
-  const field = fieldIn(properties.headers, "x-death");
+/** The latest first. RabbitMQ 4 ignores the history in a message that a client has published. */
+function deathsOf({ properties, isDeadLetter }: Message): Table[] {
+  const field = isDeadLetter ? fieldIn(properties.headers, "x-death") : undefined;
   return field?.type === "A" ? field.value.flatMap((death) => (death.type === "F" ? [death.value] : [])) : [];
 }
 

@@ -2,7 +2,11 @@
 import { type Field, fieldIn, integerOf, type Table, textOf } from "../fields.ts";
 import type { Content } from "../methods.ts";
 
-export type Message = Content & { readonly exchange: string; readonly routingKey: string };
+export type Message = Content & {
+  readonly exchange: string;
+  readonly routingKey: string;
+  readonly isDeadLetter?: true;
+};
 
 export type ExchangeDefinition = {
   readonly exchange: string;

@@ -99,7 +99,7 @@ export class Replication {
     const wait: Command["run"] = ({ redis }, args) => {
       if (redis.isReplica) throw new RedisError(NO_WAIT);
       if (args.map((each) => integerOf(each))[0]! > 0) this.catchUp();
-      return 1;
+      return Number(this.replica.applied === this.#journal.length);
     };
     return [
       ["wait", reads(3, wait, "noscript")],
