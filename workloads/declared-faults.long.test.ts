@@ -4,6 +4,7 @@ import { describeScenario } from "../campaign/describe.ts";
 import { compose, rpc, scenario, scripted } from "../index.ts";
 import { OUTSIDE_KINDS } from "../nemesis/kinds/outside.ts";
 import { KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
+import { isServerKind } from "../nemesis/kinds/servers.ts";
 import { learnTiming, run } from "../run/execute.ts";
 import { kindWarnings, obstaclesOf, strategyWarnings } from "../run/obstacles.ts";
 import { resolvePlan } from "../run/resolve.ts";
@@ -72,7 +73,7 @@ const WAYS = {
 describe.each(Object.entries(WAYS))("%s", (_, define) => {
   test(`gives every kind an effect within ${SEEDS} seeds, or a reason`, async () => {
     expect(() => define(["upgrade"])).toThrow(/upgrade/);
-    const kinds = KNOWN_KINDS.filter((kind) => kind !== "upgrade");
+    const kinds = KNOWN_KINDS.filter((kind) => kind !== "upgrade" && !isServerKind(kind));
     let fitted = await learnTiming(define(kinds));
     expect(kindWarnings(fitted, {})).toEqual([
       `${OUTSIDE_KINDS.join(", ")} cannot be tested on the nodes: only an application calls outside services`,
@@ -87,6 +88,13 @@ describe.each(Object.entries(WAYS))("%s", (_, define) => {
     }
     expect(missing).toEqual([]);
   });
+});
+
+// tests/guests/backends.long.test.ts and tests/rabbitmq have the effects of these kinds.
+test("each kind that a server carries out has a reason where that server is missing", async () => {
+  const kinds = KNOWN_KINDS.filter(isServerKind);
+  const obstacles = obstaclesOf(await learnTiming(ready(kinds)));
+  expect(obstacles).toMatchObject(kinds.map((kind) => ({ kind, reason: expect.stringMatching(/^they did not /) })));
 });
 
 test.each([

@@ -102,7 +102,7 @@ test("a stall: the last change of state, what is repeated from then on, and wher
     At the end of the run:
       n2: count 3; repeats copy-out-of-order (10 times)
       n1: count 8; keeps sending copy to n2 and gets no answer
-    Left out: 48 other steps. \`explain --all\` lists them."
+    Left out: 48 other steps."
   `);
   const page = explanationPart(explanation);
   expect(page.lines.filter(({ isHeading }) => isHeading !== true).map(({ text }) => text)).toEqual(
@@ -215,5 +215,7 @@ test("if no rerun fails, none is spent on faults, and the same run answers for e
   const correct = localLaboratory(execute, counterScenario(false));
   const explanation = (await explainIn(correct, run, { signal: new AbortController().signal }))!;
   expect(explanation.faults).toMatchObject([true, false].map((failsWithout) => ({ failsWithout, without: { of: 0 } })));
-  expect(explanationLines(explanation, outcome).join(" ")).toMatch(/Needs the kill.*also fails without the 1 other/);
+  expect(explanationLines(explanation, outcome).join(" ")).toMatch(
+    /does not fail without this fault, which may only shift.*the kill.*also fails without the 1 other/,
+  );
 });
