@@ -93,7 +93,7 @@ describe("recorded histories of transactions", () => {
     if (verdict.kind !== "invalid") throw new Error("expected an invalid history");
     expect(verdict.evidence.lines).toMatchInlineSnapshot(`
       [
-        "Ruled out: consistent-view, repeatable-read, and what is stronger.",
+        "G-single-item: entry 7 precedes entry 3 (entry 7 read key 255 up to 5 and did not see 8, which entry 3 appended next); entry 3 precedes entry 5 (entry 5 read 8 in key 255, which entry 3 appended); entry 5 precedes entry 7 (entry 5 appended 4 to key 256 and entry 7 appended 3 after it). Ruled out: consistent-view, repeatable-read, and what is stronger.",
         "G-single-item: a cycle of 3 transactions.",
         "T1 is entry 7 of process 1: append 250 10, read 253 [1,3,4], read 255 [2,3,4,5], append 256 3.",
         "T2 is entry 3 of process 1: append 255 8, read 253 [1,3,4].",
@@ -119,7 +119,7 @@ it("a read skew is explained edge by edge", () => {
   const verdict = transactionCheckers.get("list-append")!.check(readHistory([text]).events, {}, DEFAULT_BUDGET);
   expect(verdict.kind === "invalid" && verdict.evidence.lines).toMatchInlineSnapshot(`
     [
-      "Ruled out: consistent-view, repeatable-read, and what is stronger.",
+      "G-single-item: entry 3 precedes entry 2 (entry 3 read key 1 in its initial state and did not see 5, which entry 2 appended next); entry 2 precedes entry 3 (entry 3 read 6 in key 2, which entry 2 appended). Ruled out: consistent-view, repeatable-read, and what is stronger.",
       "G-single-item: a cycle of 2 transactions.",
       "T1 is entry 3 of process 0: read 1 [], read 2 [6].",
       "T2 is entry 2 of process 1: append 1 5, append 2 6.",

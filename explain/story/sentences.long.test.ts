@@ -60,10 +60,10 @@ async function explained(scenario: Scenario, hasAllSteps = false) {
   return { explanation, text: explanationLines(explanation, outcome).join("\n") };
 }
 
-test("keeps to the named object and those that it meets, if not all sentences fit", async () => {
+test("keeps to the named object, if not all sentences fit", async () => {
   const pages = ({ offset }) => [1, 2, 3, 4].map((i) => ({ text: `fills page ${offset + i}`, about: ["pages"] }));
   const { text } = await explained(seats(() => ({ ...SENTENCES, "log.written": pages })));
-  expect(text.match(/seat \d+ to \w+/g)).toEqual(["seat 1 to ann", "seat 4 to ann", "seat 1 to eve"]);
+  expect(text.match(/seat \d+ to \w+/g)).toEqual(["seat 1 to ann", "seat 1 to eve"]);
 });
 
 test("shows all sentences of a small run, and counts what it leaves out", async () => {
@@ -80,7 +80,7 @@ test("shows all sentences of a small run, and counts what it leaves out", async 
         264.004 ms  #7  n1 gives seat 5 to di
         265.004 ms  #8  n1 runs a timer of its first boot or of the scenario
         265.004 ms  #8  n1 gives seat 1 to eve  <- violation
-    Left out: the messages and observations without a sentence. \`explain --all\` lists them."
+    Left out: the messages and observations without a sentence."
   `);
   expect(explanationPart(explanation).lines.map(({ text }) => text)).toContain("n1 gives seat 1 to ann");
 });
@@ -110,7 +110,7 @@ test("shows the difference, and the last change and final value of an object tha
     At the end of the run:
       free list at n1: seats 1 4 5 (since 262.004 ms)
       seat 1 at n1: eve (since 265.004 ms)
-    Left out: the messages and observations without a sentence. \`explain --all\` lists them."
+    Left out: the messages and observations without a sentence."
   `);
 });
 

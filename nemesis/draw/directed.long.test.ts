@@ -4,6 +4,7 @@ import { Random } from "../../sim/random.ts";
 import { directedPlan } from "./directed.ts";
 import { makeChatter } from "../fixtures/chatter.ts";
 import { KNOWN_KINDS, type FaultKind } from "../kinds/registry.ts";
+import { isServerKind } from "../kinds/servers.ts";
 import { Nemesis } from "../execute/nemesis.ts";
 
 const NODES = ["n1", "n2", "n3"];
@@ -21,10 +22,10 @@ function effectsOf(kind: FaultKind, seed: string): Promise<number> {
   });
 }
 
-// The chatter has no streams. The tests of these kinds, and of the outside host, run their plans.
+// The chatter has no streams. The tests of these kinds, of the outside host and of the servers run their plans.
 const ON_STREAMS = ["reader-stall", "reset", "blackhole"];
 
-test.each(KNOWN_KINDS.filter((kind) => !ON_STREAMS.includes(kind) && !kind.startsWith("http-")))(
+test.each(KNOWN_KINDS.filter((kind) => !ON_STREAMS.includes(kind) && !kind.startsWith("http-") && !isServerKind(kind)))(
   "the directed plan of %s shows its effect",
   async (kind) => {
     for (const seed of ["a", "b"]) expect(await effectsOf(kind, seed)).toBeGreaterThan(0);
