@@ -6,6 +6,13 @@ import type { ScenarioContext } from "../run/scenario.ts";
 import type { Control } from "../sim/control.ts";
 import { DEFAULT_DISK_OPTIONS } from "../sim/disk/options.ts";
 import { isInTheWay, withAftermath } from "./holder-watch.ts";
+import type { LeftOut } from "./stress.ts";
+
+/** What a test without any bound leaves out, if a program stores something. */
+export const NO_DURABILITY: LeftOut[number] = {
+  what: 'durability (durableAfterUs, or guarantee: "durable")',
+  applies: ({ hosts }) => hosts.some(({ disk }) => disk.hasWritten),
+};
 
 /** The edits that `host` acknowledged until the returned time were followed by `boundUs` without any hindrance. */
 export function storedUntilUs(control: Control, context: ScenarioContext, host: string, boundUs: number): number {

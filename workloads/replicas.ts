@@ -11,12 +11,12 @@ import { type Entry, type Ledger, ledgerOf, problemWith, type Records, type Repo
 import type { Awaitable, Definition } from "./definition.ts";
 import { editionOf, withEditionDefaults } from "./editions.ts";
 import { spread } from "./load.ts";
-import { storedUntilUs } from "./loss-bound.ts";
+import { NO_DURABILITY, storedUntilUs } from "./loss-bound.ts";
 import { offerUpdate, updateListeners } from "./lost-updates.ts";
 import { jsonOfState } from "./offers.ts";
 import { type Answer, outcomeOf, type Participant, toJson } from "./participant.ts";
 import { polled } from "./polling.ts";
-import type { LeftOut, Step } from "./stress.ts";
+import type { Step } from "./stress.ts";
 
 export type ReplicaFunctions = {
   /**
@@ -69,10 +69,6 @@ type Edit = { readonly item: string; readonly action: "add" | "remove"; readonly
 const EDITS = 12;
 const KEYS = 3;
 
-const NO_DURABILITY: LeftOut[number] = {
-  what: 'durability (durableAfterUs, or guarantee: "durable")',
-  applies: ({ hosts }) => hosts.some(({ disk }) => disk.hasWritten),
-};
 const NO_UPDATES = {
   what: "updates of removable items (more seeds, or --set updatesItems=true)",
   unless: "updatesItems",

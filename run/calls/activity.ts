@@ -1,7 +1,7 @@
 /** What the simulator knows about the time of a call: whether it waited, what ended it, and what else went on. */
 import type { DueTimer } from "../../sim/engine.ts";
 import type { Run } from "../run.ts";
-import { endUsOf, type LoggedCall } from "./call-log.ts";
+import type { LoggedCall } from "./call-log.ts";
 import { Exchanges } from "./exchanges.ts";
 
 /** A prompt reply may take twice as long as the quickest success, plus the longer of these two. */
@@ -75,9 +75,7 @@ export class Activity {
 
   /** Whether a call that ends now has taken about as long as a reply does. */
   isPrompt({ f, startUs }: LoggedCall): boolean {
-    const { control, context } = this.#run;
-    const slackUs = Math.max(SLACK.us, SLACK.trips * context.settings.latencyUs);
-    return control.nowUs - startUs <= 2 * (this.#quickestUs.get(f) ?? 0) + slackUs;
+    return this.#run.control.nowUs - startUs <= 2 * (this.#quickestUs.get(f) ?? 0) + this.#slackUs();
   }
 
   /** Whether a call that ends now can have reached a deadline, on whichever host. A short deadline needs a timer. */
@@ -86,8 +84,12 @@ export class Activity {
   }
 
   /** Whether a timer that was set during the call has just fired, while its host awaited a reply. */
-  isEndedByOwnTimer({ boot, startUs }: LoggedCall): boolean {
+  isEndedByOwnTimer(call: LoggedCall): boolean {
+    const { boot, startUs } = call;
     const { nowUs } = this.#run.control;
+    // A reply to another call may hide that this one still waits, and a fault may hold a reply up.
+    const isAnswered = this.#run.calls.isCalm && this.#exchanges.wasAnsweredBy(boot.host, nowUs - this.#slackUs());
+    if (isAnswered && this.#isAloneSince(call, startUs)) return false;
     const firings = (this.#firings.get(boot.host) ?? []).filter(({ timeUs }) => timeUs > startUs);
     // An abort may reach its caller a few turns of the event loop later.
     const latest = firings.filter(({ timeUs }) => nowUs - timeUs <= TIMER_US_MIN);
@@ -107,17 +109,25 @@ export class Activity {
     const conflict = this.#exchanges.conflictSince(boot.host, startUs);
     if (conflict === null || !conflict.isFollowed) return conflict !== null;
     // The later request is the call's own, unless another call or an earlier timer of its host may have made it.
-    const mayHaveAsked = (other: LoggedCall): boolean =>
-      other !== call && other.boot === boot && endUsOf(other) >= conflict.timeUs;
     const isOfBackground = ({ timeUs, setUs }: Firing): boolean =>
       timeUs >= conflict.timeUs && setUs.some((us) => us < conflict.timeUs);
-    return this.#run.calls.all.some(mayHaveAsked) || (this.#firings.get(boot.host) ?? []).some(isOfBackground);
+    return !this.#isAloneSince(call, conflict.timeUs) || (this.#firings.get(boot.host) ?? []).some(isOfBackground);
   }
 
   /** A background transaction shows only where it begins or ends, which may be some time before or after the call. */
   hasBackgroundWork({ startUs, end, boot }: LoggedCall): boolean {
     const { timeoutUs } = boot.rules;
     return this.#backgroundUs.some((us) => us >= startUs - timeoutUs && us <= (end?.timeUs ?? Infinity) + timeoutUs);
+  }
+
+  #slackUs(): number {
+    return Math.max(SLACK.us, SLACK.trips * this.#run.context.settings.latencyUs);
+  }
+
+  /** Whether no other call of its participant has been open since this time. */
+  #isAloneSince(call: LoggedCall, sinceUs: number): boolean {
+    const hasEnded = ({ end }: LoggedCall): boolean => end !== undefined && end.timeUs < sinceUs;
+    return this.#run.calls.all.every((other) => other === call || other.boot !== call.boot || hasEnded(other));
   }
 
   #fired(setUs: readonly number[]): void {

@@ -31,3 +31,18 @@ test.each([
   // The server has confirmed the excuse, so the summary has no note.
   expect(outcome.tested.errorsWithExcuse).toBeUndefined();
 });
+
+test("a back-off after the last reply is no timeout of a call that may wait", async () => {
+  const code = `const ask = (status) => fetch("http://n1/" + status).then((response) => response.text());
+    let calls = 0;
+    exports.call = async () => {
+      if (++calls % 3 !== 0) return void (await ask(200));
+      await ask(500);
+      void ask(200);
+      await new Promise((resolve) => setTimeout(resolve, 200));
+      throw new Error("server error");
+    };`;
+  const [server, participant] = [SERVER, code].map((text) => project({ "main.js": text }));
+  const scenario = echo(never, { edition: "0.10", server, participant, mayWait: ["call"] });
+  expect((await outcomeOf(scenario, [], { latencyUs: 1_000 })).kinds[0]).toMatch(/^calls-succeed/);
+});

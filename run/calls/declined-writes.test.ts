@@ -10,8 +10,8 @@ const full = () => Promise.reject(new Error("full"));
 
 test("another write may succeed in place of one that the state rejects", async () => {
   const scenario = bounded(() => ({ put: full, take: () => 1 }), { put: none, take: none });
-  const { verdict, remarks } = await outcomeOf(scenario, [PAUSE]);
-  expect([verdict, remarks]).toEqual(["held", undefined]);
+  const { verdict, happened } = await outcomeOf(scenario, [PAUSE]);
+  expect([verdict, happened.limits]).toEqual(["held", [expect.stringMatching(/^liveness of put\(\)/)]]);
   expect((await outcomeOf(scenario, [PAUSE], { hasFixes010: false })).kinds[0]).toMatch(/^liveness/);
 });
 

@@ -15,6 +15,8 @@ type Connection = {
 
 type Sender = {
   sentUs: number;
+  /** When a server last wrote to the host. */
+  repliedUs: number;
   readonly connections: Map<string, Connection>;
   /** The connections on which the host was the last to write, with the time of that write. */
   readonly unanswered: Map<string, number>;
@@ -26,7 +28,7 @@ export class Exchanges implements Meter {
 
   constructor(run: Run) {
     this.#run = run;
-    const newSender = (): Sender => ({ sentUs: -1, connections: new Map(), unanswered: new Map() });
+    const newSender = (): Sender => ({ sentUs: -1, repliedUs: -1, connections: new Map(), unanswered: new Map() });
     this.#senders = new Map(run.context.clients.map((host) => [host, newSender()]));
   }
 
@@ -47,6 +49,7 @@ export class Exchanges implements Meter {
     if (client === undefined) return;
     if (isOfClient) client.unanswered.set(key, control.nowUs);
     else client.unanswered.delete(key);
+    if (!isOfClient) client.repliedUs = control.nowUs;
     // After a fault, no error needs this excuse.
     if (!calls.isCalm) return;
     const connection = client.connections.get(key) ?? { undecoded: [], isConflict: false, askedUs: -1, repliedUs: -1 };
@@ -59,6 +62,12 @@ export class Exchanges implements Meter {
   latestOf(host: string): { readonly sentUs: number; readonly unansweredUs: number } {
     const { sentUs = -1, unanswered } = this.#senders.get(host) ?? {};
     return { sentUs, unansweredUs: Math.max(-1, ...(unanswered?.values() ?? [])) };
+  }
+
+  /** Whether all that a participant has sent had got its reply by this time. A datagram never counts as answered. */
+  wasAnsweredBy(host: string, timeUs: number): boolean {
+    const sender = this.#senders.get(host);
+    return sender?.unanswered.size === 0 && sender.sentUs < sender.repliedUs && sender.repliedUs <= timeUs;
   }
 
   /**

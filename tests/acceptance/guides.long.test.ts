@@ -32,8 +32,11 @@ test.each(["services/guests", "servers/guests-redis"])(
 );
 
 const CAUSES = [
-  ["shop", /server\.js:5\b.*? to db: update "products".*<- not followed by the usual INSERT \(\S*server\.js:6/],
-  ["invoices", /worker\.js:5\) to redis: RPUSH issued (\w+) .*<- fault.*RPUSH issued \1 .*<- last write of the value/],
+  ["shop", /to db: update "products".*? at \S*server\.js:5\b.*<- not followed by the usual INSERT \(\S*server\.js:6/],
+  [
+    "invoices",
+    /to redis: RPUSH issued (\w+) .*?worker\.js:5\b.*<- fault.*RPUSH issued \1 .*<- last write of the value/,
+  ],
 ] as const;
 
 test.each(CAUSES)(

@@ -30,14 +30,14 @@ test("try finds a lost update without an invariant, and shows the statements of 
   // The second wording is for a run that shrinking has not finished.
   expect(output).toMatch(/Fails without any injected fault|Needs no fault/);
   const steps = [
-    String.raw`B: api \(\S*server\.js:8[^)]*\) to db: select .*?<- B reads the old value`,
-    String.raw`A: api \(\S*server\.js:10[^)]*\) to db: update .*?<- this update is lost`,
-    String.raw`A: api (?:\([^)]*\) )?to db: COMMIT`,
-    String.raw`B: api (?:\([^)]*\) )?to db: COMMIT`,
+    String.raw`B: api to db: select .*? at \S*server\.js:8\b.*?<- B reads the old value`,
+    String.raw`A: api to db: update .*? at \S*server\.js:10\b.*?<- this update is lost`,
+    "A: api to db: COMMIT",
+    "B: api to db: COMMIT",
   ];
   // The read and the lost update both precede A's commit. Their own order depends on how far shrinking got.
   for (const first of steps.slice(0, 2)) expect(output).toMatch(new RegExp([first, ...steps.slice(2)].join(".*")));
-  expect(output).toMatch(/B: api \(\S*server\.js:10[^)]*\) to db: update .*?<- overwrites A's update/);
+  expect(output).toMatch(/B: api to db: update .*? at \S*server\.js:10\b.*?<- overwrites A's update/);
 }, 600_000);
 
 test("with FOR UPDATE it holds", async () => {

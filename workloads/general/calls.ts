@@ -36,6 +36,8 @@ export class Calls {
   hasTimedOut: (error: string) => boolean = () => false;
   /** A final read of this function has had no result, because it may wait. */
   onFinalWait: (f: string) => void = () => {};
+  /** After healing, another write has succeeded in place of this one. */
+  onReplaced: (f: string) => void = () => {};
   /** When the first final read was invoked. */
   finalUs: number = Infinity;
   readonly #definition: WorkloadDefinition;
@@ -89,8 +91,9 @@ export class Calls {
         (result) => ({ type: "ok", ...fieldsOf(result) }),
         isWrite ? undefined : "fail",
       );
-      if (outcome.type === "ok" || answer.type !== "info" || !mayWait.includes(f)) return outcome;
       const { isFinal = false, insteadOf } = Object(operation.value) as Planned;
+      if (outcome.type === "ok" && insteadOf !== undefined) this.onReplaced(insteadOf);
+      if (outcome.type === "ok" || answer.type !== "info" || !mayWait.includes(f)) return outcome;
       const hasWaited = TIMEOUT.test(answer.error) || this.hasTimedOut(answer.error);
       // A wait says nothing about the write whose place this one has taken.
       if (insteadOf !== undefined || !(hasWaited || (isFinal && this.isExpected(answer.error)))) return outcome;

@@ -91,6 +91,7 @@ export function workload(definition: WorkloadDefinition): Scenario {
         calls.isExpected = (error) => callLogOf(control)?.expected.has(error) === true;
         calls.hasTimedOut = (error) => callLogOf(control)?.timeouts.has(error) === true;
         if (hasChecks) calls.onFinalWait = (f) => control.world.properties.leftOut.add(unreadData(f));
+        calls.onReplaced = (f) => control.world.properties.leftOut.add(replacedWrite(f));
         return { witness: () => calls.finalUs };
       },
       checks: [...(model ? [linearizable(model)] : []), ...(assert ? [asserting(assert)] : []), ...checks],
@@ -120,4 +121,8 @@ function operationsOf(generators: Generators, writes: readonly string[]): Scenar
       return { f, value: { $call: 1, unique, ...(value === undefined ? { seed } : { value }) } };
     })(random, { ...context, settings });
   };
+}
+
+function replacedWrite(f: string): string {
+  return `liveness of ${f}() in some runs (after healing it threw an expected error, and only another write succeeded)`;
 }
