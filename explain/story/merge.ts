@@ -11,7 +11,8 @@ const SERIAL = /\b(?:id|msg_id|in_reply_to)\\?":\s*\\?"?[\w.-]+|[\d.]{10,}/g;
 function contentsOf({ data, sort, shape, message, isUnsynced, source }: Line): string {
   // The line of a late message has the time of its arrival.
   const fate = message?.fates.includes("late") ? message.deliveries.map(({ at }) => at) : message?.fates;
-  return `${shape} ${sort === "message" ? data.replace(SERIAL, "") : data} ${fate} ${isUnsynced} ${source}`;
+  // A message is often sent again from another line. A write from another line may be a second effect.
+  return `${shape} ${sort === "message" ? data.replace(SERIAL, "") : `${data} ${source}`} ${fate} ${isUnsynced}`;
 }
 
 /** Replicas that do the same at about the same time share the line of the first. */

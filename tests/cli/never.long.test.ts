@@ -4,7 +4,6 @@ import * as path from "node:path";
 import { afterAll, expect, test } from "vitest";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import { LISTED } from "../../scenarios/index.ts";
-import { blocksOf, readPage } from "../docs/pages.ts";
 import { seedbed, temporaryFolder } from "./seedbed.ts";
 
 const FILE = path.join(import.meta.dirname, "never.fixture.ts");
@@ -42,11 +41,27 @@ test("one run in which they judged is enough, and the summary names the faults t
   expect(stdout).toMatch(/tested little: .*in mild, no client was hit \(faults.clientKinds/);
 });
 
+const TICKETS = `import { rpc } from "seedbed";
+import { workload } from "seedbed/workloads";
+
+const api = rpc(7000, ["sell"]);
+
+export const tickets = workload({
+  server: (host) => {
+    let sold = 0;
+    api.serve(host, { sell: (count) => (sold += count) });
+  },
+  participant: (host) => api.client(host, "n1"),
+  writes: { sell: (random) => [random.between(1, 4)] },
+  model: { initial: () => ({ sold: 0 }), sell: (state, count) => (state.sold += count) },
+  edition: "0.10",
+});
+`;
+
 test("with --plan, the advice is about the plan", async () => {
   const faults = [{ kind: "pause", hosts: ["n1"], atUs: 1_000_000, forUs: 300_000 }];
   fs.writeFileSync(path.join(cwd, "plan.json"), JSON.stringify({ format: 1, faults }));
-  const { text } = blocksOf(readPage("README.md")).find(({ info }) => info === "js tickets.scenario.mjs");
-  fs.writeFileSync(path.join(cwd, "tickets.mjs"), text);
+  fs.writeFileSync(path.join(cwd, "tickets.mjs"), TICKETS);
   const { stdout } = await seedbed("campaign tickets.mjs --plan plan.json --seeds 1..2 -j 1".split(" "), { cwd });
   expect(stdout).toContain("no client was hit (give one a fault in the plan)");
   expect(stdout).toContain("errors and hangs without faults (without --plan: more seeds");

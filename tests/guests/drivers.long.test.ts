@@ -89,7 +89,7 @@ test("try uses the installed Postgres, and explains a deadlock by its lock waits
   expect(output).toMatch(/Postgres is a private server of the installed version \d+.*It has no disk faults/s);
   const flat = output.replace(/\s+/g, " ");
   expect(flat).toMatch(/to db: UPDATE accounts .*? at \S*server\.js:6 <- T\d waits[\d. ms]* for the lock of T\d/);
-  expect(flat).toMatch(/ERROR 40P01: deadlock detected +<- T\d fails/);
+  expect(flat).toMatch(/ERROR 40P01: deadlock detected at \S+ <- T\d fails/);
   expect(code).toBe(EXIT.failed);
 
   const file = path.join(cwd, /replay: .* replay (\S+)/.exec(output)![1]!);

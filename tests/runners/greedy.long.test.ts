@@ -36,7 +36,8 @@ test.each([
     })),
     base: null,
     seedsText: "1,2,bad,4,5",
-    workers: 2,
+    // The first run of a worker has a longer time limit, within which a loop is found without a kill.
+    workers: reason === "killed: time" ? 1 : 2,
     runMsMax: reason === "killed: time" ? 3_000 : 60_000,
     residentMbMax: 600,
     store: null,
@@ -46,7 +47,7 @@ test.each([
     },
   });
   expect(lines.find(({ seed }) => seed === "bad")).toMatchObject({ verdict: "failed", digest: null });
-  expect(notices).toContainEqual(expect.stringContaining(`${name}, seed "bad": ${reason}; it is repeated alone`));
+  expect(notices).toContainEqual(expect.stringMatching(`${name}, seed "bad": ${reason}.*; it is repeated alone`));
   const { properties } = lines.find(({ seed }) => seed === "bad")!;
   const why = reason === "killed: time" ? "used 3 s of processor time" : "filled the heap";
   expect(properties).toMatchObject([{ name: "endless-loop", reason: expect.stringContaining(why) }]);
@@ -64,7 +65,7 @@ test.each([
 test("a run that is killed after the time limit is not tried again", async () => {
   const scenarios = await selectScenarios({ arguments: [`${FILE}#sync-loop`] });
   const runs = [{ entry: scenarios[0]!, input: { seed: "bad", settings: { isArmed: true } }, isCorpus: false }];
-  const limits = { workers: 1, runMsMax: 1_000, timeLimitMs: 500 };
+  const limits = { workers: 1, runMsMax: 400, timeLimitMs: 500 };
   // The campaign's time passes only when the run is being killed, however long its worker took to start.
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   const killing = vi.spyOn(RunClock.prototype, "advice").mockImplementation(() => {

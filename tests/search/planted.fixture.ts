@@ -4,7 +4,7 @@ import * as path from "node:path";
 import { onTestFinished, vi } from "vitest";
 import { loadUserFile } from "../../campaign/load-file.ts";
 import { learnTiming } from "../../run/execute.ts";
-import { EDITIONS } from "../../sim/behaviours.ts";
+import { NEWEST_EDITION } from "../../workloads/editions.ts";
 import { copySystems, PLANTED } from "../bench/planted.ts";
 
 /** A system of tests/bench with the newest edition and its profile. A module reads `BUG` once, so each gets a copy. */
@@ -14,7 +14,7 @@ export async function planted(system, bug = "") {
     fs.rmSync(folder, { recursive: true });
     vi.unstubAllEnvs();
   });
-  copySystems(folder, Object.keys(EDITIONS).at(-1));
+  copySystems(folder, NEWEST_EDITION);
   vi.stubEnv("BUG", bug);
   const file = Object.keys(PLANTED).find((name) => name.includes(`/${system}.scenario.`));
   const [scenario] = Object.values(await loadUserFile(path.join(folder, file)));
