@@ -5,6 +5,7 @@ import { ScenarioError } from "../run/definition/scenario-error.ts";
 import type { Outcome } from "../run/scenario.ts";
 import { REFUSED } from "../run/clients/workload.ts";
 import { SETUP_US } from "../run/timeline.ts";
+import { ERROR_LENGTH_MAX } from "../run/verdict/text-kinds.ts";
 import { warn } from "../run/warnings.ts";
 import { DefinitionError } from "../runtime/errors.ts";
 import { handleOf, offerHandle } from "../sim/handles.ts";
@@ -42,7 +43,6 @@ export type Contract<Functions> = {
 
 /** A participant that cannot start is restarted after this time, so that it does not spin. */
 const RESTART_US = 1_000_000;
-const ERROR_LENGTH_MAX = 160;
 
 export class Participant<Functions> {
   readonly host: Host;

@@ -46,7 +46,7 @@ export type Findings = {
 };
 
 /** The mark of the last write that carries a value of the violation. */
-export const WRONG_WRITE = "last write of the value";
+export const LAST_WRITE = "last write of the value";
 /** The same, if its server never replied. */
 export const UNANSWERED = "last write of the value, possibly lost";
 /** Begins the mark of a write that lacks its usual second write. */
@@ -102,7 +102,7 @@ export function serviceFindings(failure: ServiceFailure): Findings | null {
   const marks = new Map(broken.map((each) => [each.first, unfinishedMark(each)]));
   const isByValue = isTraced || broken.length === 0;
   if (wrong !== undefined && isByValue && !marks.has(wrong))
-    marks.set(wrong, wrong.response === null ? UNANSWERED : WRONG_WRITE);
+    marks.set(wrong, wrong.response === null ? UNANSWERED : LAST_WRITE);
   const chosen = isByValue
     ? [...new Set([...withLeadUp(exchanges, carriers, writes, isOfClient), ...revived])]
     : [...new Set(broken.flatMap(({ first }) => [...requestOf(first, exchanges.filter(isOfClient)), first]))];

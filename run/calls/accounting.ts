@@ -10,7 +10,7 @@ import type { Course } from "../verdict/denials.ts";
 import { beganBeforeEndOf, type LoggedCall } from "./call-log.ts";
 import { WRITES_ANSWER } from "./last-writes.ts";
 import { mayBeLost } from "./lost-calls.ts";
-import { unexcusedErrors } from "./excuses.ts";
+import type { UnexcusedError } from "./excuses.ts";
 import { isMistake } from "../verdict/text-kinds.ts";
 import { acceptsGap } from "../definition/floors.ts";
 import { readyOperations } from "../definition/optional-parts.ts";
@@ -66,11 +66,11 @@ export function callsReturn(run: Run, phase: "healed" | "last"): Eventually {
 }
 
 /** Before the first fault, no call may throw without an excuse. */
-export function callsSucceed(run: Run): Verdict[] {
+export function callsSucceed(run: Run, unexcused: readonly UnexcusedError[]): Verdict[] {
   const { calls, context, hasMonitors } = run;
   const { accountsForCalls, countsEarlyErrors } = behavioursOf(context.settings);
   if (!hasMonitors || !accountsForCalls || !(blamesEveryCall(run) || countsEarlyErrors)) return [];
-  const throws = unexcusedErrors(run).filter(({ call }) => call.boot.rules.checksCalls);
+  const throws = unexcused.filter(({ call }) => call.boot.rules.checksCalls);
   const [first, ...others] = throws;
   if (first === undefined)
     return blamesEveryCall(run) ? [errorOutsideCalls(run) ?? validVerdict(CALLS_SUCCEED, calls.endedCount)] : [];
@@ -113,15 +113,17 @@ function errorOutsideCalls({ calls, scenario, workload }: Run): Verdict | undefi
 }
 
 /** For each property of the log: the refusals during each call that the property blames if it has failed. */
-export function refusalsInBlamedCalls(run: Run): Course["refusalsInBlamed"] {
-  const { calls } = run;
+export function refusalsInBlamedCalls(
+  { calls }: Run,
+  unexcused: readonly UnexcusedError[],
+): Course["refusalsInBlamed"] {
   const failedWrites = calls.unanswered.flatMap(
     (name) => calls.all.findLast(({ f, end }) => f === name && end?.how === "threw") ?? [],
   );
   const openWrites = calls.open().filter(({ f }) => calls.unanswered.includes(f));
   const during = (blamed: readonly LoggedCall[]): string[][] => blamed.map((call) => calls.refusalsDuring(call));
   return {
-    [CALLS_SUCCEED]: unexcusedErrors(run).map(({ refusals }) => refusals),
+    [CALLS_SUCCEED]: unexcused.map(({ refusals }) => refusals),
     [CALLS_RETURN]: during(calls.overdue()),
     [WRITES_ANSWER]: during(calls.requires("errorIsNoResponse") ? [...openWrites, ...failedWrites] : openWrites),
   };

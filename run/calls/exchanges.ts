@@ -48,8 +48,10 @@ export class Exchanges implements Meter {
     this.#sent(host.name);
     if (client === undefined) return;
     if (isOfClient) client.unanswered.set(key, control.nowUs);
-    else client.unanswered.delete(key);
-    if (!isOfClient) client.repliedUs = control.nowUs;
+    else {
+      client.unanswered.delete(key);
+      client.repliedUs = control.nowUs;
+    }
     // After a fault, no error needs this excuse.
     if (!calls.isCalm) return;
     const connection = client.connections.get(key) ?? { undecoded: [], isConflict: false, askedUs: -1, repliedUs: -1 };

@@ -57,9 +57,9 @@ export function decideErrors(run: Run): DecidedError[] {
   }));
 }
 
-export function unexcusedErrors(run: Run): UnexcusedError[] {
+export function unexcusedErrors(errors: readonly DecidedError[]): UnexcusedError[] {
   const byKind = new Map<string, UnexcusedError>();
-  for (const error of decideErrors(run).filter(({ excuse }) => excuse === null)) {
+  for (const error of errors.filter(({ excuse }) => excuse === null)) {
     const kind = `${error.call.f}() threw ${errorKind(error.text, [])}`;
     const first = byKind.get(kind) ?? { ...error, kind, times: 0 };
     const refusals = first.refusals.filter((what) => error.refusals.includes(what));
@@ -69,11 +69,11 @@ export function unexcusedErrors(run: Run): UnexcusedError[] {
 }
 
 /** Whether a fault has excused an error other than a conflict, or a timeout or broken connection close to a fault. */
-export function hasDoubtfulErrors(run: Run): boolean {
-  const errors = decideErrors(run).filter(
+export function hasDoubtfulErrors({ nemesis }: Run, decided: readonly DecidedError[]): boolean {
+  const errors = decided.filter(
     ({ excuse, claim, call }) => excuse === "fault" && claim === null && call.boot.rules.excusesNeedFacts,
   );
-  const faults = errors.length === 0 ? [] : run.nemesis.windows({ hasActions: true });
+  const faults = errors.length === 0 ? [] : nemesis.windows({ hasActions: true });
   const isNearFault = (call: LoggedCall): boolean =>
     faults.some(({ startUs, endUs }) => startUs <= endUsOf(call) && call.startUs <= endUs + AFTERMATH_US);
   return errors.some(({ call, text }) => !(call.hasTimedOut || isOutage(text)) || !isNearFault(call));

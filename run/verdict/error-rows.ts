@@ -1,21 +1,23 @@
 /** Sorts the errors of a run's operations for its account: with a fault, with an excuse, or with neither. */
 import { actionFates } from "../actions/actions.ts";
 import { CALLS_SUCCEED } from "../calls/accounting.ts";
-import { unexcusedErrors } from "../calls/excuses.ts";
+import type { UnexcusedError } from "../calls/excuses.ts";
 import type { CallFate } from "../clients/call-fates.ts";
 import type { FaultWindow, Tested } from "../result.ts";
 import type { Run } from "../run.ts";
 import type { Judgement } from "./judge.ts";
-import { errorKind, isOutage } from "./text-kinds.ts";
+import { ERROR_LENGTH_MAX, errorKind, isOutage } from "./text-kinds.ts";
 
 /** The rows are bounded, because a workload may put an id into each error. */
 const ERRORS_MAX = 10;
-export const ERROR_LENGTH_MAX = 160;
 
-type Facts = Judgement & { readonly windows: readonly FaultWindow[] };
+export type ErrorEvidence = Judgement & {
+  readonly windows: readonly FaultWindow[];
+  readonly unexcused: readonly UnexcusedError[];
+};
 type ErrorRows = Pick<Tested, "excused" | "errors" | "errorsWithExcuse" | "errorsWithFaults">;
 
-export function errorRows(run: Run, { verdicts, counts, windows }: Facts): ErrorRows {
+export function errorRows(run: Run, { verdicts, counts, windows, unexcused }: ErrorEvidence): ErrorRows {
   const { context, workload, calls } = run;
   // With `healing: core`, nodes go down after the chaos phase even in a run without faults.
   const isCalm = ({ endUs }: CallFate): boolean =>
@@ -33,7 +35,7 @@ export function errorRows(run: Run, { verdicts, counts, windows }: Facts): Error
   const unprovoked = countErrors(thrown.filter((call) => isCalm(call) && !isOfCall(call))).filter(isUnexpected);
   const isNamed = verdicts.some(({ name, verdict }) => name === CALLS_SUCCEED && verdict.kind === "invalid");
   // The log also has the calls that belong to no operation, and those before a run's first fault.
-  const logged = unexcusedErrors(run).map(({ call: { f }, text, times }) => ({ f, error: text, times }));
+  const logged = unexcused.map(({ call: { f }, text, times }) => ({ f, error: text, times }));
   const excusedCalls = isNamed ? [] : thrown.filter(isOfCall);
   const hasKnownCause = ({ error = "" }: CallFate): boolean =>
     isOutage(error) || [...calls.conflicts].some((it) => error.endsWith(it));

@@ -28,19 +28,22 @@ import { behavioursOf } from "../../sim/behaviours.ts";
 import { failingStartNotes } from "../stuck/failing-starts.ts";
 import { type Checkable, checkHistory } from "./check-history.ts";
 import { watchForHangs } from "../stuck/hangs.ts";
-import { hasDoubtfulErrors } from "../calls/excuses.ts";
+import { decideErrors, hasDoubtfulErrors, type UnexcusedError, unexcusedErrors } from "../calls/excuses.ts";
 
 /** The state of a run at its end. It is read once, because a history with late answers is copied at each access. */
 type Ending = {
   readonly stuck: readonly Stuck[];
   readonly history: RunOutcome["history"];
   readonly windows: ReturnType<Run["nemesis"]["windows"]>;
+  readonly unexcused: readonly UnexcusedError[];
 };
 
 export function takeOutcome(run: Run): RunOutcome {
   const take = (): RunOutcome => {
     const { control, workload, nemesis, untilUs } = run;
-    const ending = { stuck: run.stuck.judge(run.isOverdue), history: workload.history, windows: nemesis.windows() };
+    const stuck = run.stuck.judge(run.isOverdue);
+    const errors = decideErrors(run);
+    const ending = { stuck, history: workload.history, windows: nemesis.windows(), unexcused: unexcusedErrors(errors) };
     const judged = judgeRun(run, ending);
     const keptDown = run.keptDown && judged.verdict === "failed" ? [{ ...run.keptDown, endUs: control.nowUs }] : [];
     return {
@@ -56,7 +59,7 @@ export function takeOutcome(run: Run): RunOutcome {
       ],
       fates: control.world.fates.complete(),
       inputHash: inputHashOf(run.drawn),
-      ...(hasDoubtfulErrors(run) && { hasDoubtfulErrors: true }),
+      ...(hasDoubtfulErrors(run, errors) && { hasDoubtfulErrors: true }),
       ...(guestUse.packages.size > 0 && { packages: Object.fromEntries(guestUse.packages) }),
       ...(untilUs === Number.POSITIVE_INFINITY ? {} : { nodes: nodeStates(run) }),
     };
@@ -93,7 +96,7 @@ function checkableOf(run: Run, history: Ending["history"]): Checkable {
   };
 }
 
-function judgeRun(run: Run, { stuck, history, windows }: Ending): Judgement {
+function judgeRun(run: Run, { stuck, history, windows, unexcused }: Ending): Judgement {
   const { options, limits, control, workload } = run;
   const reason = `stopped after ${limits.eventsMax} events, the scenario's limit (eventsMax)`;
   const bounded: Undecided = { property: "bounded", cause: reason, remedy: "Look for a loop of timers or messages." };
@@ -102,7 +105,7 @@ function judgeRun(run: Run, { stuck, history, windows }: Ending): Judgement {
     checked: run.checked,
     properties: control.world.properties,
     liveness: run.liveness,
-    eventually: [...callsSucceed(run), ...run.eventually.values()],
+    eventually: [...callsSucceed(run, unexcused), ...run.eventually.values()],
     bounds: run.isOutOfEvents ? [{ name: bounded.property, reason }] : [],
     windows,
     validation: run.validation,
@@ -124,13 +127,13 @@ function judgeRun(run: Run, { stuck, history, windows }: Ending): Judgement {
       calls: workload.fates,
       exits: control.exits,
       conditions: [...run.eventually.keys()].filter((name) => name !== LEAK_PROPERTY),
-      refusalsInBlamed: refusalsInBlamedCalls(run),
+      refusalsInBlamed: refusalsInBlamedCalls(run, unexcused),
     },
     undecided: run.undecided() ?? (run.isOutOfEvents && limits.isEventsMaxUnknown === true ? bounded : undefined),
   });
 }
 
-function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Ending): RunResult {
+function resultOf(run: Run, judged: Judgement, { stuck, history, windows, unexcused }: Ending): RunResult {
   const { scenario, input, control, workload, nemesis, states, aiming, validation } = run;
   const { world } = control;
   const { verdict } = judged;
@@ -159,7 +162,7 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows }: Endi
     ...(warnings.length === 0 ? {} : { warnings }),
     ...(remarks.length === 0 ? {} : { remarks }),
     ...(missing.length === 0 ? {} : { missingActions: missing }),
-    ...accountOf(run, { ...judged, history, windows, faults }),
+    ...accountOf(run, { ...judged, history, windows, faults, unexcused }),
     marks: Object.fromEntries(world.properties.marks),
     sometimes: judged.sometimes,
     ...(world.properties.distances.size === 0 ? {} : { distances: Object.fromEntries(world.properties.distances) }),

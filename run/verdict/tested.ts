@@ -10,9 +10,9 @@ import type { Counts, FaultCounts, FaultWindow, Happened, OperationRow, RunResul
 import { OUTSIDERS } from "../outsiders.ts";
 import { coveredSettings } from "../settings.ts";
 import type { Run } from "../run.ts";
-import type { Judgement } from "./judge.ts";
 import { readData } from "./read-data.ts";
-import { countErrors, ERROR_LENGTH_MAX, errorRows } from "./error-rows.ts";
+import { countErrors, type ErrorEvidence, errorRows } from "./error-rows.ts";
+import { ERROR_LENGTH_MAX } from "./text-kinds.ts";
 import { allKindsOf } from "../../nemesis/reach.ts";
 import { injectedFaults } from "../../nemesis/execute/injected.ts";
 import { HALF_OPEN, halfOpenNotes } from "./connections.ts";
@@ -24,9 +24,8 @@ import type { Exit } from "../../sim/control.ts";
 import { ACTION_ROW, actionFates, hasAnyAction } from "../actions/actions.ts";
 import { ASSERTIONS } from "./claims.ts";
 
-type Facts = Judgement & {
+type Facts = ErrorEvidence & {
   readonly history: readonly HistoryEvent[];
-  readonly windows: readonly FaultWindow[];
   readonly faults: FaultCounts;
 };
 type RunAccount = Pick<RunResult, "tested" | "untested" | "happened" | "restarts" | "failedWrites">;

@@ -12,6 +12,9 @@ export function placeKind(frame: string): string {
     .replace(/(:\d+){1,2}(?=\)?$)/, "");
 }
 
+/** The history and the account keep this much of an error's first line. The account matches the two by their text. */
+export const ERROR_LENGTH_MAX = 160;
+
 const ANY = "…";
 /** A long message may have been cut, at a place that depends on the length of its data. */
 const ERROR_WORDS_MAX = 18;

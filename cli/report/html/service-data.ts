@@ -5,7 +5,7 @@ import type { TraceRecord } from "../../../sim/trace.ts";
 import { type Exchange, exchangesOf } from "../../../explain/story/exchanges.ts";
 import { NOT_SYNCED } from "../../../explain/story/lost-data.ts";
 import { OVERWRITES, TRANSACTION_NAME } from "../../../explain/story/lost-update.ts";
-import { UNANSWERED, UNFINISHED, WRONG_WRITE } from "../../../explain/story/service.ts";
+import { UNANSWERED, UNFINISHED, LAST_WRITE } from "../../../explain/story/service.ts";
 import { cut } from "../../../explain/story/words.ts";
 import { describeRecord } from "../../../explain/trace/describe.ts";
 import type { PageActivity, PageExplanation, PageService } from "./page-data.ts";
@@ -14,7 +14,7 @@ import { noiseOf, pollingIn } from "./polling.ts";
 const TOLD =
   /^(?:host\.(?:print|log|boot|kill|power-loss|stop|pause|resume)|nemesis\.(?:strike|heal)|client\.(?:fail|info))$/;
 /** The marks of steps that can be the cause, the most telling first. */
-const CAUSES = [OVERWRITES, WRONG_WRITE, UNANSWERED, UNFINISHED, NOT_SYNCED, "fault"];
+const CAUSES = [OVERWRITES, LAST_WRITE, UNANSWERED, UNFINISHED, NOT_SYNCED, "fault"];
 /** Fields of a JSON log line that the page shows in other ways, or that are the same in every line. */
 const LOG_FIELDS = ["msg", "message", "time", "timestamp", "pid", "hostname"];
 const TEXT_MAX = 400;
