@@ -27,8 +27,9 @@ export function writeStory(recording: Recording, repro: string | undefined, show
     path.resolve(file).split(path.sep).includes(".seedbed");
   const file = storyFileOf(repro && isOwn(repro) ? repro : path.join(FOLDER, hashJson(result.input).slice(0, 8)));
   const heading = withClientNames(`${name} fails: ${evidence.lines.join("\n  ")}`, clientsOf(trace));
-  const [value = "VALUE"] =
-    evidence.named?.values ?? focusOf(evidence, trace, wrongRecord(recording.outcome, null)).values;
+  const { values, keys } = focusOf(evidence, trace, wrongRecord(recording.outcome, null));
+  // Most steps of a small run have its key, so a value narrows them more.
+  const value = evidence.named?.values[0] ?? values.find((each) => !keys.includes(each)) ?? values[0] ?? "VALUE";
   const follow = `Follow a value, key or operation: ${show} --follow ${shellWord(value)}`;
   try {
     fs.mkdirSync(path.dirname(file), { recursive: true });
