@@ -211,10 +211,15 @@ function ofLostValue(run: Run, result: TraceRecord, value: unknown, arrivals: re
 
 /** Each write that the call began, at its client or with one of its messages. */
 function ofFiles(run: Run, call: TraceRecord): Demand[] {
+  // A client may begin several calls in one event. A message with only another one's key is that call's.
+  const together = run.trace.filter(({ event, action }) => event === call.event && action === "client.invoke");
+  const hasKeyOf = (send: TraceRecord, invoke: TraceRecord): boolean => has(contentOf(send), field(invoke, "key"));
+  const isOfCall = (send: TraceRecord | undefined): boolean =>
+    send?.event === call.event && (hasKeyOf(send, call) || !together.some((other) => hasKeyOf(send, other)));
   return run.trace.flatMap((write) => {
     if (write.event < call.event || !/^disk\.(write|append)$/.test(write.action)) return [];
     const head = headOf(run, write.event);
-    if (head.event !== call.event && !(isArrival(head) && sendOf(run, head)?.event === call.event)) return [];
+    if (head.event !== call.event && !(isArrival(head) && isOfCall(sendOf(run, head)))) return [];
     const steps = [...stepsAt(run, head), ...stepsAt(run, write)];
     return demand(
       "file",
