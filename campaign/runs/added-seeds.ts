@@ -42,6 +42,8 @@ const EARLIEST_SEEDS = 4;
 const COVERING_SEEDS_MIN = 8;
 /** Enough to find a value that one seed in a hundred draws. */
 const CANDIDATES_MAX = 1_000;
+/** A combination of `covers` may be ten times rarer. */
+const COMBINATION_CANDIDATES_MAX = 10_000;
 
 /** What distinguishes the kinds of runs without faults. */
 const CALM_SETTINGS = ["hasFaults", "healing", "hasBursts", "isOpenLoop"];
@@ -114,14 +116,17 @@ export function coveringRuns(entry: Cataloged, covering: Covering): PlannedRun[]
   };
   for (let i = 0; i < Math.min(seeds.length, EARLY_SEEDS) && open.size > 0; i++) fulfil(seeds.at(i), i);
   const runs: PlannedRun[] = [];
-  for (let i = 0; i < CANDIDATES_MAX && open.size > 0; i++) {
+  // Fixed settings and kinds of faults may rule a combination out on purpose.
+  const isUnrestricted = given === "nothing" && Object.keys(fixed).length === 0;
+  const firstUnmet = (): Wish | undefined =>
+    isUnrestricted ? [...open].find(({ settings }) => entry.scenario.covers?.includes(settings)) : undefined;
+  for (let i = 0; open.size > 0 && i < (firstUnmet() ? COMBINATION_CANDIDATES_MAX : CANDIDATES_MAX); i++) {
     const seed = `${prefix}/cover/${i}`;
     if (fulfil(seed)) runs.push({ entry, input: inputOf(entry, seed), isCorpus: false, origin: "covering" });
   }
-  const unmet = [...open].find(({ settings }) => entry.scenario.covers?.includes(settings));
-  // Fixed settings and kinds of faults may rule a combination out on purpose.
-  if (unmet !== undefined && given === "nothing" && Object.keys(fixed).length === 0) {
-    const what = `none of ${CANDIDATES_MAX} seeds has ${JSON.stringify(unmet.settings)}`;
+  const unmet = firstUnmet();
+  if (unmet !== undefined) {
+    const what = `none of ${COMBINATION_CANDIDATES_MAX} seeds has ${JSON.stringify(unmet.settings)}`;
     covering.notify(`scenario ${entry.scenario.name}: covers: ${what}, so no run was added for it.`);
   }
   return runs;

@@ -128,6 +128,19 @@ test("a combination that no seed has gets a notice, and a misspelt setting is re
   const runsFor = (covers) =>
     coveringRuns({ ref, scenario: { ...scenario, covers } }, { ...covering, notify: (text) => notices.push(text) });
   expect(runsFor([{ nodes: [99] }])).toEqual([]);
-  expect(notices).toEqual([expect.stringContaining('none of 1000 seeds has {"nodes":[99]}')]);
+  expect(notices).toEqual([expect.stringContaining('none of 10000 seeds has {"nodes":[99]}')]);
   expect(() => runsFor([{ node: [3] }])).toThrow('there is no setting "node"');
+});
+
+test("every base covers the rarest combinations of membership", async () => {
+  const [entry] = await selectScenarios({ arguments: ["membership"] });
+  const notices: string[] = [];
+  const numbers = [..."abcdefgh"].flatMap((prefix) => {
+    const seeds = numberedSeeds(`${prefix}/`, 0, 8);
+    const covering = { seeds, prefix, isRange: false, fixed: {}, given: "nothing", inputOf: (_, seed) => ({ seed }) };
+    const runs = coveringRuns(entry, { ...covering, notify: (text) => notices.push(text) });
+    return runs.map(({ input }) => Number(input.seed.split("/").at(-1)));
+  });
+  expect(notices).toEqual([]);
+  expect(Math.max(...numbers)).toBeGreaterThan(1_000);
 });
