@@ -27,7 +27,7 @@ export function onDemandParts(
   // Without servers, the participants are the members of a cluster.
   const isExempt = runsWithoutCalls === true || (!hasServers(definition) && definition.participants !== 1);
   const { startsOnDemand, checksCalls } = editionOf(definition);
-  // A test without any edition is told to set one already.
+  // A test without any edition has another remark, which advises one.
   const isMissed = !isExempt && checksCalls && !startsOnDemand;
   return {
     settings: !isExempt && startsOnDemand ? { startsOnDemand: ON_DEMAND } : {},

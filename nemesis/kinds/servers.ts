@@ -47,7 +47,7 @@ export function serverFaultsOn(machine: Machine): string[] {
   return serversOn(machine).flatMap(({ kinds }) => kinds);
 }
 
-/** The fault ends early with the boot that it has struck. */
+/** The fault ends early if the server restarts. */
 const strike: Executor<Fault> = (fault, { hosts }, active, { control, nodes }) => {
   const { world } = control;
   const machines = (hosts.length === 0 ? nodes : hosts).map((name) => control.host(name));

@@ -1,6 +1,7 @@
 /**
  * A primary and its replica in one process, for `--replicated yes`. The replica follows the primary's journal, and
- * catches up only when somebody looks at it. So a failover can lose the last writes, unless a client has seen them there.
+ * catches up only when a client observes it. So a failover can lose the last writes, unless a client has seen them
+ * there.
  */
 import { publish } from "./channels.ts";
 import { Client } from "./client.ts";

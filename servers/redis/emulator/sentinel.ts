@@ -1,4 +1,4 @@
-/** One Sentinel that watches a Replication under any name. It elects nobody: a fault decides when the roles change. */
+/** One Sentinel that watches a Replication under any name. It holds no election: a fault decides when the roles change. */
 import { publish } from "./channels.ts";
 import { type Command, reads } from "./command.ts";
 import { COMMANDS } from "./commands/index.ts";
