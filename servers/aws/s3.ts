@@ -1,6 +1,6 @@
 /** S3 in front of fauxqs: finds the bucket, adds faults, corrects known differences, and refuses what is missing. */
 import { unescape as percentDecoded } from "node:querystring";
-import type { Faults } from "./faults.ts";
+import type { Faults } from "../kit/faults.ts";
 import type { Fauxqs } from "./fauxqs.ts";
 import { listing } from "./listing.ts";
 import { bucketIn } from "./names.ts";
@@ -45,6 +45,7 @@ export class S3 {
     if (host.clock.wallUs() / 1000 > expiryMs(query)) return errorResponse(403, "AccessDenied", "Request has expired");
     if (faults.strikes("s3-slow-down")) return errorResponse(503, "SlowDown", "Please reduce your request rate.");
     const isConditional = /^P/.test(method) && (headers["if-match"] ?? headers["if-none-match"]) !== undefined;
+    if (isConditional) faults.offer("s3-conflict");
     const fault = isConditional ? faults.draw("s3-conflict") : undefined;
     const before = this.buckets.get(bucket)?.get(key);
     if (fault !== undefined) await host.timers.sleep(host.random.between(WRITE_US.min, WRITE_US.max));
@@ -127,7 +128,7 @@ export class S3 {
     const keys = textsOf(xml, "Key");
     if (keys.length === 0 || keys.length > 1_000 || keys.includes(""))
       return errorResponse(400, "MalformedXML", "The XML you provided did not validate against our published schema");
-    const failing = faults.failingAmong(keys);
+    const failing = faults.failingAmong("aws-batch-entry", keys);
     const deleted = keys.filter((key) => key !== failing);
     for (const key of deleted)
       if (this.buckets.get(bucket)!.delete(key)) await this.#fauxqs.ask("DELETE", pathOf(bucket, key));

@@ -5,7 +5,7 @@ import { UNDECIDED, type Undecided } from "../../runtime/undecided.ts";
 import { offerHandle } from "../../sim/handles.ts";
 import type { Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
 import { ServerError } from "../kit/channel.ts";
-import { Faults } from "./faults.ts";
+import { Faults } from "../kit/faults.ts";
 import { Fauxqs } from "./fauxqs.ts";
 import { signedService } from "./names.ts";
 import { type Buckets, S3 } from "./s3.ts";

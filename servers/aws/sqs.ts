@@ -1,6 +1,6 @@
 /** SQS in front of fauxqs: creates queues at their first use, waits in long polls, and adds faults. */
 import { current } from "../../runtime/guards/kit.ts";
-import type { Faults } from "./faults.ts";
+import type { Faults } from "../kit/faults.ts";
 import type { Fauxqs } from "./fauxqs.ts";
 import { type Request, type Response, refuse } from "./wire.ts";
 
@@ -165,7 +165,7 @@ export class Sqs {
     for (const each of [input, ...entries])
       if (String(each.ReceiptHandle).endsWith(COPY)) each.ReceiptHandle = each.ReceiptHandle.slice(0, -COPY.length);
     const queue = this.#queues.get(name);
-    const failing = queue && entries.length <= 10 ? faults.failingAmong(entries) : undefined;
+    const failing = queue && entries.length <= 10 ? faults.failingAmong("aws-batch-entry", entries) : undefined;
     const Entries = entries.filter((each) => each !== failing);
     const rest = failing === undefined ? input : { ...input, Entries };
     const response = failing && Entries.length === 0 ? json({ Successful: [] }) : await this.#call(action, rest);

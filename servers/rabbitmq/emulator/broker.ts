@@ -8,7 +8,8 @@ import type { ConnectionHandlers, Host, Connection as Socket, Timer } from "../.
 import { decoded } from "../fields.ts";
 import { Connection } from "./connection.ts";
 import { AmqpError, unsupported } from "./errors.ts";
-import { Faults } from "./faults.ts";
+import { strike } from "./faults.ts";
+import { Faults } from "../../kit/faults.ts";
 import type { Publishes } from "./publishes.ts";
 import type { Queue } from "./queue.ts";
 import { Storage } from "./storage.ts";
@@ -23,10 +24,13 @@ type Confirm = { readonly to: Publishes; readonly tag: number; readonly isStored
 const MEBIBYTES_MAX = { message: 128, declaration: 144 };
 /** Stored by a clean shutdown. */
 const STOPPED = "stopped";
+/** RabbitMQ's documentation expects a few hundred milliseconds under load. */
+const CONFIRM_DELAY_US_MAX = 400_000;
 /** No run lasts as long. */
 const DELAY_US_MAX = 1e15;
 
 export class Broker {
+  readonly host: Host;
   readonly storage: Storage<Stored | typeof STOPPED>;
   readonly faults: Faults;
   readonly connections: Set<Connection> = new Set();
@@ -34,7 +38,6 @@ export class Broker {
   readonly options: Options;
   /** Until then, connections wait. */
   isLoaded = false;
-  readonly #host: Host;
   /** The queues that may have work. */
   readonly #awake: Set<Queue> = new Set();
   #confirms: Confirm[] = [];
@@ -44,8 +47,12 @@ export class Broker {
   #bytes = Infinity;
 
   constructor(host: Host, options: Options) {
-    this.#host = host;
-    this.faults = new Faults(this, host.random);
+    this.host = host;
+    this.faults = new Faults(host, (fault) => {
+      strike(this, fault, [...this.connections]);
+      this.settle();
+    });
+    this.faults.offer("rabbitmq-close");
     this.storage = new Storage(host, () => {
       const durable = this.#contents().filter(([, , isDurable]) => isDurable);
       const contents = new Map<object, Stored | typeof STOPPED>(durable.map(([object, stored]) => [object, stored]));
@@ -94,7 +101,7 @@ export class Broker {
   }
 
   nowMs(): number {
-    return Math.floor(this.#host.clock.wallUs() / 1000);
+    return Math.floor(this.host.clock.wallUs() / 1000);
   }
 
   nextId(): number {
@@ -102,11 +109,11 @@ export class Broker {
   }
 
   newName(prefix: string): string {
-    return prefix + Buffer.from(Array.from({ length: 16 }, () => this.#host.random.below(256))).toString("base64url");
+    return prefix + Buffer.from(Array.from({ length: 16 }, () => this.host.random.below(256))).toString("base64url");
   }
 
   after(delayUs: number, change: () => void): Timer {
-    return this.#host.timers.after(Math.max(0, Math.min(delayUs, DELAY_US_MAX)), () => {
+    return this.host.timers.after(Math.max(0, Math.min(delayUs, DELAY_US_MAX)), () => {
       change();
       this.settle();
     });
@@ -127,9 +134,9 @@ export class Broker {
   /** Confirms a publish, after it is durable if it `isStored`. */
   confirm(to: Publishes, tag: number, isStored: boolean): void {
     const add = (): void => void this.#confirms.push({ to, tag, isStored });
-    const delayUs = this.faults.confirmDelayUs();
-    if (delayUs === 0) add();
-    else this.after(delayUs, add);
+    if (this.faults.strikes("rabbitmq-late-confirms"))
+      this.after(this.host.random.between(1, CONFIRM_DELAY_US_MAX), add);
+    else add();
   }
 
   settle(): void {
@@ -149,7 +156,7 @@ export class Broker {
   onUnknownTag({ client }: Connection, tag: number): void {
     const describe = (): string =>
       `${client} settled the unknown delivery tag ${tag}. A tag is valid once, and only on the channel that delivered it.`;
-    this.#host.always(this.options.allowsUnknownTags, "known-delivery-tags", describe);
+    this.host.always(this.options.allowsUnknownTags, "known-delivery-tags", describe);
   }
 
   /** Closes all connections, and stores what is pending. */
@@ -163,7 +170,7 @@ export class Broker {
 
   log(what: string, body?: string): void {
     const shown = body === undefined ? "." : `: ${messageText(Buffer.from(body.slice(0, 200), "latin1"))}`;
-    this.#host.log(`RabbitMQ ${decoded(what)}${shown}`);
+    this.host.log(`RabbitMQ ${decoded(what)}${shown}`);
   }
 
   logError(what: string, { message, feature }: AmqpError): void {
@@ -171,7 +178,7 @@ export class Broker {
     if (feature === undefined) return;
     // A client may reconnect without a word, so the run itself reports the refusal.
     const cause = `Seedbed's RabbitMQ does not support ${decoded(feature)}.`;
-    this.#host.observe(UNDECIDED, (): Undecided => ({ property: "rabbitmq", cause, remedy: REMEDY }));
+    this.host.observe(UNDECIDED, (): Undecided => ({ property: "rabbitmq", cause, remedy: REMEDY }));
   }
 
   #contents(): (readonly [object, Stored, isDurable: boolean])[] {

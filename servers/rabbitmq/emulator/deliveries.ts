@@ -4,6 +4,7 @@ import type { Arguments, Method } from "../methods.ts";
 import type { Channel } from "./channel.ts";
 import { queueOf, REPLY_TO } from "./declarations.ts";
 import { AmqpError, failed, unsupported } from "./errors.ts";
+import { aimAtDelivery, canBeCancelled } from "./faults.ts";
 import type { Consumer, Entry, Queue } from "./queue.ts";
 
 /** `open` counts the deliveries that are not settled. */
@@ -55,7 +56,7 @@ export class Deliveries {
     };
     this.consumers.set(consumerTag, consumer);
     queue.addConsumer(consumer);
-    vhost.broker.faults.onConsumer(consumer);
+    if (canBeCancelled(consumer)) vhost.broker.faults.offer("rabbitmq-cancel");
     return { consumerTag };
   }
 
@@ -124,7 +125,7 @@ export class Deliveries {
     const timeout = broker.after(1000 * timeoutMs, () => this.#channel.fail(timedOut(this.#channel.id, timeoutMs)));
     if (credit) credit.open++;
     this.#open.set(deliveryTag, { ...delivery, timeout });
-    broker.faults.onDelivery(this.#channel.connection, () => this.#open.has(deliveryTag));
+    aimAtDelivery(broker, this.#channel.connection, () => this.#open.has(deliveryTag));
   }
 
   #end(tag: number): Delivery {
