@@ -7,21 +7,19 @@ import { UNDECIDED, type Undecided } from "../../../runtime/undecided.ts";
 import type { ConnectionHandlers, Host, Connection as Socket, Timer } from "../../../sim/host.ts";
 import { decoded } from "../fields.ts";
 import { Connection } from "./connection.ts";
-import { AmqpError, unsupported } from "./errors.ts";
+import { AmqpError } from "./errors.ts";
 import { strike } from "./faults.ts";
 import { Faults } from "../../kit/faults.ts";
 import type { Publishes } from "./publishes.ts";
 import type { Queue } from "./queue.ts";
 import { Storage } from "./storage.ts";
-import { OBJECT_BYTES, type Stored, sizeOf, Vhost } from "./vhost.ts";
+import { type Stored, Vhost } from "./vhost.ts";
 
 const REMEDY = "Test without that feature: docs/servers/rabbitmq.md lists the limits.";
 
 export type Options = { readonly consumerTimeoutMs: number; readonly allowsUnknownTags: boolean };
 type Confirm = { readonly to: Publishes; readonly tag: number; readonly isStored: boolean };
 
-/** Declarations have more room, so that a consumer can still connect and drain a queue. */
-const MEBIBYTES_MAX = { message: 128, declaration: 144 };
 /** Stored by a clean shutdown. */
 const STOPPED = "stopped";
 /** RabbitMQ's documentation expects a few hundred milliseconds under load. */
@@ -41,10 +39,6 @@ export class Broker {
   /** The queues that may have work. */
   readonly #awake: Set<Queue> = new Set();
   #confirms: Confirm[] = [];
-  #lastId = 0;
-  #isStopping = false;
-  /** At least what clients make the broker hold. It grows until `reserve` measures again. */
-  #bytes = Infinity;
 
   constructor(host: Host, options: Options) {
     this.host = host;
@@ -53,21 +47,14 @@ export class Broker {
       this.settle();
     });
     this.faults.offer("rabbitmq-close");
-    this.storage = new Storage(host, () => {
-      const durable = this.#contents().filter(([, , isDurable]) => isDurable);
-      const contents = new Map<object, Stored | typeof STOPPED>(durable.map(([object, stored]) => [object, stored]));
-      return this.#isStopping ? contents.set(this, STOPPED) : contents;
-    });
+    this.storage = new Storage(host);
     this.options = options;
   }
 
   async load(): Promise<void> {
     await this.storage.open((all) => {
       const hasCrashed = !all.includes(STOPPED);
-      for (const stored of all.filter((each) => each !== STOPPED)) {
-        if ("entry" in stored) this.#lastId = Math.max(this.#lastId, stored.entry.id);
-        this.vhost(stored.vhost).restore(stored, hasCrashed);
-      }
+      for (const stored of all) if (stored !== STOPPED) this.vhost(stored.vhost).restore(stored, hasCrashed);
     });
     this.isLoaded = true;
     for (const connection of this.connections) connection.read();
@@ -86,26 +73,8 @@ export class Broker {
     return this.vhosts.get(name)!;
   }
 
-  /** Throws AmqpError unless these bytes fit into the memory. RabbitMQ would block its publishers instead. */
-  reserve(bytes: number, purpose: keyof typeof MEBIBYTES_MAX): void {
-    const fits = (): boolean => this.#bytes + bytes <= MEBIBYTES_MAX[purpose] << 20;
-    if (!fits()) {
-      this.#bytes = this.vhosts.size * OBJECT_BYTES;
-      for (const [, stored] of this.#contents()) this.#bytes += sizeOf(stored);
-      for (const { channels } of this.connections)
-        for (const { publishes, deliveries } of channels.values())
-          this.#bytes += publishes.partialBytes + deliveries.consumers.size * OBJECT_BYTES;
-    }
-    if (!fits()) throw unsupported(`more than ${MEBIBYTES_MAX[purpose]} MiB of messages and declarations`);
-    this.#bytes += bytes;
-  }
-
   nowMs(): number {
     return Math.floor(this.host.clock.wallUs() / 1000);
-  }
-
-  nextId(): number {
-    return ++this.#lastId;
   }
 
   newName(prefix: string): string {
@@ -121,7 +90,6 @@ export class Broker {
 
   wake(queue: Queue): void {
     this.#awake.add(queue);
-    this.storage.syncLater();
   }
 
   runQueues(): void {
@@ -164,7 +132,7 @@ export class Broker {
     const error = new AmqpError("CONNECTION_FORCED", "broker forced connection closure with reason 'shutdown'");
     for (const connection of this.connections) connection.fail(error);
     this.settle();
-    this.#isStopping = true;
+    this.storage.add(this, 0, STOPPED);
     await this.storage.sync();
   }
 
@@ -179,10 +147,6 @@ export class Broker {
     // A client may reconnect without a word, so the run itself reports the refusal.
     const cause = `Seedbed's RabbitMQ does not support ${decoded(feature)}.`;
     this.host.observe(UNDECIDED, (): Undecided => ({ property: "rabbitmq", cause, remedy: REMEDY }));
-  }
-
-  #contents(): (readonly [object, Stored, isDurable: boolean])[] {
-    return [...this.vhosts.values()].flatMap((vhost) => [...vhost.contents()]);
   }
 
   #sendConfirms(): void {

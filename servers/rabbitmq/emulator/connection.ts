@@ -15,7 +15,7 @@ import { type Arguments, type Content, decodeMethod, type Method, type MethodNam
 import type { Broker } from "./broker.ts";
 import { Channel } from "./channel.ts";
 import { AmqpError, unsupported } from "./errors.ts";
-import { OBJECT_BYTES, type Vhost } from "./vhost.ts";
+import type { Vhost } from "./vhost.ts";
 
 /** During the handshake, the state is what the client must send next. */
 type State =
@@ -164,8 +164,7 @@ export class Connection {
       if (frame === undefined) return false;
       this.#input = this.#input.subarray(frame.length);
       method = frame.type === FRAME.method ? decodeMethod(frame.payload) : undefined;
-      if (GROWING.test(method?.name ?? "")) this.#broker.reserve(frame.length + OBJECT_BYTES, "declaration");
-      else if (frame.type === FRAME.header || frame.type === FRAME.body) this.#broker.reserve(frame.length, "message");
+      if (GROWING.test(method?.name ?? "")) this.#broker.storage.requireRoom(frame.length, "declaration");
       this.#receive(frame, method);
     } catch (error) {
       if (error instanceof AmqpError) this.fail(error, method?.name);

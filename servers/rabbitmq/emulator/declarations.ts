@@ -26,7 +26,7 @@ export const DECLARATIONS: { readonly [name in MethodName]?: (scope: Scope, meth
     const exchange = vhost.exchanges.get(notDefault(name));
     if (name.startsWith("amq.")) throw new AmqpError("ACCESS_REFUSED", `deletion of system ${subject} not allowed`);
     if (ifUnused && exchange?.bindings.size) throw failed(`${subject} in use`);
-    vhost.exchanges.delete(name);
+    if (exchange !== undefined) vhost.deleteExchange(exchange);
     return {};
   },
   "queue.declare": (scope, method) => {
@@ -118,8 +118,9 @@ function bind(scope: Scope, method: Method): Arguments {
 }
 
 function unbind(scope: Scope, method: Method): Arguments {
-  const binding = bindingOf(scope, method);
-  if (scope.vhost.has(binding)) queueOf(scope, binding.queue);
+  const binding = scope.vhost.find(bindingOf(scope, method));
+  if (binding === undefined) return {};
+  queueOf(scope, binding.queue);
   scope.vhost.unbind(binding);
   return {};
 }

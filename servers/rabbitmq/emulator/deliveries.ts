@@ -55,6 +55,7 @@ export class Deliveries {
       },
     };
     this.consumers.set(consumerTag, consumer);
+    vhost.broker.storage.add(consumer, consumerTag.length);
     queue.addConsumer(consumer);
     if (canBeCancelled(consumer)) vhost.broker.faults.offer("rabbitmq-cancel");
     return { consumerTag };
@@ -63,9 +64,11 @@ export class Deliveries {
   /** Its deliveries stay open. */
   cancel(consumerTag: string): Arguments {
     const consumer = this.consumers.get(consumerTag);
+    if (consumer === undefined) return { consumerTag };
     this.consumers.delete(consumerTag);
-    if (consumer?.queue.name === this.replyQueue) this.replyQueue = null;
-    consumer?.queue.removeConsumer(consumer);
+    this.#channel.vhost.broker.storage.remove(consumer);
+    if (consumer.queue.name === this.replyQueue) this.replyQueue = null;
+    consumer.queue.removeConsumer(consumer);
     return { consumerTag };
   }
 

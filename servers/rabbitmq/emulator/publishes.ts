@@ -6,9 +6,9 @@ import type { Channel } from "./channel.ts";
 import { REPLY_TO } from "./declarations.ts";
 import { AmqpError, failed, unsupported } from "./errors.ts";
 import type { Message } from "./routing.ts";
-import { sizeOf } from "./vhost.ts";
 
-type Incoming = { readonly method: Method; header?: ReturnType<typeof decodeHeader>; body: string };
+type Header = ReturnType<typeof decodeHeader>;
+type Incoming = { readonly method: Method; header?: Header; body: string };
 
 /** The default of RabbitMQ 4. */
 const MESSAGE_BYTES_MAX = 16_777_216;
@@ -23,10 +23,6 @@ export class Publishes {
 
   constructor(channel: Channel) {
     this.#channel = channel;
-  }
-
-  get partialBytes(): number {
-    return this.#incoming === null ? 0 : sizeOf(this.#incoming);
   }
 
   /** Whether it has begun a message, and awaits its content. */
@@ -58,19 +54,33 @@ export class Publishes {
   receive({ type, payload }: Frame): void {
     const incoming = this.#incoming!;
     if (type === FRAME.body) incoming.body += payload;
-    incoming.header ??= decodeHeader(payload);
+    incoming.header ??= this.#admit(payload);
     const { size, properties } = incoming.header;
-    if (size > MESSAGE_BYTES_MAX)
-      throw failed(`message size ${size} is larger than configured max size ${MESSAGE_BYTES_MAX}`);
     if (incoming.body.length > size) throw new RangeError("a body is longer than its header states");
     if (incoming.body.length < size) return;
-    this.#incoming = null;
+    this.#endIncoming();
     this.#publish(incoming.method, properties, incoming.body);
   }
 
   close(): void {
-    this.#incoming = null;
+    this.#endIncoming();
     this.#unconfirmed.clear();
+  }
+
+  /** Reads a header, and takes the memory for its body. Throws AmqpError. */
+  #admit(payload: string): Header {
+    const { storage } = this.#channel.vhost.broker;
+    const header = decodeHeader(payload);
+    if (header.size > MESSAGE_BYTES_MAX)
+      throw failed(`message size ${header.size} is larger than configured max size ${MESSAGE_BYTES_MAX}`);
+    storage.requireRoom(payload.length + header.size, "message");
+    storage.add(header, payload.length + header.size);
+    return header;
+  }
+
+  #endIncoming(): void {
+    if (this.#incoming?.header) this.#channel.vhost.broker.storage.remove(this.#incoming.header);
+    this.#incoming = null;
   }
 
   #publish({ exchange, routingKey, mandatory, immediate }: Method, given: Properties, body: string): void {

@@ -8,7 +8,7 @@ import type { Vhost } from "./vhost.ts";
 
 /** A message in one queue. */
 export type Entry = {
-  /** Unique in the broker, and ascending. */
+  /** Unique in its queue, and ascending. */
   readonly id: number;
   readonly message: Message;
   /** By the wall clock, so that it survives a restart. */
@@ -38,6 +38,7 @@ export class Queue {
   /** In the order of their turns. */
   readonly consumers: Set<Consumer> = new Set();
   readonly #vhost: Vhost;
+  #lastId = 0;
   #usedMs = 0;
   #alarm: { readonly atMs: number; readonly timer: Timer } | null = null;
 
@@ -70,21 +71,22 @@ export class Queue {
   }
 
   publish(message: Message): void {
-    const { broker } = this.#vhost;
     const ttlMs = Math.min(
       this.integer("x-message-ttl") ?? Infinity,
       Number(message.properties.expiration ?? Infinity),
     );
     this.add({
-      id: broker.nextId(),
+      id: this.#lastId + 1,
       message,
-      expiresMs: ttlMs === Infinity ? null : broker.nowMs() + ttlMs,
+      expiresMs: ttlMs === Infinity ? null : this.#vhost.broker.nowMs() + ttlMs,
       redelivered: false,
     });
   }
 
   /** A returned message regains its place. */
   add(entry: Entry): void {
+    this.#lastId = Math.max(this.#lastId, entry.id);
+    this.#vhost.hold(entry, { in: this.name, entry }, this.keeps(entry.message));
     this.ready.splice(this.ready.findLastIndex(({ id }) => id < entry.id) + 1, 0, entry);
     this.#vhost.broker.wake(this);
   }
@@ -100,16 +102,18 @@ export class Queue {
 
   /** Removes a delivered message for good. With a reason, it becomes a dead letter. */
   settle(entry: Entry, reason?: Reason): void {
-    if (this.unacknowledged.delete(entry) && reason !== undefined) this.#deadLetter(entry.message, reason);
-    this.#vhost.broker.wake(this);
+    if (this.unacknowledged.delete(entry)) this.#discard(entry, reason);
   }
 
   requeue(entry: Entry): void {
-    if (this.unacknowledged.delete(entry)) this.add({ ...entry, redelivered: true });
+    if (!this.unacknowledged.delete(entry)) return;
+    this.#discard(entry);
+    this.add({ ...entry, redelivered: true });
   }
 
   /** Returns the number of messages that were ready. */
   purge(): number {
+    for (const entry of this.ready) this.#discard(entry);
     return this.ready.splice(0).length;
   }
 
@@ -160,10 +164,13 @@ export class Queue {
 
   /** As in RabbitMQ, a message expires only at the head of its queue. */
   #expire(untilMs: number): void {
-    while ((this.ready[0]?.expiresMs ?? Infinity) <= untilMs) this.#deadLetter(this.ready.shift()!.message, "expired");
+    while ((this.ready[0]?.expiresMs ?? Infinity) <= untilMs) this.#discard(this.ready.shift()!, "expired");
   }
 
-  #deadLetter(message: Message, reason: Reason): void {
+  #discard(entry: Entry, reason?: Reason): void {
+    this.#vhost.broker.storage.remove(entry);
+    if (reason === undefined) return;
+    const { message } = entry;
     const exchange = this.text("x-dead-letter-exchange");
     const routingKey = this.text("x-dead-letter-routing-key");
     const death = { queue: this.name, reason, nowMs: this.#vhost.broker.nowMs(), routingKey };

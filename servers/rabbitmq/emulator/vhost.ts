@@ -6,14 +6,12 @@ import { AmqpError } from "./errors.ts";
 import { type Entry, Queue } from "./queue.ts";
 import { type Binding, type Exchange, type ExchangeDefinition, type Message, route } from "./routing.ts";
 
-export type Stored = { readonly vhost: string } & (
+type Item =
   | { readonly exchange: ExchangeDefinition }
   | { readonly queue: QueueDefinition }
   | { readonly binding: Binding }
-  | { readonly in: string; readonly entry: Entry }
-);
-
-export const OBJECT_BYTES = 512;
+  | { readonly in: string; readonly entry: Entry };
+export type Stored = Item & { readonly vhost: string };
 
 const BUILT_IN = {
   "": "direct",
@@ -65,21 +63,9 @@ export class Vhost {
     );
   }
 
-  /** Its declarations and messages, each after what it depends on. */
-  *contents(): Iterable<readonly [object, Stored, isDurable: boolean]> {
-    const vhost = this.name;
-    for (const each of this.exchanges.values()) {
-      const { bindings: _, ...exchange } = each;
-      if (!Object.hasOwn(BUILT_IN, each.exchange)) yield [each, { vhost, exchange }, each.durable];
-    }
-    for (const queue of this.queues.values()) {
-      yield [queue, { vhost, queue: queue.definition }, queue.definition.durable];
-      for (const entry of [...queue.unacknowledged, ...queue.ready])
-        yield [entry, { vhost, in: queue.name, entry }, queue.keeps(entry.message)];
-    }
-    for (const { bindings, durable } of this.exchanges.values())
-      for (const binding of bindings.values())
-        yield [binding, { vhost, binding }, durable && this.queues.get(binding.queue)!.definition.durable];
+  /** Puts an object into the broker's storage. `item` is what `restore` needs. */
+  hold(object: object, item: Item, isDurable: boolean): void {
+    this.broker.storage.add(object, JSON.stringify(item).length, isDurable ? { ...item, vhost: this.name } : null);
   }
 
   /** After a crash, a queue cannot know which of its messages it has delivered. */
@@ -91,12 +77,20 @@ export class Vhost {
   }
 
   addExchange(definition: ExchangeDefinition): void {
-    this.exchanges.set(definition.exchange, { ...definition, bindings: new Map() });
+    const exchange = { ...definition, bindings: new Map() };
+    this.exchanges.set(definition.exchange, exchange);
+    this.hold(exchange, { exchange: definition }, definition.durable && !Object.hasOwn(BUILT_IN, definition.exchange));
+  }
+
+  deleteExchange(exchange: Exchange): void {
+    this.exchanges.delete(exchange.exchange);
+    for (const object of [exchange, ...exchange.bindings.values()]) this.broker.storage.remove(object);
   }
 
   addQueue(definition: QueueDefinition, owner: object | null): Queue {
     const queue = new Queue(this, definition, owner);
     this.queues.set(queue.name, queue);
+    this.hold(queue, { queue: definition }, definition.durable);
     return queue;
   }
 
@@ -106,26 +100,32 @@ export class Vhost {
     const consumers = [...queue.consumers];
     queue.consumers.clear();
     for (const consumer of consumers) consumer.cancel();
-    queue.unacknowledged.clear();
+    for (const entry of queue.unacknowledged) queue.settle(entry);
     for (const { bindings } of this.exchanges.values())
       for (const binding of bindings.values()) if (binding.queue === queue.name) this.unbind(binding);
-    this.broker.wake(queue);
+    this.broker.storage.remove(queue);
     return queue.purge();
   }
 
   /** Both ends must exist. */
   bind(binding: Binding): void {
-    this.exchange(binding.exchange).bindings.set(keyOf(binding), binding);
+    if (this.find(binding) !== undefined) return;
+    const { bindings, durable } = this.exchange(binding.exchange);
+    bindings.set(keyOf(binding), binding);
+    this.hold(binding, { binding }, durable && this.queues.get(binding.queue)!.definition.durable);
   }
 
-  has(binding: Binding): boolean {
-    return this.exchanges.get(binding.exchange)?.bindings.has(keyOf(binding)) === true;
+  /** The existing binding that equals this one. */
+  find(binding: Binding): Binding | undefined {
+    return this.exchanges.get(binding.exchange)?.bindings.get(keyOf(binding));
   }
 
+  /** Takes a binding of one of its exchanges. */
   unbind(binding: Binding): void {
-    const exchange = this.exchanges.get(binding.exchange);
-    if (!exchange?.bindings.delete(keyOf(binding))) return;
-    if (exchange.autoDelete && exchange.bindings.size === 0) this.exchanges.delete(binding.exchange);
+    const exchange = this.exchange(binding.exchange);
+    exchange.bindings.delete(keyOf(binding));
+    this.broker.storage.remove(binding);
+    if (exchange.autoDelete && exchange.bindings.size === 0) this.deleteExchange(exchange);
   }
 
   /** The queues that the message reaches. Throws AmqpError if their copies would not fit into the memory. */
@@ -133,7 +133,7 @@ export class Vhost {
     const exchange = this.exchanges.get(message.exchange);
     if (exchange === undefined) return [];
     const queues = [...route(exchange, message)].flatMap((name) => this.queues.get(name) ?? []);
-    this.broker.reserve(queues.length * sizeOf(message), "message");
+    this.broker.storage.requireRoom(queues.length * JSON.stringify(message).length, "message");
     return queues;
   }
 
@@ -145,11 +145,6 @@ export class Vhost {
       this.broker.logError("drops a dead letter", error);
     }
   }
-}
-
-/** An estimate of the memory that it occupies. */
-export function sizeOf(data: object): number {
-  return JSON.stringify(data).length + OBJECT_BYTES;
 }
 
 function keyOf(binding: Binding): string {
