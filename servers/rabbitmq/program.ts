@@ -1,6 +1,7 @@
 /** Seedbed's RabbitMQ emulator as the program of a host (docs/servers/rabbitmq.md). */
 import { quoted, UsageError } from "../../runtime/errors.ts";
 import { keepingData } from "../../runtime/guests/emulators.ts";
+import { requireKnown } from "../../runtime/guests/options.ts";
 import { withTls } from "../../runtime/guests/tls-terminator.ts";
 import { offerHandle } from "../../sim/handles.ts";
 import type { Host, Program } from "../../sim/host.ts";
@@ -24,14 +25,13 @@ const CONSUMER_TIMEOUT_MS = 1_800_000;
  * UsageError for an invalid option.
  */
 export function rabbitmq(options: RabbitmqOptions = {}): Program {
-  const { consumerTimeoutMs = CONSUMER_TIMEOUT_MS, allowsUnknownTags = false, ...others } = options;
+  const { consumerTimeoutMs = CONSUMER_TIMEOUT_MS, allowsUnknownTags = false } = options;
   const refuse = (what: string): never => {
     throw new UsageError(`rabbitmq(): ${what}.`);
   };
   // A workload calls a server's function with a host.
-  if ("timers" in others) refuse("call it, as in servers: { rabbit: rabbitmq() }");
-  for (const name of Object.keys(others))
-    refuse(`${quoted(name)} is no option. The options are consumerTimeoutMs and allowsUnknownTags`);
+  if ("timers" in options) refuse("call it, as in servers: { rabbit: rabbitmq() }");
+  requireKnown(options, ["consumerTimeoutMs", "allowsUnknownTags"], "rabbitmq()");
   if (!Number.isSafeInteger(consumerTimeoutMs) || consumerTimeoutMs < 1)
     refuse(`consumerTimeoutMs must be a positive integer, not ${quoted(consumerTimeoutMs)}`);
   if (typeof allowsUnknownTags !== "boolean")

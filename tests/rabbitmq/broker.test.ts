@@ -205,6 +205,6 @@ test("a topic matches as its recursive definition does", () => {
 });
 
 test("an invalid option is an error", () => {
-  expect(() => rabbitmq({ port: 1 })).toThrow('"port" is no option');
+  expect(() => rabbitmq({ port: 1 })).toThrow('has no option "port"');
   expect(() => rabbitmq({ consumerTimeoutMs: "5s" })).toThrow("must be a positive integer");
 });

@@ -5,12 +5,11 @@
 import { messageText } from "../../../runtime/message-text.ts";
 import { UNDECIDED, type Undecided } from "../../../runtime/undecided.ts";
 import type { ConnectionHandlers, Host, Connection as Socket, Timer } from "../../../sim/host.ts";
+import { Faults } from "../../kit/faults.ts";
 import { decoded } from "../fields.ts";
 import { Connection } from "./connection.ts";
 import { AmqpError } from "./errors.ts";
 import { strike } from "./faults.ts";
-import { Faults } from "../../kit/faults.ts";
-import type { Publishes } from "./publishes.ts";
 import type { Queue } from "./queue.ts";
 import { Storage } from "./storage.ts";
 import { type Stored, Vhost } from "./vhost.ts";
@@ -18,12 +17,9 @@ import { type Stored, Vhost } from "./vhost.ts";
 const REMEDY = "Test without that feature: docs/servers/rabbitmq.md lists the limits.";
 
 export type Options = { readonly consumerTimeoutMs: number; readonly allowsUnknownTags: boolean };
-type Confirm = { readonly to: Publishes; readonly tag: number; readonly isStored: boolean };
 
 /** Stored by a clean shutdown. */
 const STOPPED = "stopped";
-/** RabbitMQ's documentation expects a few hundred milliseconds under load. */
-const CONFIRM_DELAY_US_MAX = 400_000;
 /** No run lasts as long. */
 const DELAY_US_MAX = 1e15;
 
@@ -38,7 +34,6 @@ export class Broker {
   isLoaded = false;
   /** The queues that may have work. */
   readonly #awake: Set<Queue> = new Set();
-  #confirms: Confirm[] = [];
 
   constructor(host: Host, options: Options) {
     this.host = host;
@@ -99,24 +94,12 @@ export class Broker {
     }
   }
 
-  /** Confirms a publish, after it is durable if it `isStored`. */
-  confirm(to: Publishes, tag: number, isStored: boolean): void {
-    const add = (): void => void this.#confirms.push({ to, tag, isStored });
-    if (this.faults.strikes("rabbitmq-late-confirms"))
-      this.after(this.host.random.between(1, CONFIRM_DELAY_US_MAX), add);
-    else add();
-  }
-
   settle(): void {
-    for (let hasRoom = this.isLoaded; hasRoom; ) {
-      this.runQueues();
-      this.#sendConfirms();
-      const relieved = [...this.connections].filter((connection) => connection.flush());
-      for (const connection of relieved) {
-        connection.wakeConsumers();
-        connection.read();
-      }
-      hasRoom = relieved.length > 0;
+    if (!this.isLoaded) return;
+    this.runQueues();
+    for (const connection of this.connections) {
+      for (const { publishes } of connection.channels.values()) publishes.confirmDue();
+      connection.flush();
     }
   }
 
@@ -148,21 +131,4 @@ export class Broker {
     const cause = `Seedbed's RabbitMQ does not support ${decoded(feature)}.`;
     this.host.observe(UNDECIDED, (): Undecided => ({ property: "rabbitmq", cause, remedy: REMEDY }));
   }
-
-  #sendConfirms(): void {
-    const confirms = this.#confirms;
-    this.#confirms = [];
-    const stored = confirms.filter(({ isStored }) => isStored);
-    const durable = stored.length > 0 ? this.storage.sync() : null;
-    send(durable === null ? confirms : confirms.filter(({ isStored }) => !isStored));
-    void durable?.then(() => {
-      send(stored);
-      this.settle();
-    });
-  }
-}
-
-function send(confirms: readonly Confirm[]): void {
-  for (const channel of new Set(confirms.map(({ to }) => to)))
-    channel.confirm(confirms.flatMap(({ to, tag }) => (to === channel ? tag : [])));
 }

@@ -1,5 +1,5 @@
 /** One channel of a connection. It passes each method on, replies, and closes itself after an error. */
-import type { Frame } from "../frames.ts";
+import { FRAME, type Frame } from "../frames.ts";
 import { type Arguments, type Content, METHODS, type Method, type MethodName } from "../methods.ts";
 import { requireSupported } from "./arguments.ts";
 import type { Connection } from "./connection.ts";
@@ -23,12 +23,19 @@ const OTHER_METHODS: { readonly [name in MethodName]?: (channel: Channel, method
   "basic.reject": ({ deliveries }, method) => deliveries.settle(method),
 };
 
+const UNEXPECTED = {
+  method: "expected method frame, got non method frame instead",
+  header: "expected content header for class 60, got non content header frame instead",
+  body: "expected content body, got non content body frame instead",
+};
+
 export class Channel {
   readonly id: number;
   readonly connection: Connection;
   readonly vhost: Vhost;
   readonly deliveries: Deliveries = new Deliveries(this);
   readonly publishes: Publishes = new Publishes(this);
+  /** An empty name stands for this queue. */
   lastQueue = "";
   /** The broker has closed it, and ignores its frames until the client agrees. */
   isClosing = false;
@@ -46,14 +53,14 @@ export class Channel {
   /** `method` is that of a method frame. Throws RangeError for a malformed frame. */
   receive(frame: Frame, method: Method | undefined): void {
     if (this.isClosing) return;
-    const cause = this.publishes.isIncomplete ? "basic.publish" : method?.name;
+    const { expected } = this.publishes;
     try {
-      this.publishes.requireExpected(frame.type);
+      if (frame.type !== FRAME[expected]) throw new AmqpError("UNEXPECTED_FRAME", UNEXPECTED[expected]);
       if (method === undefined) this.publishes.receive(frame);
       else this.#execute(method);
     } catch (error) {
       if (!(error instanceof AmqpError)) throw error;
-      this.fail(error, cause);
+      this.fail(error, expected === "method" ? method?.name : "basic.publish");
     }
   }
 
@@ -77,8 +84,8 @@ export class Channel {
     if (execute === undefined) throw unsupported(`the method ${name}`);
     if (name !== "queue.bind" && name !== "queue.unbind" && !passive) requireSupported(method.arguments ?? []);
     const fields = execute(this, method) as Arguments | undefined;
+    if (name in DECLARATIONS && !passive) this.connection.awaitStorage();
     const reply = `${name}-ok`;
     if (reply in METHODS && !noWait && name !== "basic.get") this.send(reply as MethodName, fields);
-    if (name in DECLARATIONS && !passive) this.connection.awaitStorage();
   }
 }

@@ -97,11 +97,10 @@ export class Connection {
           this.#input = Buffer.concat([this.#input, bytes]);
           this.#hasHeard = true;
         }),
-      onDrain: () =>
-        then(() => {
-          this.#backlogBytes = 0;
-          this.wakeConsumers();
-        }),
+      onDrain: () => {
+        this.#backlogBytes = 0;
+        this.#resume();
+      },
       onEnd: () => then(() => void (this.#hasEnded = true)),
       onClose: () => then(() => this.#drop()),
     };
@@ -120,20 +119,15 @@ export class Connection {
   send(channel: number, name: MethodName, values: Arguments = {}, content?: Content): void {
     this.#output += methodFrame(channel, name, values);
     if (content !== undefined) this.#output += contentFrames(channel, content, this.#limits.frameMax);
+    if (this.#output.length > BACKLOG_BYTES_MAX) this.flush();
   }
 
-  /** Writes what `send` has collected. Returns whether that has made room for more. */
-  flush(): boolean {
-    if (this.#isWaiting || this.#output === "") return false;
-    const wasFull = this.isFull;
+  /** Writes what `send` has collected. */
+  flush(): void {
+    if (this.#isWaiting || this.#output === "") return;
     if (!this.#socket.write(Buffer.from(this.#output, "latin1"))) this.#backlogBytes += this.#output.length;
     this.#output = "";
     this.#hasSent = true;
-    return wasFull && !this.isFull;
-  }
-
-  wakeConsumers(): void {
-    for (const channel of this.channels.values()) channel.deliveries.wake();
   }
 
   awaitStorage(): void {
@@ -141,8 +135,7 @@ export class Connection {
     this.#isWaiting = durable !== null;
     void durable?.then(() => {
       this.#isWaiting = false;
-      this.read();
-      this.#broker.settle();
+      this.#resume();
     });
   }
 
@@ -153,6 +146,14 @@ export class Connection {
     this.#state = "closing";
     this.send(0, "connection.close", error.fieldsFor(cause));
     this.#timer = this.#broker.after(CLOSING_US, () => this.#drop());
+  }
+
+  /** Continues what a full socket or the disk has held up. */
+  #resume(): void {
+    this.flush();
+    for (const channel of this.channels.values()) channel.deliveries.wake();
+    this.read();
+    this.#broker.settle();
   }
 
   /** Takes one frame from the input. False if there is none. */

@@ -2,24 +2,15 @@
 import { fieldIn, textOf } from "../fields.ts";
 import type { Arguments, Method, MethodName } from "../methods.ts";
 import { requireSame, requireSameArguments, requireValid } from "./arguments.ts";
+import type { Channel } from "./channel.ts";
 import { AmqpError, failed, unsupported } from "./errors.ts";
 import type { Queue } from "./queue.ts";
 import { type Binding, MATCHERS } from "./routing.ts";
-import type { Vhost } from "./vhost.ts";
-
-/** What these methods know of their channel. */
-export type Scope = {
-  readonly vhost: Vhost;
-  /** It owns the exclusive queues. */
-  readonly connection: object;
-  /** An empty name stands for this queue. */
-  lastQueue: string;
-};
 
 /** The pseudo-queue of direct reply-to. The queue behind it has this name as its prefix. */
 export const REPLY_TO = "amq.rabbitmq.reply-to";
 
-export const DECLARATIONS: { readonly [name in MethodName]?: (scope: Scope, method: Method) => Arguments } = {
+export const DECLARATIONS: { readonly [name in MethodName]?: (channel: Channel, method: Method) => Arguments } = {
   "exchange.declare": declareExchange,
   "exchange.delete": ({ vhost }, { exchange: name, ifUnused }) => {
     const subject = vhost.subject("exchange", name);
@@ -29,37 +20,37 @@ export const DECLARATIONS: { readonly [name in MethodName]?: (scope: Scope, meth
     if (exchange !== undefined) vhost.deleteExchange(exchange);
     return {};
   },
-  "queue.declare": (scope, method) => {
+  "queue.declare": (channel, method) => {
     if (method.queue === REPLY_TO) return { queue: REPLY_TO, consumerCount: 1 };
-    const queue = declareQueue(scope, method);
+    const queue = declareQueue(channel, method);
     queue.touch();
-    scope.lastQueue = queue.name;
+    channel.lastQueue = queue.name;
     return { queue: queue.name, messageCount: queue.ready.length, consumerCount: queue.consumers.size };
   },
   "queue.bind": bind,
   "queue.unbind": unbind,
-  "queue.purge": (scope, { queue }) => ({ messageCount: queueOf(scope, queue).purge() }),
-  "queue.delete": (scope, { queue: name, ifUnused, ifEmpty }) => {
-    if (!scope.vhost.queues.has(nameOf(scope, name))) return {};
-    const queue = queueOf(scope, name);
-    const subject = scope.vhost.subject("queue", queue.name);
+  "queue.purge": (channel, { queue }) => ({ messageCount: queueOf(channel, queue).purge() }),
+  "queue.delete": (channel, { queue: name, ifUnused, ifEmpty }) => {
+    if (!channel.vhost.queues.has(nameOf(channel, name))) return {};
+    const queue = queueOf(channel, name);
+    const subject = channel.vhost.subject("queue", queue.name);
     if (ifEmpty && queue.ready.length > 0) throw failed(`${subject} not empty`);
     if (ifUnused && queue.consumers.size > 0) throw failed(`${subject} in use`);
-    return { messageCount: scope.vhost.deleteQueue(queue) };
+    return { messageCount: channel.vhost.deleteQueue(queue) };
   },
 };
 
 /** The queue that a method names. */
-export function queueOf(scope: Scope, name: string): Queue {
-  return scope.vhost.queue(nameOf(scope, name), scope.connection);
+export function queueOf(channel: Channel, name: string): Queue {
+  return channel.vhost.queue(nameOf(channel, name), channel.connection);
 }
 
-function nameOf({ lastQueue }: Scope, name: string): string {
+function nameOf({ lastQueue }: Channel, name: string): string {
   if (name === "" && lastQueue === "") throw new AmqpError("NOT_FOUND", "no previously declared queue");
   return name || lastQueue;
 }
 
-function declareExchange({ vhost }: Scope, method: Method): Arguments {
+function declareExchange({ vhost }: Channel, method: Method): Arguments {
   const { exchange, type, durable, autoDelete, internal } = method;
   if (method.passive) return vhost.exchange(notDefault(exchange));
   if (type.startsWith("x-")) throw unsupported(`the exchange type '${type}'`);
@@ -78,7 +69,7 @@ function declareExchange({ vhost }: Scope, method: Method): Arguments {
   return {};
 }
 
-function declareQueue({ vhost, connection }: Scope, method: Method): Queue {
+function declareQueue({ vhost, connection }: Channel, method: Method): Queue {
   const { exclusive, autoDelete, arguments: received } = method;
   if (method.queue.startsWith(`${REPLY_TO}.`)) return vhost.queue(method.queue, null);
   if (method.passive) return vhost.queue(method.queue, connection);
@@ -105,11 +96,11 @@ function requireNew(kind: "queue" | "exchange", method: Method): void {
     throw new AmqpError("ACCESS_REFUSED", `${kind} name '${method[kind]}' contains reserved prefix 'amq.*'`);
 }
 
-function bind(scope: Scope, method: Method): Arguments {
-  const { vhost } = scope;
-  const binding = bindingOf(scope, method);
+function bind(channel: Channel, method: Method): Arguments {
+  const { vhost } = channel;
+  const binding = bindingOf(channel, method);
   const { type } = vhost.exchange(binding.exchange);
-  queueOf(scope, binding.queue);
+  queueOf(channel, binding.queue);
   const mode = textOf(fieldIn(binding.arguments, "x-match")) ?? "all";
   if (type === "headers" && !/^(?:all|any)(?:-with-x)?$/.test(mode))
     throw failed(`Invalid x-match field value <<"${mode}">>; expected all, any, all-with-x, or any-with-x`);
@@ -117,16 +108,16 @@ function bind(scope: Scope, method: Method): Arguments {
   return {};
 }
 
-function unbind(scope: Scope, method: Method): Arguments {
-  const binding = scope.vhost.find(bindingOf(scope, method));
+function unbind(channel: Channel, method: Method): Arguments {
+  const binding = channel.vhost.find(bindingOf(channel, method));
   if (binding === undefined) return {};
-  queueOf(scope, binding.queue);
-  scope.vhost.unbind(binding);
+  queueOf(channel, binding.queue);
+  channel.vhost.unbind(binding);
   return {};
 }
 
-function bindingOf(scope: Scope, method: Method): Binding {
-  const queue = nameOf(scope, method.queue);
+function bindingOf(channel: Channel, method: Method): Binding {
+  const queue = nameOf(channel, method.queue);
   const routingKey = method.queue === "" && method.routingKey === "" ? queue : method.routingKey;
   return { exchange: notDefault(method.exchange), queue, routingKey, arguments: method.arguments };
 }

@@ -12,6 +12,8 @@ type Incoming = { readonly method: Method; header?: Header; body: string };
 
 /** The default of RabbitMQ 4. */
 const MESSAGE_BYTES_MAX = 16_777_216;
+/** RabbitMQ's documentation expects a few hundred milliseconds under load. */
+const CONFIRM_DELAY_US_MAX = 400_000;
 
 export class Publishes {
   readonly #channel: Channel;
@@ -20,14 +22,16 @@ export class Publishes {
   #lastTag: number | null = null;
   /** By ascending tag. */
   readonly #unconfirmed: Set<number> = new Set();
+  /** The tags for `confirmDue`. Those of stored messages must wait for the disk. */
+  readonly #due: { readonly stored: number[]; readonly others: number[] } = { stored: [], others: [] };
 
   constructor(channel: Channel) {
     this.#channel = channel;
   }
 
-  /** Whether it has begun a message, and awaits its content. */
-  get isIncomplete(): boolean {
-    return this.#incoming !== null;
+  /** The type of frame that must come next. */
+  get expected(): "method" | "header" | "body" {
+    return this.#incoming === null ? "method" : this.#incoming.header ? "body" : "header";
   }
 
   selectConfirms(): void {
@@ -36,18 +40,6 @@ export class Publishes {
 
   begin(method: Method): void {
     this.#incoming = { method, body: "" };
-  }
-
-  /** Throws AmqpError unless a frame of this type may come now. */
-  requireExpected(type: number): void {
-    const expected = this.#incoming === null ? "method" : this.#incoming.header ? "body" : "header";
-    if (type === FRAME[expected]) return;
-    const texts = {
-      method: "expected method frame, got non method frame instead",
-      header: "expected content header for class 60, got non content header frame instead",
-      body: "expected content body, got non content body frame instead",
-    };
-    throw new AmqpError("UNEXPECTED_FRAME", texts[expected]);
   }
 
   /** Takes a header or a part of a body. */
@@ -60,6 +52,19 @@ export class Publishes {
     if (incoming.body.length < size) return;
     this.#endIncoming();
     this.#publish(incoming.method, properties, incoming.body);
+  }
+
+  /** To be called after each event, so that its publishes share one sync and one frame. */
+  confirmDue(): void {
+    if (this.#unconfirmed.size === 0) return;
+    const { broker } = this.#channel.vhost;
+    const stored = this.#due.stored.splice(0);
+    const durable = stored.length > 0 ? broker.storage.sync() : null;
+    this.#confirm([...this.#due.others.splice(0), ...(durable === null ? stored : [])].sort((a, b) => a - b));
+    void durable?.then(() => {
+      this.#confirm(stored);
+      broker.settle();
+    });
   }
 
   close(): void {
@@ -95,13 +100,16 @@ export class Publishes {
       this.#channel.send("basic.return", { code: 312, text: "NO_ROUTE", exchange, routingKey }, message);
     for (const queue of queues) queue.publish(message);
     if (this.#lastTag === null) return;
-    const isStored = queues.some((queue) => queue.keeps(message));
-    this.#unconfirmed.add(++this.#lastTag);
-    vhost.broker.confirm(this, this.#lastTag, isStored);
+    const { broker } = vhost;
+    const tag = ++this.#lastTag;
+    const due = queues.some((queue) => queue.keeps(message)) ? this.#due.stored : this.#due.others;
+    this.#unconfirmed.add(tag);
+    if (!broker.faults.strikes("rabbitmq-late-confirms")) due.push(tag);
+    else broker.after(broker.host.random.between(1, CONFIRM_DELAY_US_MAX), () => due.push(tag));
   }
 
   /** Like RabbitMQ, it sends one frame for those that precede all unconfirmed ones. `tags` ascend. */
-  confirm(tags: readonly number[]): void {
+  #confirm(tags: readonly number[]): void {
     const due = tags.filter((tag) => this.#unconfirmed.delete(tag));
     const [firstOpen = Infinity] = this.#unconfirmed;
     const leading = due.filter((tag) => tag < firstOpen);
