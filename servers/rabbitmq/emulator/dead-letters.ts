@@ -10,19 +10,29 @@ import {
   uint,
   withFields,
 } from "../fields.ts";
+import { AmqpError } from "./errors.ts";
+import type { Queue } from "./queue.ts";
 import type { Message } from "./routing.ts";
 
 export type Reason = "rejected" | "expired";
 
-type Death = {
-  readonly queue: string;
-  readonly reason: Reason;
-  readonly nowMs: number;
-  readonly exchange: string;
-  readonly routingKey: string | undefined;
-};
+/** Publishes it to the dead-letter exchange of its queue, or drops it if there is none. */
+export function giveUp(message: Message, from: Queue, reason: Reason): void {
+  const { vhost } = from;
+  const hasExchange = from.text("x-dead-letter-exchange") !== undefined;
+  vhost.broker.log(`${hasExchange ? "dead-letters" : "drops"} a message of ${from.name} (${reason})`, message.body);
+  if (!hasExchange) return;
+  const letter = deadLetterOf(message, from, reason);
+  try {
+    for (const queue of vhost.queuesFor(letter)) if (!isCycle(letter, queue.name)) queue.publish(letter);
+  } catch (error) {
+    if (!(error instanceof AmqpError)) throw error;
+    vhost.broker.logError("drops a dead letter", error);
+  }
+}
 
-export function deadLetterOf(message: Message, { queue, reason, nowMs, exchange, routingKey }: Death): Message {
+function deadLetterOf(message: Message, from: Queue, reason: Reason): Message {
+  const queue = from.name;
   const { expiration, headers, ...properties } = message.properties;
   const texts = (values: object): Table => Object.entries(values).map(([name, value]) => [name, textField(value)]);
   const place = texts({ queue, reason, exchange: message.exchange });
@@ -30,7 +40,7 @@ export function deadLetterOf(message: Message, { queue, reason, nowMs, exchange,
   const earlier = deaths.find((death) => textIn(death, "queue") === queue && textIn(death, "reason") === reason);
   const first: Table = [
     ...place,
-    ["time", { type: "T", value: uint(Math.floor(nowMs / 1000), 8) }],
+    ["time", { type: "T", value: uint(Math.floor(from.vhost.broker.nowMs() / 1000), 8) }],
     ["routing-keys", { type: "A", value: [textField(message.routingKey)] }],
     ...texts(expiration === undefined ? {} : { "original-expiration": expiration }),
   ];
@@ -42,8 +52,8 @@ export function deadLetterOf(message: Message, { queue, reason, nowMs, exchange,
     place.map(([name, field]) => [`x-${which}-death-${name}`, field] as const),
   );
   return {
-    exchange,
-    routingKey: routingKey ?? message.routingKey,
+    exchange: from.text("x-dead-letter-exchange")!,
+    routingKey: from.text("x-dead-letter-routing-key") ?? message.routingKey,
     body: message.body,
     isDeadLetter: true,
     properties: {
@@ -54,7 +64,7 @@ export function deadLetterOf(message: Message, { queue, reason, nowMs, exchange,
 }
 
 /** Whether the dead letter has been in that queue, and no client has rejected it since. RabbitMQ then drops it. */
-export function isCycle(message: Message, queue: string): boolean {
+function isCycle(message: Message, queue: string): boolean {
   const last = deathsOf(message).find(
     (each) => textIn(each, "reason") === "rejected" || textIn(each, "queue") === queue,
   );

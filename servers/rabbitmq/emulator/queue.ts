@@ -2,7 +2,7 @@
 import type { Timer } from "../../../sim/host.ts";
 import { fieldIn, integerOf, textOf } from "../fields.ts";
 import type { QueueDefinition } from "./arguments.ts";
-import { deadLetterOf, type Reason } from "./dead-letters.ts";
+import { giveUp, type Reason } from "./dead-letters.ts";
 import type { Message } from "./routing.ts";
 import type { Vhost } from "./vhost.ts";
 
@@ -28,6 +28,7 @@ export type Consumer = {
 };
 
 export class Queue {
+  readonly vhost: Vhost;
   readonly name: string;
   readonly definition: QueueDefinition;
   /** The connection of an exclusive queue. */
@@ -37,13 +38,12 @@ export class Queue {
   readonly unacknowledged: Set<Entry> = new Set();
   /** In the order of their turns. */
   readonly consumers: Set<Consumer> = new Set();
-  readonly #vhost: Vhost;
   #lastId = 0;
   #usedMs = 0;
   #alarm: { readonly atMs: number; readonly timer: Timer } | null = null;
 
   constructor(vhost: Vhost, definition: QueueDefinition, owner: object | null) {
-    this.#vhost = vhost;
+    this.vhost = vhost;
     this.name = definition.queue;
     this.definition = definition;
     this.owner = owner;
@@ -66,8 +66,8 @@ export class Queue {
 
   /** Renews the lease of `x-expires`, and has the queue look for work. */
   touch(): void {
-    this.#usedMs = this.#vhost.broker.nowMs();
-    this.#vhost.broker.wake(this);
+    this.#usedMs = this.vhost.broker.nowMs();
+    this.vhost.broker.wake(this);
   }
 
   publish(message: Message): void {
@@ -78,7 +78,7 @@ export class Queue {
     this.add({
       id: this.#lastId + 1,
       message,
-      expiresMs: ttlMs === Infinity ? null : this.#vhost.broker.nowMs() + ttlMs,
+      expiresMs: ttlMs === Infinity ? null : this.vhost.broker.nowMs() + ttlMs,
       redelivered: false,
     });
   }
@@ -86,16 +86,16 @@ export class Queue {
   /** A returned message regains its place. */
   add(entry: Entry): void {
     this.#lastId = Math.max(this.#lastId, entry.id);
-    this.#vhost.hold(entry, { in: this.name, entry }, this.keeps(entry.message));
+    this.vhost.hold(entry, { in: this.name, entry }, this.keeps(entry.message));
     this.ready.splice(this.ready.findLastIndex(({ id }) => id < entry.id) + 1, 0, entry);
-    this.#vhost.broker.wake(this);
+    this.vhost.broker.wake(this);
   }
 
   /** Removes the first message, which then awaits `settle` or `requeue`. */
   take(): Entry | undefined {
-    this.#expire(this.#vhost.broker.nowMs() - 1);
+    this.#expire(this.vhost.broker.nowMs() - 1);
     const entry = this.ready.shift();
-    this.#expire(this.#vhost.broker.nowMs() - 1);
+    this.#expire(this.vhost.broker.nowMs() - 1);
     if (entry !== undefined) this.unacknowledged.add(entry);
     return entry;
   }
@@ -125,13 +125,13 @@ export class Queue {
   removeConsumer(consumer: Consumer): void {
     if (!this.consumers.delete(consumer)) return;
     this.touch();
-    if (this.definition.autoDelete && this.consumers.size === 0) this.#vhost.deleteQueue(this);
+    if (this.definition.autoDelete && this.consumers.size === 0) this.vhost.deleteQueue(this);
   }
 
   /** Does all that is due. */
   run(): void {
-    if (this.#vhost.queues.get(this.name) !== this) return;
-    const nowMs = this.#vhost.broker.nowMs();
+    if (this.vhost.queues.get(this.name) !== this) return;
+    const nowMs = this.vhost.broker.nowMs();
     // A message whose time to live is 0 gets one chance of a delivery.
     for (let consumer = this.#nextConsumer(); consumer !== undefined; consumer = this.#nextConsumer()) {
       const entry = this.take();
@@ -142,7 +142,7 @@ export class Queue {
     }
     this.#expire(nowMs);
     const unusedMs = this.consumers.size > 0 ? Infinity : this.#usedMs + (this.integer("x-expires") ?? Infinity);
-    if (unusedMs <= nowMs) this.#vhost.deleteQueue(this);
+    if (unusedMs <= nowMs) this.vhost.deleteQueue(this);
     else this.#setAlarm(Math.min(unusedMs, this.ready[0]?.expiresMs ?? Infinity));
   }
 
@@ -152,7 +152,7 @@ export class Queue {
 
   #setAlarm(atMs: number): void {
     if (atMs === this.#alarm?.atMs) return;
-    const { broker } = this.#vhost;
+    const { broker } = this.vhost;
     this.#alarm?.timer.cancel();
     const ring = (): void => {
       this.#alarm = null;
@@ -168,16 +168,7 @@ export class Queue {
   }
 
   #discard(entry: Entry, reason?: Reason): void {
-    this.#vhost.broker.storage.remove(entry);
-    if (reason === undefined) return;
-    const { message } = entry;
-    const exchange = this.text("x-dead-letter-exchange");
-    const routingKey = this.text("x-dead-letter-routing-key");
-    const death = { queue: this.name, reason, nowMs: this.#vhost.broker.nowMs(), routingKey };
-    this.#vhost.broker.log(
-      `${exchange === undefined ? "drops" : "dead-letters"} a message of ${this.name} (${reason})`,
-      message.body,
-    );
-    if (exchange !== undefined) this.#vhost.publishDeadLetter(deadLetterOf(message, { ...death, exchange }));
+    this.vhost.broker.storage.remove(entry);
+    if (reason !== undefined) giveUp(entry.message, this, reason);
   }
 }

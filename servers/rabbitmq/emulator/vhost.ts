@@ -1,7 +1,6 @@
 /** A virtual host: its exchanges, queues and bindings. */
 import type { QueueDefinition } from "./arguments.ts";
 import type { Broker } from "./broker.ts";
-import { isCycle } from "./dead-letters.ts";
 import { AmqpError } from "./errors.ts";
 import { type Entry, Queue } from "./queue.ts";
 import { type Binding, type Exchange, type ExchangeDefinition, type Message, route } from "./routing.ts";
@@ -135,15 +134,6 @@ export class Vhost {
     const queues = [...route(exchange, message)].flatMap((name) => this.queues.get(name) ?? []);
     this.broker.storage.requireRoom(queues.length * JSON.stringify(message).length, "message");
     return queues;
-  }
-
-  publishDeadLetter(message: Message): void {
-    try {
-      for (const queue of this.queuesFor(message)) if (!isCycle(message, queue.name)) queue.publish(message);
-    } catch (error) {
-      if (!(error instanceof AmqpError)) throw error;
-      this.broker.logError("drops a dead letter", error);
-    }
   }
 }
 
