@@ -5,28 +5,26 @@
 import { messageText } from "../../../runtime/message-text.ts";
 import { UNDECIDED, type Undecided } from "../../../runtime/undecided.ts";
 import type { ConnectionHandlers, Host, Connection as Socket, Timer } from "../../../sim/host.ts";
+import { Faults } from "../../kit/faults.ts";
 import { decoded } from "../fields.ts";
 import { Connection } from "./connection.ts";
-import { AmqpError, unsupported } from "./errors.ts";
-import { Faults } from "./faults.ts";
-import type { Publishes } from "./publishes.ts";
+import { AmqpError } from "./errors.ts";
+import { strike } from "./faults.ts";
 import type { Queue } from "./queue.ts";
 import { Storage } from "./storage.ts";
-import { OBJECT_BYTES, type Stored, sizeOf, Vhost } from "./vhost.ts";
+import { type Stored, Vhost } from "./vhost.ts";
 
 const REMEDY = "Test without that feature: docs/servers/rabbitmq.md lists the limits.";
 
 export type Options = { readonly consumerTimeoutMs: number; readonly allowsUnknownTags: boolean };
-type Confirm = { readonly to: Publishes; readonly tag: number; readonly isStored: boolean };
 
-/** Declarations have more room, so that a consumer can still connect and drain a queue. */
-const MEBIBYTES_MAX = { message: 128, declaration: 144 };
 /** Stored by a clean shutdown. */
 const STOPPED = "stopped";
 /** No run lasts as long. */
 const DELAY_US_MAX = 1e15;
 
 export class Broker {
+  readonly host: Host;
   readonly storage: Storage<Stored | typeof STOPPED>;
   readonly faults: Faults;
   readonly connections: Set<Connection> = new Set();
@@ -34,33 +32,24 @@ export class Broker {
   readonly options: Options;
   /** Until then, connections wait. */
   isLoaded = false;
-  readonly #host: Host;
   /** The queues that may have work. */
   readonly #awake: Set<Queue> = new Set();
-  #confirms: Confirm[] = [];
-  #lastId = 0;
-  #isStopping = false;
-  /** At least what clients make the broker hold. It grows until `reserve` measures again. */
-  #bytes = Infinity;
 
   constructor(host: Host, options: Options) {
-    this.#host = host;
-    this.faults = new Faults(this, host.random);
-    this.storage = new Storage(host, () => {
-      const durable = this.#contents().filter(([, , isDurable]) => isDurable);
-      const contents = new Map<object, Stored | typeof STOPPED>(durable.map(([object, stored]) => [object, stored]));
-      return this.#isStopping ? contents.set(this, STOPPED) : contents;
+    this.host = host;
+    this.faults = new Faults(host, (fault) => {
+      strike(this, fault, [...this.connections]);
+      this.settle();
     });
+    this.faults.offer("rabbitmq-close");
+    this.storage = new Storage(host);
     this.options = options;
   }
 
   async load(): Promise<void> {
     await this.storage.open((all) => {
       const hasCrashed = !all.includes(STOPPED);
-      for (const stored of all.filter((each) => each !== STOPPED)) {
-        if ("entry" in stored) this.#lastId = Math.max(this.#lastId, stored.entry.id);
-        this.vhost(stored.vhost).restore(stored, hasCrashed);
-      }
+      for (const stored of all) if (stored !== STOPPED) this.vhost(stored.vhost).restore(stored, hasCrashed);
     });
     this.isLoaded = true;
     for (const connection of this.connections) connection.read();
@@ -79,34 +68,16 @@ export class Broker {
     return this.vhosts.get(name)!;
   }
 
-  /** Throws AmqpError unless these bytes fit into the memory. RabbitMQ would block its publishers instead. */
-  reserve(bytes: number, purpose: keyof typeof MEBIBYTES_MAX): void {
-    const fits = (): boolean => this.#bytes + bytes <= MEBIBYTES_MAX[purpose] << 20;
-    if (!fits()) {
-      this.#bytes = this.vhosts.size * OBJECT_BYTES;
-      for (const [, stored] of this.#contents()) this.#bytes += sizeOf(stored);
-      for (const { channels } of this.connections)
-        for (const { publishes, deliveries } of channels.values())
-          this.#bytes += publishes.partialBytes + deliveries.consumers.size * OBJECT_BYTES;
-    }
-    if (!fits()) throw unsupported(`more than ${MEBIBYTES_MAX[purpose]} MiB of messages and declarations`);
-    this.#bytes += bytes;
-  }
-
   nowMs(): number {
-    return Math.floor(this.#host.clock.wallUs() / 1000);
-  }
-
-  nextId(): number {
-    return ++this.#lastId;
+    return Math.floor(this.host.clock.wallUs() / 1000);
   }
 
   newName(prefix: string): string {
-    return prefix + Buffer.from(Array.from({ length: 16 }, () => this.#host.random.below(256))).toString("base64url");
+    return prefix + Buffer.from(Array.from({ length: 16 }, () => this.host.random.below(256))).toString("base64url");
   }
 
   after(delayUs: number, change: () => void): Timer {
-    return this.#host.timers.after(Math.max(0, Math.min(delayUs, DELAY_US_MAX)), () => {
+    return this.host.timers.after(Math.max(0, Math.min(delayUs, DELAY_US_MAX)), () => {
       change();
       this.settle();
     });
@@ -114,7 +85,6 @@ export class Broker {
 
   wake(queue: Queue): void {
     this.#awake.add(queue);
-    this.storage.syncLater();
   }
 
   runQueues(): void {
@@ -124,24 +94,12 @@ export class Broker {
     }
   }
 
-  /** Confirms a publish, after it is durable if it `isStored`. */
-  confirm(to: Publishes, tag: number, isStored: boolean): void {
-    const add = (): void => void this.#confirms.push({ to, tag, isStored });
-    const delayUs = this.faults.confirmDelayUs();
-    if (delayUs === 0) add();
-    else this.after(delayUs, add);
-  }
-
   settle(): void {
-    for (let hasRoom = this.isLoaded; hasRoom; ) {
-      this.runQueues();
-      this.#sendConfirms();
-      const relieved = [...this.connections].filter((connection) => connection.flush());
-      for (const connection of relieved) {
-        connection.wakeConsumers();
-        connection.read();
-      }
-      hasRoom = relieved.length > 0;
+    if (!this.isLoaded) return;
+    this.runQueues();
+    for (const connection of this.connections) {
+      for (const { publishes } of connection.channels.values()) publishes.confirmDue();
+      connection.flush();
     }
   }
 
@@ -149,7 +107,7 @@ export class Broker {
   onUnknownTag({ client }: Connection, tag: number): void {
     const describe = (): string =>
       `${client} settled the unknown delivery tag ${tag}. A tag is valid once, and only on the channel that delivered it.`;
-    this.#host.always(this.options.allowsUnknownTags, "known-delivery-tags", describe);
+    this.host.always(this.options.allowsUnknownTags, "known-delivery-tags", describe);
   }
 
   /** Closes all connections, and stores what is pending. */
@@ -157,13 +115,13 @@ export class Broker {
     const error = new AmqpError("CONNECTION_FORCED", "broker forced connection closure with reason 'shutdown'");
     for (const connection of this.connections) connection.fail(error);
     this.settle();
-    this.#isStopping = true;
+    this.storage.add(this, 0, STOPPED);
     await this.storage.sync();
   }
 
   log(what: string, body?: string): void {
     const shown = body === undefined ? "." : `: ${messageText(Buffer.from(body.slice(0, 200), "latin1"))}`;
-    this.#host.log(`RabbitMQ ${decoded(what)}${shown}`);
+    this.host.log(`RabbitMQ ${decoded(what)}${shown}`);
   }
 
   logError(what: string, { message, feature }: AmqpError): void {
@@ -171,27 +129,6 @@ export class Broker {
     if (feature === undefined) return;
     // A client may reconnect without a word, so the run itself reports the refusal.
     const cause = `Seedbed's RabbitMQ does not support ${decoded(feature)}.`;
-    this.#host.observe(UNDECIDED, (): Undecided => ({ property: "rabbitmq", cause, remedy: REMEDY }));
+    this.host.observe(UNDECIDED, (): Undecided => ({ property: "rabbitmq", cause, remedy: REMEDY }));
   }
-
-  #contents(): (readonly [object, Stored, isDurable: boolean])[] {
-    return [...this.vhosts.values()].flatMap((vhost) => [...vhost.contents()]);
-  }
-
-  #sendConfirms(): void {
-    const confirms = this.#confirms;
-    this.#confirms = [];
-    const stored = confirms.filter(({ isStored }) => isStored);
-    const durable = stored.length > 0 ? this.storage.sync() : null;
-    send(durable === null ? confirms : confirms.filter(({ isStored }) => !isStored));
-    void durable?.then(() => {
-      send(stored);
-      this.settle();
-    });
-  }
-}
-
-function send(confirms: readonly Confirm[]): void {
-  for (const channel of new Set(confirms.map(({ to }) => to)))
-    channel.confirm(confirms.flatMap(({ to, tag }) => (to === channel ? tag : [])));
 }

@@ -15,7 +15,7 @@ import { type Arguments, type Content, decodeMethod, type Method, type MethodNam
 import type { Broker } from "./broker.ts";
 import { Channel } from "./channel.ts";
 import { AmqpError, unsupported } from "./errors.ts";
-import { OBJECT_BYTES, type Vhost } from "./vhost.ts";
+import type { Vhost } from "./vhost.ts";
 
 /** During the handshake, the state is what the client must send next. */
 type State =
@@ -97,11 +97,10 @@ export class Connection {
           this.#input = Buffer.concat([this.#input, bytes]);
           this.#hasHeard = true;
         }),
-      onDrain: () =>
-        then(() => {
-          this.#backlogBytes = 0;
-          this.wakeConsumers();
-        }),
+      onDrain: () => {
+        this.#backlogBytes = 0;
+        this.#resume();
+      },
       onEnd: () => then(() => void (this.#hasEnded = true)),
       onClose: () => then(() => this.#drop()),
     };
@@ -120,20 +119,15 @@ export class Connection {
   send(channel: number, name: MethodName, values: Arguments = {}, content?: Content): void {
     this.#output += methodFrame(channel, name, values);
     if (content !== undefined) this.#output += contentFrames(channel, content, this.#limits.frameMax);
+    if (this.#output.length > BACKLOG_BYTES_MAX) this.flush();
   }
 
-  /** Writes what `send` has collected. Returns whether that has made room for more. */
-  flush(): boolean {
-    if (this.#isWaiting || this.#output === "") return false;
-    const wasFull = this.isFull;
+  /** Writes what `send` has collected. */
+  flush(): void {
+    if (this.#isWaiting || this.#output === "") return;
     if (!this.#socket.write(Buffer.from(this.#output, "latin1"))) this.#backlogBytes += this.#output.length;
     this.#output = "";
     this.#hasSent = true;
-    return wasFull && !this.isFull;
-  }
-
-  wakeConsumers(): void {
-    for (const channel of this.channels.values()) channel.deliveries.wake();
   }
 
   awaitStorage(): void {
@@ -141,8 +135,7 @@ export class Connection {
     this.#isWaiting = durable !== null;
     void durable?.then(() => {
       this.#isWaiting = false;
-      this.read();
-      this.#broker.settle();
+      this.#resume();
     });
   }
 
@@ -155,6 +148,14 @@ export class Connection {
     this.#timer = this.#broker.after(CLOSING_US, () => this.#drop());
   }
 
+  /** Continues what a full socket or the disk has held up. */
+  #resume(): void {
+    this.flush();
+    for (const channel of this.channels.values()) channel.deliveries.wake();
+    this.read();
+    this.#broker.settle();
+  }
+
   /** Takes one frame from the input. False if there is none. */
   #step(): boolean {
     if (this.#state === "header") return this.#greet();
@@ -164,8 +165,7 @@ export class Connection {
       if (frame === undefined) return false;
       this.#input = this.#input.subarray(frame.length);
       method = frame.type === FRAME.method ? decodeMethod(frame.payload) : undefined;
-      if (GROWING.test(method?.name ?? "")) this.#broker.reserve(frame.length + OBJECT_BYTES, "declaration");
-      else if (frame.type === FRAME.header || frame.type === FRAME.body) this.#broker.reserve(frame.length, "message");
+      if (GROWING.test(method?.name ?? "")) this.#broker.storage.requireRoom(frame.length, "declaration");
       this.#receive(frame, method);
     } catch (error) {
       if (error instanceof AmqpError) this.fail(error, method?.name);

@@ -2,13 +2,13 @@
 import type { Timer } from "../../../sim/host.ts";
 import { fieldIn, integerOf, textOf } from "../fields.ts";
 import type { QueueDefinition } from "./arguments.ts";
-import { deadLetterOf, type Reason } from "./dead-letters.ts";
+import { giveUp, type Reason } from "./dead-letters.ts";
 import type { Message } from "./routing.ts";
 import type { Vhost } from "./vhost.ts";
 
 /** A message in one queue. */
 export type Entry = {
-  /** Unique in the broker, and ascending. */
+  /** Unique in its queue, and ascending. */
   readonly id: number;
   readonly message: Message;
   /** By the wall clock, so that it survives a restart. */
@@ -28,6 +28,7 @@ export type Consumer = {
 };
 
 export class Queue {
+  readonly vhost: Vhost;
   readonly name: string;
   readonly definition: QueueDefinition;
   /** The connection of an exclusive queue. */
@@ -37,12 +38,12 @@ export class Queue {
   readonly unacknowledged: Set<Entry> = new Set();
   /** In the order of their turns. */
   readonly consumers: Set<Consumer> = new Set();
-  readonly #vhost: Vhost;
+  #lastId = 0;
   #usedMs = 0;
   #alarm: { readonly atMs: number; readonly timer: Timer } | null = null;
 
   constructor(vhost: Vhost, definition: QueueDefinition, owner: object | null) {
-    this.#vhost = vhost;
+    this.vhost = vhost;
     this.name = definition.queue;
     this.definition = definition;
     this.owner = owner;
@@ -65,51 +66,54 @@ export class Queue {
 
   /** Renews the lease of `x-expires`, and has the queue look for work. */
   touch(): void {
-    this.#usedMs = this.#vhost.broker.nowMs();
-    this.#vhost.broker.wake(this);
+    this.#usedMs = this.vhost.broker.nowMs();
+    this.vhost.broker.wake(this);
   }
 
   publish(message: Message): void {
-    const { broker } = this.#vhost;
     const ttlMs = Math.min(
       this.integer("x-message-ttl") ?? Infinity,
       Number(message.properties.expiration ?? Infinity),
     );
     this.add({
-      id: broker.nextId(),
+      id: this.#lastId + 1,
       message,
-      expiresMs: ttlMs === Infinity ? null : broker.nowMs() + ttlMs,
+      expiresMs: ttlMs === Infinity ? null : this.vhost.broker.nowMs() + ttlMs,
       redelivered: false,
     });
   }
 
   /** A returned message regains its place. */
   add(entry: Entry): void {
+    this.#lastId = Math.max(this.#lastId, entry.id);
+    this.vhost.hold(entry, { in: this.name, entry }, this.keeps(entry.message));
     this.ready.splice(this.ready.findLastIndex(({ id }) => id < entry.id) + 1, 0, entry);
-    this.#vhost.broker.wake(this);
+    this.vhost.broker.wake(this);
   }
 
   /** Removes the first message, which then awaits `settle` or `requeue`. */
   take(): Entry | undefined {
-    this.#expire(this.#vhost.broker.nowMs() - 1);
+    this.#expire(this.vhost.broker.nowMs() - 1);
     const entry = this.ready.shift();
-    this.#expire(this.#vhost.broker.nowMs() - 1);
+    this.#expire(this.vhost.broker.nowMs() - 1);
     if (entry !== undefined) this.unacknowledged.add(entry);
     return entry;
   }
 
   /** Removes a delivered message for good. With a reason, it becomes a dead letter. */
   settle(entry: Entry, reason?: Reason): void {
-    if (this.unacknowledged.delete(entry) && reason !== undefined) this.#deadLetter(entry.message, reason);
-    this.#vhost.broker.wake(this);
+    if (this.unacknowledged.delete(entry)) this.#discard(entry, reason);
   }
 
   requeue(entry: Entry): void {
-    if (this.unacknowledged.delete(entry)) this.add({ ...entry, redelivered: true });
+    if (!this.unacknowledged.delete(entry)) return;
+    this.#discard(entry);
+    this.add({ ...entry, redelivered: true });
   }
 
   /** Returns the number of messages that were ready. */
   purge(): number {
+    for (const entry of this.ready) this.#discard(entry);
     return this.ready.splice(0).length;
   }
 
@@ -121,13 +125,13 @@ export class Queue {
   removeConsumer(consumer: Consumer): void {
     if (!this.consumers.delete(consumer)) return;
     this.touch();
-    if (this.definition.autoDelete && this.consumers.size === 0) this.#vhost.deleteQueue(this);
+    if (this.definition.autoDelete && this.consumers.size === 0) this.vhost.deleteQueue(this);
   }
 
   /** Does all that is due. */
   run(): void {
-    if (this.#vhost.queues.get(this.name) !== this) return;
-    const nowMs = this.#vhost.broker.nowMs();
+    if (this.vhost.queues.get(this.name) !== this) return;
+    const nowMs = this.vhost.broker.nowMs();
     // A message whose time to live is 0 gets one chance of a delivery.
     for (let consumer = this.#nextConsumer(); consumer !== undefined; consumer = this.#nextConsumer()) {
       const entry = this.take();
@@ -138,7 +142,7 @@ export class Queue {
     }
     this.#expire(nowMs);
     const unusedMs = this.consumers.size > 0 ? Infinity : this.#usedMs + (this.integer("x-expires") ?? Infinity);
-    if (unusedMs <= nowMs) this.#vhost.deleteQueue(this);
+    if (unusedMs <= nowMs) this.vhost.deleteQueue(this);
     else this.#setAlarm(Math.min(unusedMs, this.ready[0]?.expiresMs ?? Infinity));
   }
 
@@ -148,7 +152,7 @@ export class Queue {
 
   #setAlarm(atMs: number): void {
     if (atMs === this.#alarm?.atMs) return;
-    const { broker } = this.#vhost;
+    const { broker } = this.vhost;
     this.#alarm?.timer.cancel();
     const ring = (): void => {
       this.#alarm = null;
@@ -160,17 +164,11 @@ export class Queue {
 
   /** As in RabbitMQ, a message expires only at the head of its queue. */
   #expire(untilMs: number): void {
-    while ((this.ready[0]?.expiresMs ?? Infinity) <= untilMs) this.#deadLetter(this.ready.shift()!.message, "expired");
+    while ((this.ready[0]?.expiresMs ?? Infinity) <= untilMs) this.#discard(this.ready.shift()!, "expired");
   }
 
-  #deadLetter(message: Message, reason: Reason): void {
-    const exchange = this.text("x-dead-letter-exchange");
-    const routingKey = this.text("x-dead-letter-routing-key");
-    const death = { queue: this.name, reason, nowMs: this.#vhost.broker.nowMs(), routingKey };
-    this.#vhost.broker.log(
-      `${exchange === undefined ? "drops" : "dead-letters"} a message of ${this.name} (${reason})`,
-      message.body,
-    );
-    if (exchange !== undefined) this.#vhost.publishDeadLetter(deadLetterOf(message, { ...death, exchange }));
+  #discard(entry: Entry, reason?: Reason): void {
+    this.vhost.broker.storage.remove(entry);
+    if (reason !== undefined) giveUp(entry.message, this, reason);
   }
 }
