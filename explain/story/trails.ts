@@ -124,7 +124,8 @@ function lossOf(
   const steps = [place.line, loss, load, change, ...fates];
   const last = places.reduce((x, y) => (y.to === x.to && y.at > x.at ? y : x), place);
   const seen = `The trace last shows ${value} at ${last.to} (#${last.line.event})`;
-  if (answerer && places.every(({ to }) => !answerers.includes(to)))
+  // The value may have passed a host that the call only asked for the way, as a controller or a proxy.
+  if (answerer && !answerers.includes(place.to) && places.every(({ to }) => to !== answerer))
     return { steps, ending: `${seen}, and never at ${answerer}, which answered.` };
   return loss || change || fates.length > 0 || !answerer ? { steps } : { steps, ending: `${seen}.` };
 }
