@@ -5,7 +5,7 @@ import { exchange } from "../flows/exchange.ts";
 import type { HttpRequest, HttpResponse } from "../flows/http.ts";
 import type { Step } from "../flows/flow.ts";
 import { runSql } from "../flows/sql.ts";
-import type { Probe } from "../probe/probe.ts";
+import { type Probe, WORKING_US } from "../probe/probe.ts";
 import { type Computed, type Reads, watchHmacs, watchingReads } from "./reads.ts";
 
 export type Outcome = {
@@ -68,6 +68,7 @@ export function callerOf(probe: Probe, host: Host, to: Address): Call {
     probe.takePrints();
     probe.tables.takeErrors();
     probe.refusals.take();
+    const earlierJobs = probe.refusals.awaitsLateWork ? probe.jobs.pending() : null;
     const [headersRead, hmacs, measure] = [[] as string[], [] as Computed[], probe.measureWork()];
     probe.headersRead = isWatched ? headersRead : undefined;
     const unwatch = isWatched && request.sign !== undefined ? watchHmacs(hmacs) : undefined;
@@ -83,10 +84,13 @@ export function callerOf(probe: Probe, host: Host, to: Address): Call {
     const ends = probe.takeEnds();
     const log = [...ends, ...probe.takePrints()].map(({ host, text }) => `${host}: ${stripVTControlCharacters(text)}`);
     const outcome = { request, response, reads, log, errors: probe.tables.takeErrors(), isCrash: ends.length > 0 };
+    if (earlierJobs !== null) await probe.jobs.awaitNewTimeouts(host, earlierJobs, WORKING_US);
     const error = probe.refusals.take();
-    if (error !== undefined)
-      return { ...outcome, response: { status: null, error, isSent: true }, isCrash: false, isRefused: true };
-    return { ...outcome, headersRead, hmacs, work: () => host.timers.sleep(WORK_US).then(measure) };
+    if (error === undefined)
+      return { ...outcome, headersRead, hmacs, work: () => host.timers.sleep(WORK_US).then(measure) };
+    // A driver repeats a refused command when its server is back, which must not count against the next request.
+    await host.timers.sleep(WORKING_US);
+    return { ...outcome, response: { status: null, error, isSent: true }, isCrash: false, isRefused: true };
   };
   let hasAnswered = false;
   return async (request, isWatched) => {

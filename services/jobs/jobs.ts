@@ -5,7 +5,7 @@ import type { Host } from "../../sim/host.ts";
 import { isServer, type Job } from "../definition.ts";
 import { type Pending, sendHttp } from "../flows/http.ts";
 import type { Layout } from "../layout.ts";
-import { type Scheduled, watchTimers } from "./timers.ts";
+import { type Scheduled, TIMEOUT_MS_MIN, watchTimers } from "./timers.ts";
 
 export const ABSENT = "not scheduled";
 /** Only an event of a program's host may run its code, so each boot takes these requests on a port. */
@@ -63,6 +63,23 @@ export class Jobs {
     if (name !== HALT) this.#slot.nodes.add(node);
     const request = { method: "GET", path: encodeURIComponent(name), headers: {} };
     return sendHttp(client, { host: node, port: PORT }, request, 2 * RUN_US.max);
+  }
+
+  /** The period of each job that is scheduled on any host, by its name. */
+  pending(): Map<string, number> {
+    const all = [...this.scheduled.values()].flatMap((ofHost) => [...ofHost]);
+    return new Map(all.flatMap(([name, { isLive, periodMs }]) => (isLive() ? [[name, periodMs] as const] : [])));
+  }
+
+  /** Waits for the timeouts of at most `usMax` that are not among the `earlier` jobs, and mutes those meanwhile. */
+  async awaitNewTimeouts(client: Host, earlier: ReadonlyMap<string, number>, usMax: number): Promise<void> {
+    const { isMuted } = this;
+    const isAwaited = (name: string, ms: number): boolean => !earlier.has(name) && ms * 1000 <= usMax;
+    const periodsMs = [...this.pending()].flatMap(([name, ms]) => (isAwaited(name, ms) ? ms : []));
+    this.isMuted = (name, periodMs) => earlier.has(name) || isMuted(name, periodMs);
+    // Shorter timeouts are not listed.
+    await client.timers.sleep(1000 * Math.max(TIMEOUT_MS_MIN, ...periodsMs) + RUN_US.min);
+    this.isMuted = isMuted;
   }
 
   /** Call it before the clocks move. */

@@ -65,7 +65,7 @@ const CRON: { readonly [name: string]: readonly [string, (task: Foreign, first: 
   ],
 };
 /** Shorter timeouts are delays within a piece of work. */
-const TIMEOUT_MS_MIN = 200;
+export const TIMEOUT_MS_MIN = 200;
 /** A program may start a timer in each request. */
 const NAMES_MAX = 64;
 

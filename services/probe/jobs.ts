@@ -20,6 +20,7 @@ const START_US = 5_000_000;
 const WORK_US = 500_000;
 /** A lease is renewed more often than this. */
 const HEARTBEAT_MS = 30_000;
+const WRITES_LATE = "a request starts it, and it writes later than episodes wait";
 
 export function jobsIn({ layout, jobs }: Probe): Job[] {
   const firsts = layout.programs.filter((node) => layout.replicasOf(node.group)[0] === node);
@@ -30,7 +31,7 @@ export function jobsIn({ layout, jobs }: Probe): Job[] {
   );
 }
 
-/** Runs the pending timeouts that are longer than `waitedMs` and not among `early`. Each one that writes is a gap. */
+/** Runs the pending timeouts that are longer than `waitedMs` and not among `early`. Each one that writes, or is not simulated, is a gap. */
 export async function delayedWrites(probe: Probe, early: readonly Job[], waitedMs: number): Promise<Gaps> {
   const { layout, jobs } = probe;
   const gaps: Gaps = {};
@@ -41,8 +42,10 @@ export async function delayedWrites(probe: Probe, early: readonly Job[], waitedM
     if (!job.name.startsWith("timeout") || periodMs <= waitedMs) continue;
     if (early.map(routeOfJob).includes(routeOfJob(job))) continue;
     const measure = probe.measureWork();
+    probe.refusals.take();
     await onClient(probe, (host) => jobs.run(host, node, job.name).response);
-    if (measure() >= WRITE) gaps[routeOfJob(job)] = "a request starts it, and it writes later than episodes wait";
+    const gap = probe.refusals.take() ?? (measure() >= WRITE ? WRITES_LATE : undefined);
+    if (gap !== undefined) gaps[routeOfJob(job)] = gap;
   }
   return gaps;
 }
@@ -67,12 +70,15 @@ async function placeOf({ name, on }: Job, flow: Flow, probe: Probe, host: Host):
   const { layout, jobs, control, supervisor } = probe;
   const node = layout.replicasOf(on ?? layout.front.group)[0]!.name;
   let [sends, isAbsent] = [false, false];
+  let refusal: string | undefined;
   const run = async (clock: Job["clock"]): Promise<number> => {
     if (clock !== undefined) await jobs.halt(host);
     jobs.moveClocks(control, host, clock);
     const measure = probe.measureWork();
+    probe.refusals.take();
     isAbsent = textOf(await jobs.run(host, node, name).response) === ABSENT;
     await host.timers.sleep(WORK_US);
+    refusal ??= probe.refusals.take();
     jobs.moveClocks(control, host, undefined);
     sends ||= probe.tables.exchanges.length + measure() > 0;
     return measure();
@@ -103,6 +109,7 @@ async function placeOf({ name, on }: Job, flow: Flow, probe: Probe, host: Host):
       if (work >= (best?.work ?? usual) + WRITE) best = { work, after: i + 1, clock };
     }
   }
+  if (refusal !== undefined) return { gap: refusal };
   if (!sends) return { gap: "it used no server in this test", isHarmless: true };
   if (
     best === undefined &&

@@ -15,18 +15,17 @@ import { Findings } from "./findings.ts";
 import type { Looked, LookRequest, Refused, Spoken } from "./looked.ts";
 import { measureRetention } from "./memory.ts";
 import { askPorts } from "./ports.ts";
-import { Probe } from "./probe.ts";
+import { Probe, WORKING_US } from "./probe.ts";
 import { type Booted, replayAll } from "./replays.ts";
 import { delayedWrites, jobsIn, placeJobs } from "./jobs.ts";
 import { distinct } from "../discovery/words.ts";
 
 const ROUNDS_MAX = 12;
-/** Workers get this long for what the requests have queued. */
-const WORKING_US = 3_000_000;
 const PRINTED_MAX = 8;
 
 export async function look(request: LookRequest): Promise<Looked | Refused> {
   const findings = new Findings(request);
+  let awaitsLateWork = false;
   for (let round = 0; round < ROUNDS_MAX; round++) {
     // Until a program has connected to one, there is no server for SQL.
     const hasSql = (serverFor("sql", findings.hosts()) ?? sqliteHostOf(findings.hosts())) !== undefined;
@@ -36,6 +35,7 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
     const booted: Booted = (task) =>
       withNodeEngine({}, async (engine) => {
         const probe = new Probe(engine, findings.hosts(), setup, findings.unserved);
+        probe.refusals.awaitsLateWork = awaitsLateWork;
         await probe.start();
         const isNew = findings.learn(probe);
         const own = probe.tables.consumers;
@@ -44,8 +44,13 @@ export async function look(request: LookRequest): Promise<Looked | Refused> {
         const found = isNew ? null : await task(probe);
         await probe.runWhile(WORKING_US, () => [...own].some(([name, isFed]) => !isFed && !consumers.get(name)));
         for (const [name, isFed] of own) if (!consumers.get(name)) consumers.set(name, isFed);
-        refusal ??= probe.refusals.fatal;
-        return refusal !== null || isNew || findings.learn(probe) ? null : found;
+        const { fatal, hasAny } = probe.refusals;
+        if (fatal === null && (isNew || findings.learn(probe))) return null;
+        // The first refusal may have come after the response to its request, or during another request.
+        if (hasAny && !awaitsLateWork) awaitsLateWork = true;
+        else if (fatal === null) return found;
+        else refusal ??= fatal;
+        return null;
       });
     const first = await booted((probe) => lookOnce(probe, findings, request));
     // The flows may lack a request of discovery.

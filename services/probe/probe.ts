@@ -26,6 +26,9 @@ export type Stray = { readonly from: string; readonly port: number; sent: Uint8A
 
 type Line = { readonly host: string | null; readonly text: string };
 
+/** Workers and timers get this long for what the requests have left to them. */
+export const WORKING_US = 3_000_000;
+
 const REQUEST_CHANNEL = "http.server.request.start";
 const EVENTS_MAX = 2_000_000;
 const SUPERVISOR_US = 100_000;

@@ -14,9 +14,12 @@ export class Refusals {
   fatal: Undecided | null = null;
   /** A client is sending requests. */
   isAsking = false;
+  /** The application has had a refusal before, so each request waits for the work that it leaves to its timers. */
+  awaitsLateWork = false;
   readonly #outside: OutsideService | null;
   #cause: string | undefined;
   #callsSeen = 0;
+  #hasRefused = false;
 
   constructor(control: Control, layout: Layout, outside: OutsideService | null) {
     this.#outside = outside;
@@ -25,8 +28,9 @@ export class Refusals {
       const refusal = record as Undecided;
       const isOfServer = layout.nodes.some(({ name, definition }) => name === host && isServer(definition));
       // Postgres has other engines to fall back on.
-      const isFatal = !this.isAsking || [POSTGRES, SQL_ENGINE].includes(refusal.property);
-      if (isFatal || ++restarts > RESTARTS_MAX) this.fatal ??= refusal;
+      const hasFallback = [POSTGRES, SQL_ENGINE].includes(refusal.property);
+      this.#hasRefused ||= !hasFallback;
+      if (!this.isAsking || hasFallback || ++restarts > RESTARTS_MAX) this.fatal ??= refusal;
       else this.#cause ??= refusal.cause;
       // A server that has refused serves nothing more in that boot.
       if (isOfServer && this.fatal === null)
@@ -37,13 +41,23 @@ export class Refusals {
     });
   }
 
-  /** Why the work since the last call was not simulated, if it was not. A worker's polls belong to no request. */
+  /** Whether any work of this boot was not simulated. */
+  get hasAny(): boolean {
+    return this.#hasRefused || this.#guessSince(0) !== undefined;
+  }
+
+  /** Why the work since the last call was not simulated, if it was not. */
   take(): string | undefined {
-    const guessed = guessedIn(this.#outside, this.#callsSeen).find(
-      ({ call }) => call.headers["x-amz-target"] !== "AmazonSQS.ReceiveMessage",
-    );
-    const cause = this.#cause ?? (guessed && reasonOf(guessed));
+    const cause = this.#cause ?? this.#guessSince(this.#callsSeen);
     [this.#cause, this.#callsSeen] = [undefined, this.#outside?.done.length ?? 0];
     return cause;
+  }
+
+  /** A worker's polls belong to no request. */
+  #guessSince(first: number): string | undefined {
+    const guessed = guessedIn(this.#outside, first).find(
+      ({ call }) => call.headers["x-amz-target"] !== "AmazonSQS.ReceiveMessage",
+    );
+    return guessed && reasonOf(guessed);
   }
 }

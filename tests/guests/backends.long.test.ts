@@ -77,6 +77,17 @@ test("try finds a lost update in S3, and lists a route with DynamoDB as a gap", 
   expect(code).toBe(EXIT.failed);
 });
 
+test("work with DynamoDB after a response or in a job is a gap of that route or job, and of no other", async () => {
+  const { code, output } = await outcomeOf(serviceOf("late-service.cjs"), TRY);
+  const gaps = [...output.matchAll(/untested (\S+ \S+(?: \w+ in \S+)?) its data is in DynamoDB/g)].map(
+    ([, name]) => name,
+  );
+  const jobs = ["JOB interval poll in server.js", "JOB timeout remind in server.js"];
+  expect(gaps.sort()).toEqual([...jobs, "POST /later", "POST /soon"]);
+  expect(output).toContain("episodes: no finding");
+  expect(code).toBe(EXIT.unknown);
+});
+
 test("without fauxqs, a route with data in S3 is a gap", async () => {
   const cwd = serviceOf("notes-service.cjs");
   const packages = path.join(cwd, "node_modules");
