@@ -78,3 +78,13 @@ test.each([
     ineffective: reasons.map((reason) => ({ route, reason: expect.stringContaining(reason) })),
   });
 });
+
+test("the exits that the errors of episodes cause are no crash loop", async () => {
+  const hosts = { api: { entry: "./fixtures/crash-only.cjs", port: 80, sqlite: "shop.db" } };
+  const requests = { "POST /orders": {} };
+  const result = await run(application({ name: "crash-only", hosts, requests, episodes: true }), {
+    seed: "episodes/1",
+  });
+  expect(result.restarts.api).toBeGreaterThanOrEqual(3);
+  expect([failures(result), result.untested]).toEqual([[], undefined]);
+});

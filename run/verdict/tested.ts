@@ -156,7 +156,9 @@ export function isExpectedInSomeRuns(reason: string): boolean {
 }
 
 /** Returns a reason for each host that exited repeatedly while no fault was active, with its last error. */
-function crashLoops({ control }: Run, { windows }: Facts, exits: readonly Exit[]): Map<string, string> {
+function crashLoops({ control, watch }: Run, { windows }: Facts, exits: readonly Exit[]): Map<string, string> {
+  // The faults of episodes have no windows. An episode reports a program that ends without one, or does not restart.
+  if (watch.episodes !== undefined) return new Map();
   const unprovoked = exits.filter(
     ({ timeUs }) => !windows.some(({ startUs, endUs }) => timeUs >= startUs && timeUs <= endUs + AFTERMATH_US),
   );
