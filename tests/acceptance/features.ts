@@ -38,7 +38,7 @@ export async function oneFileExample(project: Project): Promise<void> {
   // The manual asks for vitest 4, because an earlier one cannot be imported outside its own workers.
   if (output.includes("RUN  v3.")) return expect(output).toContain("which load the scenario without vitest");
   expect(output).toMatch(/AssertionError: expected 1.*"unique-ids" is not exported.*2 failed \| 2 passed/s);
-  expect(await project.expect(/replay: npx (.*)/.exec(output)![1]!, 1)).toContain("= recorded");
+  expect(await project.expect(/replay: (?:npx|pnpm exec|yarn) (.*)/.exec(output)![1]!, 1)).toContain("= recorded");
 }
 
 /** Runs the dashboard in a pseudo-terminal (script, of util-linux), and quits once it has drawn its keys. */
