@@ -9,9 +9,12 @@ import { kv } from "./kv/kv.ts";
 import { membership } from "./membership/membership.ts";
 import { stack } from "./stack/stack.ts";
 
-function inputsOf(scenario, settings, isWanted, length = 30) {
-  const inputs = Array.from({ length }, (_, seed) => resolveInput(scenario, { seed: `${seed}`, settings }));
-  return inputs.filter(({ plan }) => plan.faults.some(isWanted));
+/** Most tests stop at one of the first inputs, so each is drawn only when it is needed. */
+function* inputsOf(scenario, settings, isWanted, length = 30) {
+  for (let seed = 0; seed < length; seed++) {
+    const input = resolveInput(scenario, { seed: `${seed}`, settings });
+    if (input.plan.faults.some(isWanted)) yield input;
+  }
 }
 
 const isAbandoning = ({ layer }) => layer === "abandoned-transfer";
@@ -35,6 +38,7 @@ test.each([
   ["joint", "in a joint configuration"],
 ])("a cut at the state %s outlasts the bound of a leader", async (state, count) => {
   const settings = {
+    nodes: 4,
     hasMembershipChanges: true,
     hasInputChecks: true,
     storm: "none",
@@ -80,14 +84,14 @@ test("seeds of 0.9.0 more often wipe a replica just before healing", () => {
   const settings = { chaosUs: 1_000_000, hasFixes010: false };
   const endUs = chaosEndUs(resolveInput(crdtSets, { seed: "1", settings }).settings);
   const isLast = ({ kind, atUs }) => kind === "wipe" && atUs >= endUs - 20_000;
-  const byChance = inputsOf(crdtSets, { ...settings, hasFixes09: false }, isLast);
-  expect(inputsOf(crdtSets, settings, isLast).length).toBeGreaterThan(byChance.length);
+  const byChance = [...inputsOf(crdtSets, { ...settings, hasFixes09: false }, isLast)];
+  expect([...inputsOf(crdtSets, settings, isLast)].length).toBeGreaterThan(byChance.length);
 });
 
 test("seeds of 0.8.0 draw none of these chains", () => {
   const isLasting = (fault) => isAbandoning(fault) || isAtHandover(fault) || fault.hosts?.includes("almost-quorum");
   const settings = { hasFixes09: false, hasFixes010: false };
-  for (const scenario of [kv, crdtSets]) expect(inputsOf(scenario, settings, isLasting)).toEqual([]);
+  for (const scenario of [kv, crdtSets]) expect([...inputsOf(scenario, settings, isLasting)]).toEqual([]);
 });
 
 test.each([
@@ -98,7 +102,7 @@ test.each([
   ["endsWithWipe", "wipe"],
 ])("with %s, all other faults end before the loss", async (name, kind) => {
   const isLast = ({ layer }) => layer === "last-loss";
-  const inputs = inputsOf(crdtSets, { [name]: true }, isLast);
+  const inputs = [...inputsOf(crdtSets, { [name]: true }, isLast)];
   expect(inputs).toHaveLength(30);
   for (const { plan } of inputs) {
     const lossUs = Math.min(...plan.faults.filter(isLast).map(({ atUs }) => atUs));
