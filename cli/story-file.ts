@@ -5,7 +5,7 @@ import { hashJson } from "../campaign/failures/repro.ts";
 import { writeWhole } from "../campaign/store/store.ts";
 import { FAILURE_FILES, storyFileOf } from "../campaign/store/store-files.ts";
 import type { Recording } from "../explain/reruns/recording.ts";
-import { focusOf } from "../explain/story/focus.ts";
+import { type Focus, focusOf } from "../explain/story/focus.ts";
 import { failedIn, wrongRecord } from "../explain/story/violation.ts";
 import { COLUMNS, wholeStory } from "../explain/story/whole.ts";
 import { shellPath, shellWord } from "../runtime/shell.ts";
@@ -27,9 +27,8 @@ export function writeStory(recording: Recording, repro: string | undefined, show
     path.resolve(file).split(path.sep).includes(".seedbed");
   const file = storyFileOf(repro && isOwn(repro) ? repro : path.join(FOLDER, hashJson(result.input).slice(0, 8)));
   const heading = withClientNames(`${name} fails: ${evidence.lines.join("\n  ")}`, clientsOf(trace));
-  const { values, keys } = focusOf(evidence, trace, wrongRecord(recording.outcome, null));
-  // Most steps of a small run have its key, so a value narrows them more.
-  const value = evidence.named?.values[0] ?? values.find((each) => !keys.includes(each)) ?? values[0] ?? "VALUE";
+  const value =
+    evidence.named?.values[0] ?? narrowestIn(focusOf(evidence, trace, wrongRecord(recording.outcome, null)));
   const follow = `Follow a value, key or operation: ${show} --follow ${shellWord(value)}`;
   try {
     fs.mkdirSync(path.dirname(file), { recursive: true });
@@ -43,4 +42,9 @@ export function writeStory(recording: Recording, repro: string | undefined, show
     return [`The story of the whole run cannot be written to ${file}: ${code}.`, follow];
   }
   return [`Every step with its contents, for grep: ${shellPath(shortPath(file))}`, follow];
+}
+
+/** Most steps of a small run have its key, so a value narrows them more. */
+function narrowestIn({ values, keys }: Focus): string {
+  return values.find((each) => !keys.includes(each)) ?? values[0] ?? "VALUE";
 }
