@@ -71,7 +71,7 @@ export class Jobs {
     return new Map(all.flatMap(([name, { isLive, periodMs }]) => (isLive() ? [[name, periodMs] as const] : [])));
   }
 
-  /** Waits for the timeouts of at most `usMax` that are not among the `earlier` jobs, and mutes those meanwhile. */
+  /** Waits for the new timeouts of at most `usMax`. The `earlier` jobs are muted meanwhile. */
   async awaitNewTimeouts(client: Host, earlier: ReadonlyMap<string, number>, usMax: number): Promise<void> {
     const { isMuted } = this;
     const isAwaited = (name: string, ms: number): boolean => !earlier.has(name) && ms * 1000 <= usMax;

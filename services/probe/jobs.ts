@@ -31,7 +31,10 @@ export function jobsIn({ layout, jobs }: Probe): Job[] {
   );
 }
 
-/** Runs the pending timeouts that are longer than `waitedMs` and not among `early`. Each one that writes, or is not simulated, is a gap. */
+/**
+ * Runs the pending timeouts that are longer than `waitedMs` and not among `early`. Each one that writes, or is not
+ * simulated, is a gap.
+ */
 export async function delayedWrites(probe: Probe, early: readonly Job[], waitedMs: number): Promise<Gaps> {
   const { layout, jobs } = probe;
   const gaps: Gaps = {};

@@ -14,7 +14,7 @@ export class Refusals {
   fatal: Undecided | null = null;
   /** A client is sending requests. */
   isAsking = false;
-  /** The application has had a refusal before, so each request waits for the work that it leaves to its timers. */
+  /** Each request waits for the work that it leaves to its timers. Set for an application with any refusal. */
   awaitsLateWork = false;
   readonly #outside: OutsideService | null;
   #cause: string | undefined;

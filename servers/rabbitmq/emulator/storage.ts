@@ -15,7 +15,7 @@ type Held<Value> = { readonly id: number; readonly bytes: number; readonly value
 const BATCH_US = 200_000;
 /** An estimate of what each object occupies beyond its data. */
 const OBJECT_BYTES = 512;
-/** Declarations have more room, so that a consumer can still connect and drain a queue. */
+/** Declarations have a higher limit, so that a consumer can still connect and drain a queue. */
 const MEBIBYTES_MAX = { message: 128, declaration: 144 };
 
 export class Storage<Value> {
