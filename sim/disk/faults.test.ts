@@ -1,6 +1,5 @@
 /**
- * One description for each kind of fault: its effect, its end, and that it counts nothing when nothing differed. Long
- * because the kinds are many.
+ * One description for each kind of fault: its effect, its end, and that it counts nothing when nothing differed.
  */
 import { describe, expect, it } from "vitest";
 import { bytesOf, DiskRig, type RigOptions, text } from "../../tests/conformance/disk-rig.ts";

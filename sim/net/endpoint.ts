@@ -4,7 +4,7 @@
  * close, reset and TIME-WAIT. No congestion window: the bandwidth and capacity of the link limit it.
  *
  * It outlives its process: after a kill it sends what was written, then its FIN. What the process is told is
- * process-side.ts. The file is long because the transitions of one state machine belong together.
+ * process-side.ts.
  */
 import { behavioursOn } from "../behaviours.ts";
 import { avalanche, scale } from "../hash.ts";

@@ -6,8 +6,6 @@
  * The protocol is that of the Raft paper, with PreVote and CheckQuorum of the thesis (sections 9.6 and 6.2).
  * How a driver uses it: call an input; then take messages, unsaved state, the snapshot to install, the confirmed reads,
  * the log change; apply what is committed. One input at a time; nothing here calls back.
- *
- * Above 400 lines, because the guards of one protocol are read together.
  */
 import { crc32 } from "../kit/checksum.ts";
 import type { ChangeRefusal, MembershipChange } from "./changes.ts";

@@ -4,8 +4,6 @@
  * Equal finite values are the same object. The order of sets is TLC's: numbers by size, strings and model values by the
  * order in which they were first seen, sets and functions by size and then element by element; CHOOSE and printing
  * follow it. Tables live as long as the universe and are never emptied (values are few compared with states).
- *
- * Longer than most files because interning, order and normal form know each other's secrets.
  */
 import { fail } from "../errors.ts";
 import { enumerate, isEndless, isLazySet } from "./lazy.ts";

@@ -3,7 +3,7 @@
  *
  * Elements are sorted by identifier; what was seen and is not live was deleted. Costs: identifiers grow with the depth
  * of edits inside edits, and concurrent runs at one place interleave, as in Logoot, LSEQ and rust-crdt's List. Where
- * that matters use Fugue. The file is long because the invariants between tree, index and context belong to one class.
+ * that matters use Fugue.
  */
 import type { Actor } from "../causal/clock.ts";
 import { agrees, type ContentKind } from "./content.ts";

@@ -8,7 +8,7 @@
  *
  * Inserts that arrive before what they stand on wait in `#pending`, deletes that arrive before their elements in
  * `#deleted`: the list takes operations and deltas in any order. A run of typing is one object; all lookups take O(log
- * n). This file is long because the invariants between tree, index and tables belong to one class.
+ * n).
  */
 import { compareText } from "../../kit/text.ts";
 import type { Actor, Dot } from "../causal/clock.ts";
