@@ -1,8 +1,8 @@
 import { availableParallelism } from "node:os";
 import { configDefaults, defineConfig, type ViteUserConfig } from "vitest/config";
 import { runsGuests } from "./runtime/guests/majors.ts";
-import { SOURCE_FOLDERS } from "./runtime/layers.ts";
-import { engineFlags } from "./runtime/spawn.ts";
+import { SOURCE_FOLDERS } from "./runtime/sources/layers.ts";
+import { engineFlags } from "./runtime/processes/spawn.ts";
 import { DECLARATIONS } from "./systems/declarations.ts";
 import { Audit } from "./tests/schedule/audit.ts";
 import { CostRecorder } from "./tests/schedule/costs.ts";
@@ -36,7 +36,7 @@ const guests = runsGuests(process.versions.node)
  */
 const isolated = [
   "cli/commands/!(check|corpus|init).test.ts",
-  "runtime/{barrier,packages,real/**/*}.test.ts",
+  "runtime/{engine/barrier,packages/packages,real/**/*}.test.ts",
   "sim/machine.test.ts",
   "tests/{engines/invariants,guards/*}.test.ts",
   "tla/runner/*.test.ts",
@@ -48,7 +48,7 @@ const isolated = [
  */
 const hosting = [
   "{runtime,servers,services}/**/*.test.ts",
-  "{campaign/{load-file,mutation/*},explain/story/service,scenarios/guests/*,tests/guests/*}.test.ts",
+  "{campaign/{load-file,mutation/*},explain/story/requests/service,scenarios/guests/*,tests/guests/*}.test.ts",
 ];
 /** The systems outside the core, and the TLA+ engine. `npm run test:long` runs their quick tests too. */
 const OTHER_SYSTEMS = "{blink,etcd,gateway,lsm,mysql,organizer,ranges,sql,storage,supervisor,transactions,txn}";

@@ -5,7 +5,7 @@
  * only a line and its part of the sums.
  */
 import { isSampled } from "../run/execute.ts";
-import { UsageError } from "../runtime/errors.ts";
+import { UsageError } from "../runtime/command/errors.ts";
 import { assertInvariant } from "../sim/invariant.ts";
 import { Aggregate } from "./summary/aggregate.ts";
 import type { StopReason } from "./summary/campaign-report.ts";

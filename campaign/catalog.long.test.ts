@@ -4,7 +4,7 @@ import * as path from "node:path";
 import { expect, test, vi } from "vitest";
 import { LISTED } from "../scenarios/index.ts";
 import { type Selection, selectScenarios } from "./catalog.ts";
-import { UsageError } from "../runtime/errors.ts";
+import { UsageError } from "../runtime/command/errors.ts";
 import { loadUserFile } from "./load-file.ts";
 
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-catalog-"));

@@ -7,10 +7,10 @@ import { LISTED } from "../scenarios/index.ts";
 import { type Scenario, scenario as checked } from "../run/scenario.ts";
 import { requireScenario } from "../run/definition/scenario-schema.ts";
 import { withAbsoluteFolders } from "../run/specification/specification-files.ts";
-import { quoted, UsageError } from "../runtime/errors.ts";
-import { PROGRAMS_FOLDER } from "../runtime/package-table.ts";
-import { requirePackages } from "../runtime/packages.ts";
-import { toolRoot } from "../runtime/version.ts";
+import { quoted, UsageError } from "../runtime/command/errors.ts";
+import { PROGRAMS_FOLDER } from "../runtime/packages/package-table.ts";
+import { requirePackages } from "../runtime/packages/packages.ts";
+import { toolRoot } from "../runtime/sources/version.ts";
 import { loadUserFile } from "./load-file.ts";
 import { isBareCluster } from "../run/definition/optional-parts.ts";
 

@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import { expect, test } from "vitest";
-import { EXIT, UsageError } from "../runtime/errors.ts";
+import { EXIT, UsageError } from "../runtime/command/errors.ts";
 import { type CampaignRequest, conductCampaign } from "./conduct.ts";
 import { inPairProject, PAIR_FILE } from "./pair-scenario.fixture.ts";
 import { formatLine } from "./store/run-line.ts";

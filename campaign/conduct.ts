@@ -5,7 +5,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { RealTimeOptions } from "../run/real-time/real-time.ts";
-import { EXIT, worstExit } from "../runtime/errors.ts";
+import { EXIT, worstExit } from "../runtime/command/errors.ts";
 import { Aggregate } from "./summary/aggregate.ts";
 import { Campaign } from "./campaign.ts";
 import type { CampaignEvent, ConductedOptions, RunningOptions } from "./campaign-options.ts";

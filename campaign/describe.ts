@@ -9,13 +9,13 @@ import { boundsOf, contextOf, groupsOf, patternsOf } from "../run/resolve.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { resolveSettings, type SettingsSpec, settingsSpec } from "../run/settings.ts";
 import { partsOf, specificationFolder } from "../run/specification/specification-files.ts";
-import { UsageError } from "../runtime/errors.ts";
+import { UsageError } from "../runtime/command/errors.ts";
 import { chaosEndsUs } from "./runs/given-plan.ts";
 import { demandSimulated } from "../run/real-time/real-time.ts";
 import { PATTERNS } from "../nemesis/draw/patterns.ts";
 import { ScenarioError } from "../run/definition/scenario-error.ts";
 import { kindWarnings } from "../run/obstacles.ts";
-import { installGuards } from "../runtime/guards.ts";
+import { installGuards } from "../runtime/guards/guards.ts";
 
 /** The hosts of the largest run. Every run has the first `countMin` of them. */
 export type Hosts = { readonly names: readonly string[]; readonly countMin: number };

@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { forgetUserFiles } from "../runtime/reload.ts";
+import { forgetUserFiles } from "../runtime/user-code/reload.ts";
 import { loadUserFile } from "./load-file.ts";
 
 test("a rewritten file is loaded again once it has been forgotten", async () => {

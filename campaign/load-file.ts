@@ -6,10 +6,10 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { pathToFileURL } from "node:url";
-import { preloadRequired, prepareForUserFiles } from "../runtime/user-files.ts";
-import { importsOf } from "../runtime/imports.ts";
-import { loadQuery } from "../runtime/reload.ts";
-import { quoted, UsageError } from "../runtime/errors.ts";
+import { preloadRequired, prepareForUserFiles } from "../runtime/user-code/user-files.ts";
+import { importsOf } from "../runtime/user-code/imports.ts";
+import { loadQuery } from "../runtime/user-code/reload.ts";
+import { quoted, UsageError } from "../runtime/command/errors.ts";
 
 /** Compiling a large project takes seconds; a top level that waits this long waits for nothing. */
 const LOAD_MS_MAX = 30_000;

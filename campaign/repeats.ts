@@ -1,5 +1,5 @@
 /** The runs that a campaign executes again: failures for their traces, and a sample to check determinism. */
-import { originIn, ORIGINS } from "../runtime/event-hooks.ts";
+import { originIn, ORIGINS } from "../runtime/engine/event-hooks.ts";
 import type { CampaignOptions, ConductedOptions } from "./campaign-options.ts";
 import type { Executor, Task } from "./workers/executor.ts";
 import type { Records } from "./store/records.ts";

@@ -2,10 +2,10 @@
  * The runner process: executes jobs one after the other, and says before each which one it is at, so that a kill can be
  * attributed.
  */
-import { processorMs } from "../runtime/capacity.ts";
-import { installGuards } from "../runtime/guards.ts";
-import { longEvents, onSettings, onSign, progress, type Sign } from "../runtime/progress.ts";
-import { startWatchdog } from "../runtime/long-events.ts";
+import { processorMs } from "../runtime/processes/capacity.ts";
+import { installGuards } from "../runtime/guards/guards.ts";
+import { longEvents, onSettings, onSign, progress, type Sign } from "../runtime/processes/progress.ts";
+import { startWatchdog } from "../runtime/engine/long-events.ts";
 import { formatTraceRecord } from "../sim/trace.ts";
 import { followUp } from "./undecided.ts";
 import { followErrors } from "./without-faults.ts";
@@ -20,8 +20,8 @@ import { learnedProfile } from "../run/fitted/learn.ts";
 import type { FailureDetails, Forgotten, FromRunner, Job, ToRunner } from "./workers/protocol.ts";
 import type { RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
-import { importedPackages, ownModules } from "../runtime/guest-scripts.ts";
-import { forgettable, forgetUserFiles, hasGrown } from "../runtime/reload.ts";
+import { importedPackages, ownModules } from "../runtime/guest-bridge/guest-scripts.ts";
+import { forgettable, forgetUserFiles, hasGrown } from "../runtime/user-code/reload.ts";
 import { hasHung } from "../run/stuck/hangs.ts";
 import { runsEpisodes } from "../run/episodes/episodes.ts";
 

@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { ScenarioRef } from "./catalog.ts";
-import { portable } from "../runtime/sources.ts";
+import { portable } from "../runtime/sources/sources.ts";
 
 export type ScenarioPlace = {
   /** Relative to the working folder, with slashes. */

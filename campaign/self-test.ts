@@ -6,7 +6,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { execute, run } from "../run/execute.ts";
-import { spawnRunner } from "../runtime/spawn.ts";
+import { spawnRunner } from "../runtime/processes/spawn.ts";
 import { hashText } from "../sim/hash.ts";
 import { negativeLogQ16 } from "../sim/math.ts";
 import { Random } from "../sim/random.ts";

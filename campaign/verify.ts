@@ -2,7 +2,7 @@
 import { isSampled } from "../run/execute.ts";
 import { nameOf } from "./runs/run-plan.ts";
 import { SYSTEM_PROPERTY } from "../run/verdict/run-error.ts";
-import { SHARED_STATE_MARK } from "../runtime/event-hooks.ts";
+import { SHARED_STATE_MARK } from "../runtime/engine/event-hooks.ts";
 import type { Executor, Task } from "./workers/executor.ts";
 import { firstDifference } from "./divergence.ts";
 import type { PoolResult } from "./workers/pool.ts";

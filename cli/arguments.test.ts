@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { UsageError } from "../runtime/errors.ts";
+import { UsageError } from "../runtime/command/errors.ts";
 import { pairs, seedsOf, workerCount } from "./arguments.ts";
 import { millisecondsOf, integerOf } from "../runtime/command/values.ts";
-import { defaultWorkers } from "../runtime/capacity.ts";
+import { defaultWorkers } from "../runtime/processes/capacity.ts";
 
 test("a range has both its ends, as numbers, however many lie between them", () => {
   const seeds = seedsOf([], "007..100000000", 1);

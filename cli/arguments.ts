@@ -2,12 +2,12 @@
 import { GUIDED_STRATEGIES, isGuided, type SearchStrategy } from "../campaign/search/strategy.ts";
 import { STRATEGIES, type Strategy } from "../nemesis/index.ts";
 import { integerOf } from "../runtime/command/values.ts";
-import { quoted, UsageError } from "../runtime/errors.ts";
+import { quoted, UsageError } from "../runtime/command/errors.ts";
 import type { ValidationMode } from "../run/specification/validation.ts";
 import type { Seeds } from "../campaign/runs/choose.ts";
 import { listedSeeds, numberedSeeds } from "../campaign/runs/run-plan.ts";
 import { parseShard, type Shard } from "../campaign/runs/shard.ts";
-import { defaultWorkers } from "../runtime/capacity.ts";
+import { defaultWorkers } from "../runtime/processes/capacity.ts";
 import { demandSeed } from "./demand-seed.ts";
 
 /** "4" or "50%" of the cores that workers can use. */

@@ -9,7 +9,7 @@ import { CAMPAIGN_FILES } from "../campaign/store/store-files.ts";
 import type { CampaignConfig, StoredFlags } from "../campaign/store/stored-campaign.ts";
 import { type FaultKind, PLAN_KINDS } from "../nemesis/kinds/registry.ts";
 import { REPORTERS, type ReporterName } from "./report/reporters.ts";
-import { quoted, UsageError } from "../runtime/errors.ts";
+import { quoted, UsageError } from "../runtime/command/errors.ts";
 import {
   endlessSeeds,
   newPerRunOf,

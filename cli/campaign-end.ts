@@ -8,7 +8,7 @@ import { numberedRepros } from "../campaign/failures/numbered-failures.ts";
 import type { Shrinking } from "../campaign/shrink/failures.ts";
 import { latestFolder } from "../campaign/store/store.ts";
 import { COVERAGE_FOLDER } from "../campaign/store/store-files.ts";
-import { shellFlag, shellPath } from "../runtime/shell.ts";
+import { shellFlag, shellPath } from "../runtime/text/shell.ts";
 import { smallestFile } from "./complete-report.ts";
 import { writeGithub } from "./github-report.ts";
 import { blockLines, examplesOf } from "./report/failure-blocks.ts";

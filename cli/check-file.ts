@@ -6,7 +6,7 @@ import { readHistory } from "../checkers/formats/read-history.ts";
 import { HistoryError } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import type { CheckedHistory } from "./report/check.ts";
-import { UsageError } from "../runtime/errors.ts";
+import { UsageError } from "../runtime/command/errors.ts";
 import { chunksOf } from "./history-file.ts";
 
 /** --format, --model, and the text of each --option by name. */

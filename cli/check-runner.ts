@@ -5,8 +5,8 @@
 import { type ChildProcess, type StdioOptions, spawn } from "node:child_process";
 import * as fs from "node:fs";
 import { getHeapStatistics } from "node:v8";
-import { ownProgram } from "../runtime/spawn.ts";
-import { MIB } from "../runtime/text-file.ts";
+import { ownProgram } from "../runtime/processes/spawn.ts";
+import { MIB } from "../runtime/files/text-file.ts";
 import type { CheckRequest, FileResult } from "./check-file.ts";
 // This import also makes the compiler emit the child's entry.
 import type { CheckJob, CheckReply } from "./check-process.ts";

@@ -6,7 +6,7 @@ import { readBaseline, withBaseline } from "../campaign/summary/baseline.ts";
 import type { CampaignReport } from "../campaign/summary/campaign-report.ts";
 import type { StoredFlags } from "../campaign/store/stored-campaign.ts";
 import { StoredFailure } from "../campaign/store/stored-failure.ts";
-import { quoted, UsageError } from "../runtime/errors.ts";
+import { quoted, UsageError } from "../runtime/command/errors.ts";
 import { makeTerminal } from "./terminal.ts";
 
 export type BaselineFlags = {

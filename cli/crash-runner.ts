@@ -1,9 +1,9 @@
 /** Runs a crash check in a child process, because a script can loop forever or exhaust the memory. */
 import type { CrashReport } from "../run/crash/report.ts";
-import { formatDuration } from "../runtime/duration.ts";
-import { UsageError } from "../runtime/errors.ts";
-import { deathOf } from "../runtime/last-words.ts";
-import { processorMs, spawnRunner } from "../runtime/spawn.ts";
+import { formatDuration } from "../runtime/text/duration.ts";
+import { UsageError } from "../runtime/command/errors.ts";
+import { deathOf } from "../runtime/processes/last-words.ts";
+import { processorMs, spawnRunner } from "../runtime/processes/spawn.ts";
 import type { CrashJob, CrashMessage, StuckBoot } from "./crash/messages.ts";
 
 export type Supervision = {

@@ -5,7 +5,7 @@ import { addToCorpus, entryOf } from "../campaign/corpus/edit.ts";
 import { keptLines } from "./report/corpus.ts";
 import { Board, type Task } from "./report/dashboard/board.ts";
 import type { Terminal } from "./report/reporters.ts";
-import { UsageError } from "../runtime/errors.ts";
+import { UsageError } from "../runtime/command/errors.ts";
 
 type OnEvent = (event: CampaignEvent) => void;
 

@@ -3,8 +3,8 @@ import * as path from "node:path";
 import { baseOf, isSeed, originByName, runLabel } from "../campaign/runs/run-name.ts";
 import { latestFolder, type RunLine, readLines } from "../campaign/store/store.ts";
 import { StoredCampaign } from "../campaign/store/stored-campaign.ts";
-import { quoted, UsageError } from "../runtime/errors.ts";
-import { shellFlag, shellPath } from "../runtime/shell.ts";
+import { quoted, UsageError } from "../runtime/command/errors.ts";
+import { shellFlag, shellPath } from "../runtime/text/shell.ts";
 import { toolCommand } from "./tool-command.ts";
 
 /** A command may read its flags several times. */

@@ -1,7 +1,7 @@
 /** Changes lines of a user's file atomically, and keeps its encoding, byte order mark, line endings, mode and symlinks. */
 import * as fs from "node:fs";
-import { shownPath, UsageError } from "../runtime/errors.ts";
-import { encodingOf } from "../runtime/text-decoder.ts";
+import { shownPath, UsageError } from "../runtime/command/errors.ts";
+import { encodingOf } from "../runtime/files/text-decoder.ts";
 import { replaceFile } from "./write-out.ts";
 
 /** `before` is the file's text as `readTextFile` gave it. Throws UsageError. */

@@ -1,9 +1,9 @@
 /** Finds the environment variables that a user's own code reads, for a replay that differs without a known reason. */
 import { loadScenario } from "../campaign/catalog.ts";
 import { isCalledByUser } from "../run/place.ts";
-import { runAs } from "../runtime/guards.ts";
-import { guestUse } from "../runtime/guest-use.ts";
-import { forgetUserFiles } from "../runtime/reload.ts";
+import { runAs } from "../runtime/guards/guards.ts";
+import { guestUse } from "../runtime/guest-bridge/guest-use.ts";
+import { forgetUserFiles } from "../runtime/user-code/reload.ts";
 import { type OpenedRepro, recordedOptions } from "./open-repro.ts";
 
 /** Loads the scenario again and repeats the run, so that watching cannot disturb the replay itself. */

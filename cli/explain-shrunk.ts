@@ -4,7 +4,7 @@ import * as path from "node:path";
 import { failureRepro, hashJson, Provenance, readRepro } from "../campaign/failures/repro.ts";
 import { type ExplainableRun, failingIn } from "../explain/explain-run.ts";
 import { runsEpisodes } from "../run/episodes/episodes.ts";
-import { shellPath } from "../runtime/shell.ts";
+import { shellPath } from "../runtime/text/shell.ts";
 import { isReproFile } from "./input.ts";
 import type { Notice } from "./library/options.ts";
 import { type CommandOptions, explainAs, type ExplainResult } from "./library/explain.ts";

@@ -10,7 +10,7 @@ import { block, type Example } from "./report/failure-blocks.ts";
 import { githubAnnotations, githubSummary, type GithubWish } from "./report/github.ts";
 import type { Terminal } from "./report/reporters.ts";
 import { makeStyle } from "./report/style.ts";
-import { portable } from "../runtime/sources.ts";
+import { portable } from "../runtime/sources/sources.ts";
 
 export type GithubOptions = {
   readonly scenarios: readonly ScenarioRef[];

@@ -6,7 +6,7 @@ import { closeSync, openSync, writeSync } from "node:fs";
 import { devNull } from "node:os";
 import { getHeapStatistics } from "node:v8";
 import { Worker } from "node:worker_threads";
-import { EXIT } from "../runtime/errors.ts";
+import { EXIT } from "../runtime/command/errors.ts";
 
 const MIB = 1 << 20;
 /** Part of `heap_size_limit`, but not available to objects that live long. */

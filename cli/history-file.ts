@@ -2,8 +2,8 @@
 import * as fs from "node:fs";
 import { HISTORY_LIMITS, requireOperationCount } from "../checkers/formats/limits.ts";
 import { BINARY } from "../checkers/formats/read-history.ts";
-import { UsageError } from "../runtime/errors.ts";
-import { MIB, readTextChunks } from "../runtime/text-file.ts";
+import { UsageError } from "../runtime/command/errors.ts";
+import { MIB, readTextChunks } from "../runtime/files/text-file.ts";
 
 /** An invocation as EDN, JSON and Jepsen's logs write it. */
 const INVOCATION = /:type\s+:invoke\b|"type"\s*:\s*"invoke"|\s:invoke\s+:/g;

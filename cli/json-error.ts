@@ -1,6 +1,6 @@
 /** The document that a usage error prints with `--json` (docs/reference/cli.md#json). */
-import { EXIT } from "../runtime/errors.ts";
-import { escapeCommands, maskArguments, maskPasswords } from "../runtime/printable.ts";
+import { EXIT } from "../runtime/command/errors.ts";
+import { escapeCommands, maskArguments, maskPasswords } from "../runtime/text/printable.ts";
 
 const FORMAT = 1;
 

@@ -4,9 +4,9 @@ import * as path from "node:path";
 import { numberedRepros, reportSoFar } from "../campaign/failures/numbered-failures.ts";
 import { latestFolder } from "../campaign/store/store.ts";
 import { StoredCampaign } from "../campaign/store/stored-campaign.ts";
-import { UsageError } from "../runtime/errors.ts";
-import { counted } from "../runtime/numbers.ts";
-import { shellPath } from "../runtime/shell.ts";
+import { UsageError } from "../runtime/command/errors.ts";
+import { counted } from "../runtime/text/numbers.ts";
+import { shellPath } from "../runtime/text/shell.ts";
 import { makeTerminal } from "./terminal.ts";
 
 /** What a command works on. `name` is how a further command refers to it, and is safe in a shell. */

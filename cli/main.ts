@@ -5,9 +5,9 @@
  */
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
-import { EXIT, UsageError } from "../runtime/errors.ts";
-import { maskArguments, printable } from "../runtime/printable.ts";
-import { printVersion } from "../runtime/commit.ts";
+import { EXIT, UsageError } from "../runtime/command/errors.ts";
+import { maskArguments, printable } from "../runtime/text/printable.ts";
+import { printVersion } from "../runtime/sources/commit.ts";
 import { jsonErrorPrinter } from "./json-error.ts";
 
 const words = process.argv.slice(2);

@@ -4,7 +4,7 @@
  */
 import { randomBytes } from "node:crypto";
 import type { ChalkInstance } from "chalk";
-import { escapeControls } from "../runtime/printable.ts";
+import { escapeControls } from "../runtime/text/printable.ts";
 
 const ESCAPE = "\u001b";
 /** The quotation mark ends a URL or a password for `maskPasswords`, which therefore never swallows a token. */

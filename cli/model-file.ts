@@ -4,7 +4,7 @@ import { loadUserFile } from "../campaign/load-file.ts";
 import type { HistoryChecker } from "../checkers/checker.ts";
 import { plainChecker } from "../checkers/linearizability/plain/checker.ts";
 import type { PlainModel } from "../checkers/linearizability/plain/model.ts";
-import { quoted, UsageError } from "../runtime/errors.ts";
+import { quoted, UsageError } from "../runtime/command/errors.ts";
 
 /** Throws UsageError unless the file exports exactly one model, or `#name` selects one. */
 export async function checkerIn(reference: string): Promise<HistoryChecker> {

@@ -1,5 +1,5 @@
 /** The files of `seedbed init --workload model --typescript`. */
-import { UsageError } from "../runtime/errors.ts";
+import { UsageError } from "../runtime/command/errors.ts";
 import type { Starter } from "./starter.ts";
 
 const SYSTEM = `/** A toy that books seats, and keeps its data in memory. */

@@ -1,7 +1,7 @@
 /** The flags of `seedbed mutate`. */
 import { isDeepStrictEqual } from "node:util";
 import type { MutationChoice } from "../campaign/mutation/store.ts";
-import { quoted, UsageError } from "../runtime/errors.ts";
+import { quoted, UsageError } from "../runtime/command/errors.ts";
 import { pairs, validationMode } from "./arguments.ts";
 import { millisecondsOf, integerOf } from "../runtime/command/values.ts";
 

@@ -1,7 +1,7 @@
 /** Opens a file with the program that the user's desktop has for it. */
 import { spawn } from "node:child_process";
 import * as path from "node:path";
-import { printable } from "../runtime/printable.ts";
+import { printable } from "../runtime/text/printable.ts";
 
 const OPENERS: { readonly [platform: string]: readonly [string, ...string[]] } = {
   darwin: ["open"],

@@ -1,8 +1,8 @@
 /** `campaign` without an argument runs the built-in scenarios, which is seldom what a project with its own wants. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { shellPath } from "../runtime/shell.ts";
-import { packageRoot } from "../runtime/version.ts";
+import { shellPath } from "../runtime/text/shell.ts";
+import { packageRoot } from "../runtime/sources/version.ts";
 
 const SCENARIO_NAME = /(^|\.)scenarios?\.[cm]?[jt]s$/;
 const DEPTH_MAX = 3;

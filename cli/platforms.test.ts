@@ -3,8 +3,8 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import { expect, onTestFinished, test } from "vitest";
 import { constants, osConstants } from "../runtime/guests/platform/constants.ts";
-import { shellPath } from "../runtime/shell.ts";
-import { changedSources, hashCode } from "../runtime/sources.ts";
+import { shellPath } from "../runtime/text/shell.ts";
+import { changedSources, hashCode } from "../runtime/sources/sources.ts";
 import { expandWords } from "./windows-words.ts";
 
 test.runIf(process.platform + process.arch === "linuxx64")("guests have the constants of this Node, in order", () => {

@@ -1,8 +1,8 @@
 /** Parses a command line with yargs, according to the definitions of the commands, and runs the command. */
 import * as path from "node:path";
 import yargs, { type Argv } from "yargs";
-import { UsageError } from "../runtime/errors.ts";
-import { packageRoot, toolVersion } from "../runtime/version.ts";
+import { UsageError } from "../runtime/command/errors.ts";
+import { packageRoot, toolVersion } from "../runtime/sources/version.ts";
 import { type Command, usageOf } from "../runtime/command/definition.ts";
 import { COLOR } from "./definitions/flags.ts";
 import { HELP, type Help } from "./definitions/help.ts";

@@ -1,5 +1,5 @@
 /** The address of `--queue` can come from the environment, which keeps a password out of process lists. */
-import { UsageError } from "../runtime/errors.ts";
+import { UsageError } from "../runtime/command/errors.ts";
 
 export const QUEUE_VARIABLE = "SEEDBED_QUEUE";
 

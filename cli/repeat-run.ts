@@ -1,6 +1,6 @@
 /** The command for a run that has no repro, because its worker was killed or the campaign had stored enough of them. */
 import { SCENARIO_FILE } from "../campaign/catalog.ts";
-import { shellFlag, shellPath } from "../runtime/shell.ts";
+import { shellFlag, shellPath } from "../runtime/text/shell.ts";
 import type { Terminal } from "./report/reporters.ts";
 import { baseOf, type Named } from "../campaign/runs/run-name.ts";
 

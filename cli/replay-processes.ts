@@ -4,7 +4,7 @@ import { demandSimulated, withSession } from "../run/real-time/real-time.ts";
 import type { RunInput, RunResult } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { integerOf } from "../runtime/command/values.ts";
-import { exitOfVerdict } from "../runtime/errors.ts";
+import { exitOfVerdict } from "../runtime/command/errors.ts";
 import { changedPrograms, type Repro } from "../campaign/failures/repro.ts";
 import type { ReplayArguments } from "./commands/replay.ts";
 import { episodeLines, episodeRemarks } from "./report/episodes.ts";

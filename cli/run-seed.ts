@@ -3,7 +3,7 @@ import { planWarnings } from "../campaign/runs/given-plan.ts";
 import { printRun, shownWarnings, warningsOf } from "./report/run.ts";
 import { leadingWith } from "./report/leading-kind.ts";
 import { isValidated } from "../run/specification/validation.ts";
-import { exitOfVerdict } from "../runtime/errors.ts";
+import { exitOfVerdict } from "../runtime/command/errors.ts";
 import { validationMode } from "./arguments.ts";
 import type { Inspect } from "./debug/inspect.ts";
 import { commandFor, type InputArguments, inputOf, oneScenario, timed } from "./input.ts";

@@ -1,6 +1,6 @@
 /** The flags that limit shrinking, in `campaign` and in `shrink`. */
 import type { ShrinkBudget } from "../campaign/conduct.ts";
-import { UsageError } from "../runtime/errors.ts";
+import { UsageError } from "../runtime/command/errors.ts";
 import { millisecondsOf, integerOf } from "../runtime/command/values.ts";
 
 export type ShrinkFlags = {

@@ -1,7 +1,7 @@
 /** The GitHub workflow that `seedbed init` writes, for the project's layout and package manager. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { managerIn, type PackageManager, seedbedCommand } from "../runtime/package-manager.ts";
+import { managerIn, type PackageManager, seedbedCommand } from "../runtime/packages/package-manager.ts";
 import { nearestWith, textIn } from "./project-files.ts";
 import { REGISTER, type Starter } from "./starter.ts";
 

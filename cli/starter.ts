@@ -1,7 +1,7 @@
 /** The files that `seedbed init` writes. */
 import * as fs from "node:fs";
 import { suggestion } from "../nemesis/issue.ts";
-import { quoted, UsageError } from "../runtime/errors.ts";
+import { quoted, UsageError } from "../runtime/command/errors.ts";
 
 /**
  * `npx tsc` checks types alone: seedbed runs TypeScript as it is. TypeScript 7 loads only the types that are named, and

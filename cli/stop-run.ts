@@ -6,7 +6,7 @@ import { nodeLines, nodeReports } from "./report/node-states.ts";
 import { printTrace } from "./report/run.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import type { RunOutcome } from "../run/result.ts";
-import { EXIT, quoted, UsageError } from "../runtime/errors.ts";
+import { EXIT, quoted, UsageError } from "../runtime/command/errors.ts";
 import { inputOf, oneScenario, timed } from "./input.ts";
 import type { SeedArguments } from "./run-seed.ts";
 import { makeTerminal } from "./terminal.ts";

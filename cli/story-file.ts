@@ -5,10 +5,10 @@ import { hashJson } from "../campaign/failures/repro.ts";
 import { writeWhole } from "../campaign/store/store.ts";
 import { FAILURE_FILES, storyFileOf } from "../campaign/store/store-files.ts";
 import type { Recording } from "../explain/reruns/recording.ts";
-import { type Focus, focusOf } from "../explain/story/focus.ts";
-import { failedIn, wrongRecord } from "../explain/story/violation.ts";
+import { type Focus, focusOf } from "../explain/story/focus/focus.ts";
+import { failedIn, wrongRecord } from "../explain/story/focus/violation.ts";
 import { COLUMNS, wholeStory } from "../explain/story/whole.ts";
-import { shellPath, shellWord } from "../runtime/shell.ts";
+import { shellPath, shellWord } from "../runtime/text/shell.ts";
 import { clientsOf, withClientNames } from "./report/client-names.ts";
 import { shortPath } from "./terminal.ts";
 

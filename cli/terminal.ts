@@ -2,8 +2,8 @@
 import * as path from "node:path";
 import type { Terminal } from "./report/reporters.ts";
 import { makeStyle } from "./report/style.ts";
-import { escapeCommands, printable } from "../runtime/printable.ts";
-import { shellFlag, shellPath } from "../runtime/shell.ts";
+import { escapeCommands, printable } from "../runtime/text/printable.ts";
+import { shellFlag, shellPath } from "../runtime/text/shell.ts";
 import { markedStyle, restoreMarked } from "./marked-style.ts";
 import { toolCommand } from "./tool-command.ts";
 

@@ -3,7 +3,7 @@ import { type EngineRun, runEngine } from "../tla/runner/engine.ts";
 import type { ModelArguments, ModelFiles } from "../tla/runner/model-files.ts";
 import type { CheckMode, SimulateMode } from "../tla/runner/protocol.ts";
 import { progressLine } from "./report/tla/progress.ts";
-import { MIB } from "../runtime/text-file.ts";
+import { MIB } from "../runtime/files/text-file.ts";
 import { millisecondsOf, integerOf } from "../runtime/command/values.ts";
 import { makeTerminal } from "./terminal.ts";
 

@@ -1,8 +1,8 @@
 /** How the user calls the tool: inside the repository through npm, in a project that has it through its package manager. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { seedbedCommand } from "../runtime/package-manager.ts";
-import { shellPath } from "../runtime/shell.ts";
+import { seedbedCommand } from "../runtime/packages/package-manager.ts";
+import { shellPath } from "../runtime/text/shell.ts";
 
 export function toolCommand(): string {
   const [, program = ""] = process.argv;

@@ -3,13 +3,13 @@ import { asUsageError, reproPlaces } from "../run/definition/demand-input.ts";
 import { execute } from "../run/execute.ts";
 import type { RunInput, RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
-import { quoted, UsageError } from "../runtime/errors.ts";
+import { quoted, UsageError } from "../runtime/command/errors.ts";
 import type { ExplainableRun } from "../explain/explain-run.ts";
 import { commandFor, type InputFlags, inputOf, isReproFile, oneScenario, timed } from "./input.ts";
 import { interruptible } from "./interruptible.ts";
 import { leadingWith } from "./report/leading-kind.ts";
 import { describing, openRepro, recordedOptions, differencesOfNode } from "./open-repro.ts";
-import { shellFlag, shellPath } from "../runtime/shell.ts";
+import { shellFlag, shellPath } from "../runtime/text/shell.ts";
 import { makeTerminal } from "./terminal.ts";
 import { toolCommand } from "./tool-command.ts";
 

@@ -2,7 +2,7 @@
  * The words of a command line before yargs reads them. yargs would take an empty word for a value, run nothing at all
  * behind `--`, and name the wrong command when a command of a command is mistyped; and it knows no near flag.
  */
-import { quoted, UsageError } from "../runtime/errors.ts";
+import { quoted, UsageError } from "../runtime/command/errors.ts";
 import { nearest } from "../nemesis/suggest.ts";
 import { type Command, withSubcommands } from "../runtime/command/definition.ts";
 import { COLOR } from "./definitions/flags.ts";

@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { expect, test } from "vitest";
-import { UsageError } from "../runtime/errors.ts";
+import { UsageError } from "../runtime/command/errors.ts";
 import { writeOut } from "./write-out.ts";
 
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-out-"));

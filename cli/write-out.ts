@@ -4,7 +4,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { CAMPAIGN_FILES, FAILURE_FILES } from "../campaign/store/store-files.ts";
-import { UsageError } from "../runtime/errors.ts";
+import { UsageError } from "../runtime/command/errors.ts";
 
 /** What a campaign keeps and cannot make again (docs/reference/store.md). */
 const RECORDS = new Set<string>([

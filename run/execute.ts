@@ -2,13 +2,13 @@
  * run(scenario, input): the pure function that everything else builds on. `simulate` has its steps: draw what the input
  * leaves open, set the run up, go through its phases, and judge it.
  */
-import { withNodeEngine } from "../runtime/engine.ts";
-import { installGuards } from "../runtime/guards.ts";
-import { noteSettings } from "../runtime/progress.ts";
+import { withNodeEngine } from "../runtime/engine/engine.ts";
+import { installGuards } from "../runtime/guards/guards.ts";
+import { noteSettings } from "../runtime/processes/progress.ts";
 import { hashText } from "../sim/hash.ts";
 import { confirmingDeclinedWrites } from "./calls/declined-writes.ts";
 import { ignoringUsualWaits } from "./calls/usual-waits.ts";
-import { guestUse } from "../runtime/guest-use.ts";
+import { guestUse } from "../runtime/guest-bridge/guest-use.ts";
 import { Traffic } from "./costs/traffic.ts";
 import { guarded } from "./definition/checked-scenario.ts";
 import { malformedOperations } from "./definition/malformed-operations.ts";

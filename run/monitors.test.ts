@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { signaturesOf } from "../campaign/failures/signature.ts";
 import { addViolation, designRule } from "../checkers/design-rule.ts";
 import type { Monitor, Violation } from "../checkers/monitor.ts";
-import { withNodeEngine } from "../runtime/engine.ts";
+import { withNodeEngine } from "../runtime/engine/engine.ts";
 import { Control } from "../sim/control.ts";
 import type { Program } from "../sim/host.ts";
 import { invalidVerdict } from "./checks.ts";

@@ -1,7 +1,7 @@
 /** The phases of a simulated run, in their order. A run that has failed, or has reached a limit, skips the rest. */
 import { compare } from "../checkers/differences.ts";
 import type { Verdict } from "../checkers/verdict.ts";
-import { noteWarm } from "../runtime/progress.ts";
+import { noteWarm } from "../runtime/processes/progress.ts";
 import { behavioursOf } from "../sim/behaviours.ts";
 import { assertInvariant } from "../sim/invariant.ts";
 import { callsReturn } from "./calls/accounting.ts";

@@ -2,9 +2,9 @@
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import { showValue } from "../nemesis/issue.ts";
-import { type Frame, frameAt } from "../runtime/caller.ts";
-import { guestCallSite } from "../runtime/event-hooks.ts";
-import { layerOf } from "../runtime/layers.ts";
+import { type Frame, frameAt } from "../runtime/user-code/caller.ts";
+import { guestCallSite } from "../runtime/engine/event-hooks.ts";
+import { layerOf } from "../runtime/sources/layers.ts";
 
 /** Where the tool is: what lies outside is the user's. */
 const TOOL = path.dirname(path.dirname(fileURLToPath(import.meta.url)));

@@ -9,7 +9,7 @@ import {
   STRATEGIES,
 } from "../nemesis/index.ts";
 import { planKindsOf } from "../nemesis/reach.ts";
-import { installGuards } from "../runtime/guards.ts";
+import { installGuards } from "../runtime/guards/guards.ts";
 import type { PlannedOperation, Scenario, ScenarioContext } from "./scenario.ts";
 import { requireOperations } from "./definition/return-checks.ts";
 import { guarded } from "./definition/checked-scenario.ts";
@@ -23,7 +23,7 @@ import { stormOf } from "./definition/storm-settings.ts";
 import { drawsFromProfile, fittedSettings, fittingOf, longerChaos, needsProfile } from "./fitted/draws.ts";
 import { chaosEndUs, SETUP_US, scriptUs } from "./timeline.ts";
 import { Random } from "../sim/random.ts";
-import { quoted, UsageError, WorkloadError } from "../runtime/errors.ts";
+import { quoted, UsageError, WorkloadError } from "../runtime/command/errors.ts";
 import { underGuards } from "./definition/under-guards.ts";
 import type { ResolvedInput, RunInput } from "./result.ts";
 import { type RunError, runErrorOf } from "./verdict/run-error.ts";

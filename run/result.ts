@@ -3,7 +3,7 @@ import type { HistoryEvent } from "../checkers/history.ts";
 import type { TapeData } from "../sim/tape.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import type { AimedCoverage, PairHits, Plan, Strategy, Unstruck } from "../nemesis/index.ts";
-import type { LoadedPackage } from "../runtime/guest-use.ts";
+import type { LoadedPackage } from "../runtime/guest-bridge/guest-use.ts";
 import type { EpisodeReport } from "./episodes/episodes.ts";
 import type { PlannedOperation } from "./scenario.ts";
 import type { SettingValue } from "./settings.ts";

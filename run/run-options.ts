@@ -1,5 +1,5 @@
 /** How a run is executed and judged, besides its scenario and input. */
-import type { YieldPolicy } from "../runtime/barrier.ts";
+import type { YieldPolicy } from "../runtime/engine/barrier.ts";
 import type { HostDiskOptions } from "../sim/disk/host-disk.ts";
 import type { RealTimeOptions } from "./real-time/real-time.ts";
 

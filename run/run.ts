@@ -4,7 +4,7 @@ import { PURPOSE } from "../sim/kernel.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { Aiming, type PairHits } from "../nemesis/execute/aiming.ts";
 import { Nemesis } from "../nemesis/index.ts";
-import type { Undecided } from "../runtime/undecided.ts";
+import type { Undecided } from "../runtime/engine/undecided.ts";
 import type { Topic } from "../sim/channel.ts";
 import { Control } from "../sim/control.ts";
 import type { Engine } from "../sim/engine.ts";

@@ -2,9 +2,9 @@
 import { realpathSync } from "node:fs";
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
-import { loadedIn } from "../runtime/caller.ts";
+import { loadedIn } from "../runtime/user-code/caller.ts";
 import type { Scenario } from "./scenario.ts";
-import { onForget } from "../runtime/reload.ts";
+import { onForget } from "../runtime/user-code/reload.ts";
 
 /** `compose`, `scenario` and what it calls. */
 const OWN = /^(scenario(-file)?|compose[\\/]compose)\.[jt]s$/;

@@ -1,7 +1,7 @@
 /** A tape repeats its run, is validated, and allows only what a seed could have drawn. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { UsageError } from "../runtime/errors.ts";
+import { UsageError } from "../runtime/command/errors.ts";
 import { lessonStaleRead } from "../scenarios/lessons/stale-read.ts";
 import { PURPOSE } from "../sim/kernel.ts";
 import { SHIFT_US_MAX, storedTape } from "../sim/tape.ts";

@@ -1,5 +1,5 @@
 /** The installed MongoDB and MySQL as servers of any scenario or workload. */
-import { quoted, UsageError } from "../runtime/errors.ts";
+import { quoted, UsageError } from "../runtime/command/errors.ts";
 import { keepingData } from "../runtime/guests/emulators.ts";
 import type { Program } from "../sim/host.ts";
 import type { RealServer } from "./kit/real-server.ts";

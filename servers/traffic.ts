@@ -1,5 +1,5 @@
 /** Decodes what programs write to their connections, for the trace. The client's first bytes tell the protocol. */
-import { messageText, plainText } from "../runtime/message-text.ts";
+import { messageText, plainText } from "../runtime/text/message-text.ts";
 import type { Address } from "../sim/host.ts";
 import type { DescribeWrite } from "../sim/kernel.ts";
 import { DECODERS } from "./decoders.ts";

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../nemesis/issue.ts";
 import { OUTSIDE_KINDS } from "../nemesis/kinds/outside.ts";
 import { KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
-import { parseDuration } from "../runtime/duration.ts";
+import { parseDuration } from "../runtime/text/duration.ts";
 import { bsonOf } from "../servers/mongodb/json.ts";
 import { CHECKS } from "../run/episodes/episodes.ts";
 import { isNodeName, NODE_NAMES } from "../run/definition/node-names.ts";

@@ -1,6 +1,6 @@
 /** The part of a program's output that explains a failed start. Later errors usually follow from the first. */
 import { stripVTControlCharacters } from "node:util";
-import { escapeControls } from "../runtime/printable.ts";
+import { escapeControls } from "../runtime/text/printable.ts";
 
 const ERROR = /(?:error|exception)\b|\b(?:fatal|panic|failed|cannot|could not|unable to|refused|denied)\b|\bERR[_!]/i;
 /** A count of none, a line of source in a stack trace, a warning, and a route or a file with such a name. */

@@ -1,8 +1,8 @@
 /** Reads OpenAPI documents from files, in JSON or YAML. */
 import { parseDocument } from "yaml";
-import { shownPath, UsageError } from "../runtime/errors.ts";
-import { findJsonProblem } from "../runtime/json-syntax.ts";
-import { MIB, readTextFile } from "../runtime/text-file.ts";
+import { shownPath, UsageError } from "../runtime/command/errors.ts";
+import { findJsonProblem } from "../runtime/files/json-syntax.ts";
+import { MIB, readTextFile } from "../runtime/files/text-file.ts";
 import type { Foreign } from "./discovery/frameworks/framework.ts";
 
 const BYTES_MAX = 16 * MIB;

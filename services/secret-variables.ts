@@ -1,8 +1,8 @@
 /** Scenarios and flows hold `{{SEEDBED_SECRET_NAME}}` in the place of a secret (docs/services/services.md). */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { UsageError } from "../runtime/errors.ts";
-import { ancestorsOf } from "../runtime/paths.ts";
+import { UsageError } from "../runtime/command/errors.ts";
+import { ancestorsOf } from "../runtime/files/paths.ts";
 
 /** With `.number`, a text that is one such reference becomes a JSON number. */
 export const SECRET: RegExp = /\{\{(SEEDBED_SECRET_\w+)(\.number)?\}\}/g;

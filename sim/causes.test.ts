@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { withNodeEngine } from "../runtime/engine.ts";
+import { withNodeEngine } from "../runtime/engine/engine.ts";
 import { Control } from "./control.ts";
 import type { Codec, Program } from "./host.ts";
 import type { TraceRecord } from "./trace.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { withNodeEngine } from "../runtime/engine.ts";
+import { withNodeEngine } from "../runtime/engine/engine.ts";
 import { Control } from "./control.ts";
 import { assertInvariant } from "./invariant.ts";
 import { SendSide } from "./net/send-side.ts";

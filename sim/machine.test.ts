@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { withNodeEngine } from "../runtime/engine.ts";
+import { withNodeEngine } from "../runtime/engine/engine.ts";
 import { Control } from "./control.ts";
 import type { Codec, Host, Program } from "./host.ts";
 import { SimulationError } from "./world.ts";

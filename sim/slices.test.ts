@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { withNodeEngine } from "../runtime/engine.ts";
+import { withNodeEngine } from "../runtime/engine/engine.ts";
 import { PURPOSE } from "./kernel.ts";
 import { World } from "./world.ts";
 

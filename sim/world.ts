@@ -4,7 +4,7 @@
  *
  * A run is a sequence of events; an event belongs to one incarnation, or to the world itself (the test side). After an
  * event that may have left work in the engine's queues, `step` returns, so that the engine drains them before the next
- * one (runtime/barrier.ts says how). Synchronous events run back to back.
+ * one (runtime/engine/barrier.ts says how). Synchronous events run back to back.
  *
  * The file is longer than most because the loop and what it touches at every event belong together.
  */

@@ -26,7 +26,7 @@ export type Declaration = {
   readonly entryPoints?: { readonly [specifier: string]: string };
   /** Declares the folder node/, the part of the system that needs Node or a package. It is a layer of its own. */
   readonly node?: {
-    /** The layers and files that it imports besides those of `NODE_IMPORTS` in runtime/layers.ts. */
+    /** The layers and files that it imports besides those of `NODE_IMPORTS` in runtime/sources/layers.ts. */
     readonly imports?: readonly string[];
     /** node/guest.ts is a program that runs as a guest. */
     readonly hasGuest?: true;

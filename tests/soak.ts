@@ -8,8 +8,8 @@ import { globSync } from "tinyglobby";
 import type { CampaignReport } from "../campaign/summary/campaign-report.ts";
 import { type RunLine, readLines } from "../campaign/store/run-line.ts";
 import { integerOf, millisecondsOf } from "../runtime/command/values.ts";
-import { EXIT, UsageError, worstExit } from "../runtime/errors.ts";
-import { ownProgram } from "../runtime/spawn.ts";
+import { EXIT, UsageError, worstExit } from "../runtime/command/errors.ts";
+import { ownProgram } from "../runtime/processes/spawn.ts";
 import { LISTED } from "../scenarios/index.ts";
 import { install } from "./guests/install.fixture.ts";
 

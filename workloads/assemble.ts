@@ -38,7 +38,7 @@ import { callsMaxOf, type LeftOut, type Step, type Stressed, stressed, stressPar
 import { withVariedLengths } from "./lengths.ts";
 import { callLogOf } from "../run/calls/call-log.ts";
 import { workloadTopics } from "../run/verdict/tested.ts";
-import { reordersByDefault } from "../runtime/file-order.ts";
+import { reordersByDefault } from "../runtime/guest-bridge/file-order.ts";
 
 /** As on Linux. With a shorter limit, a partition would leave connections half open that are not so in production. */
 const USER_TIMEOUT_US = 924_600_000;

@@ -1,6 +1,6 @@
 /** A workload injects the permanent damage that its definition names. */
 import { expect, test } from "vitest";
-import { wrongRecord } from "../explain/story/violation.ts";
+import { wrongRecord } from "../explain/story/focus/violation.ts";
 import { openJournal, rpc } from "../index.ts";
 import { isLasting } from "../nemesis/kinds/registry.ts";
 import { execute, learnTiming, run } from "../run/execute.ts";

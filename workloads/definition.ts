@@ -6,7 +6,7 @@ import type { Spared } from "../nemesis/reach.ts";
 import { isOnlyForNodes } from "../run/definition/faults-schema.ts";
 import { LATENCIES, type LatencyPreset } from "../run/definition/latencies.ts";
 import type { Scenario } from "../run/scenario.ts";
-import { UsageError } from "../runtime/errors.ts";
+import { UsageError } from "../runtime/command/errors.ts";
 import type { GuestOptions } from "../runtime/guests/boot.ts";
 import type { Host } from "../sim/host.ts";
 import { EDITIONS } from "./editions.ts";

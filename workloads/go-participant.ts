@@ -1,5 +1,5 @@
 /** The functions of a participant that is a Go program. go/workload/server.go is the other half of the protocol. */
-import { UsageError } from "../runtime/errors.ts";
+import { UsageError } from "../runtime/command/errors.ts";
 import type { GoStarter } from "../runtime/guests/go/starter.ts";
 import { behavioursOn } from "../sim/behaviours.ts";
 import type { Host } from "../sim/host.ts";

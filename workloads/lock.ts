@@ -1,7 +1,7 @@
 /** `lock`: participants take turns with a lock or lease. */
 import { z } from "zod";
 import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
-import { UsageError } from "../runtime/errors.ts";
+import { UsageError } from "../runtime/command/errors.ts";
 import { settingFor } from "../sim/behaviours.ts";
 import { assemble, chaosFor } from "./assemble.ts";
 import { type Awaitable, type Definition, WITHIN_US } from "./definition.ts";

@@ -5,7 +5,7 @@ import { type Boot, type CallLog, type CallRules, callLogOf, type LoggedCall } f
 import { callsOf } from "../run/place.ts";
 import type { ScenarioContext } from "../run/scenario.ts";
 import { isMistake, isProgrammingError } from "../run/verdict/text-kinds.ts";
-import { quoted, UsageError } from "../runtime/errors.ts";
+import { quoted, UsageError } from "../runtime/command/errors.ts";
 import type { Control } from "../sim/control.ts";
 import type { Host } from "../sim/host.ts";
 import { type Definition, TIMEOUT_US } from "./definition.ts";

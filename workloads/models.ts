@@ -3,7 +3,7 @@ import { z } from "zod";
 import type { PlainJson } from "../checkers/history.ts";
 import { linearizable, satisfies } from "../run/named-checks.ts";
 import type { Scenario } from "../run/scenario.ts";
-import { UsageError } from "../runtime/errors.ts";
+import { UsageError } from "../runtime/command/errors.ts";
 import { assemble, byEach, stepsOf } from "./assemble.ts";
 import type { Awaitable, Definition, Refused } from "./definition.ts";
 import { eventualKeys } from "./eventual-keys.ts";

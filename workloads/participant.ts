@@ -7,7 +7,7 @@ import { REFUSED } from "../run/clients/workload.ts";
 import { SETUP_US } from "../run/timeline.ts";
 import { ERROR_LENGTH_MAX } from "../run/verdict/text-kinds.ts";
 import { warn } from "../run/warnings.ts";
-import { DefinitionError } from "../runtime/errors.ts";
+import { DefinitionError } from "../runtime/command/errors.ts";
 import { handleOf, offerHandle } from "../sim/handles.ts";
 import type { Host } from "../sim/host.ts";
 import type { Neighbors, Startable } from "./definition.ts";

@@ -1,8 +1,8 @@
 /** Turns the servers and the participant of a definition into programs of simulated hosts. */
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
-import { callerIn } from "../runtime/caller.ts";
-import { UsageError } from "../runtime/errors.ts";
+import { callerIn } from "../runtime/user-code/caller.ts";
+import { UsageError } from "../runtime/command/errors.ts";
 import type { GuestOptions } from "../runtime/guests/boot.ts";
 import { entryOf } from "../runtime/guests/entry.ts";
 import { starterOf } from "../runtime/guests/go/starter.ts";

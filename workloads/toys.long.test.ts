@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { run } from "../run/execute.ts";
 import type { Scenario } from "../run/scenario.ts";
-import { DefinitionError } from "../runtime/errors.ts";
+import { DefinitionError } from "../runtime/command/errors.ts";
 import { sweep } from "../tests/sweep.ts";
 import { FAULTY, SEEDS_MAX, toy } from "./toys.fixture.ts";
 

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { run } from "../run/execute.ts";
 import type { Scenario } from "../run/scenario.ts";
-import { UsageError } from "../runtime/errors.ts";
+import { UsageError } from "../runtime/command/errors.ts";
 import { redisServer } from "../runtime/guests/emulators.ts";
 import type { Host } from "../sim/host.ts";
 import { keyValue, lock, membership, queue, replicas } from "./index.ts";

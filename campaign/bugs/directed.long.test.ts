@@ -6,7 +6,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { toolRoot } from "../../runtime/version.ts";
+import { toolRoot } from "../../runtime/sources/version.ts";
 import type { Case } from "../../scenarios/witness.fixture.ts";
 import { elect, openCluster } from "../../scenarios/kv/bugs/cluster.fixture.ts";
 import { BUGS, BUGS_BY_SYSTEM } from "../../scenarios/bugs.ts";

@@ -7,11 +7,11 @@
  * each run is judged by the scenario's specification, and by nothing else.
  */
 import { loadScenario } from "../catalog.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import type { Pool, PoolResult } from "../workers/pool.ts";
 import type { Job, RunSummary } from "../workers/protocol.ts";
 import { isGuided, type SearchStrategy } from "../search/strategy.ts";
-import { installGuards } from "../../runtime/guards.ts";
+import { installGuards } from "../../runtime/guards/guards.ts";
 import type { PropertyResult, RunInput, RunResult } from "../../run/result.ts";
 import { run } from "../../run/execute.ts";
 import type { Scenario } from "../../run/scenario.ts";

@@ -5,8 +5,8 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { SOURCE_FOLDERS } from "../../runtime/layers.ts";
-import { toolRoot } from "../../runtime/version.ts";
+import { SOURCE_FOLDERS } from "../../runtime/sources/layers.ts";
+import { toolRoot } from "../../runtime/sources/version.ts";
 import type { Patch } from "../../scenarios/bug.ts";
 import { patchText } from "./mutant.ts";
 import { applyPatch } from "./patch.ts";

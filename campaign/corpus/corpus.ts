@@ -3,7 +3,7 @@ import * as path from "node:path";
 import { nearest } from "../../nemesis/suggest.ts";
 import { demandInput, reproPlaces } from "../../run/definition/demand-input.ts";
 import { demandSpecification } from "../../run/specification/specification-files.ts";
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { LISTED } from "../../scenarios/index.ts";
 import type { Cataloged } from "../catalog.ts";
 import {

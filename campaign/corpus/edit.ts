@@ -1,8 +1,8 @@
 /** Adds, lists, changes and removes the entries of a project's corpus. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { quoted, UsageError } from "../../runtime/errors.ts";
-import { shellPath } from "../../runtime/shell.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
+import { shellPath } from "../../runtime/text/shell.ts";
 import { demandNoBug } from "./corpus.ts";
 import {
   CORPUS_FOLDER,

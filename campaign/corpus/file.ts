@@ -1,8 +1,8 @@
 /** Reads and writes the files of corpus/: one for each scenario, with one entry a line (docs/reference/store.md). */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { UsageError } from "../../runtime/errors.ts";
-import { extensionOf } from "../../runtime/text-file.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
+import { extensionOf } from "../../runtime/files/text-file.ts";
 import { readTextFile } from "../store/document.ts";
 import { waitForLock } from "../store/lock.ts";
 import { hashJson, parseRepro, type Repro } from "../failures/repro.ts";

@@ -1,7 +1,7 @@
 /** Where a project has its corpus. A project is the nearest folder with a package.json or a .git. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { packageRoot } from "../../runtime/version.ts";
+import { packageRoot } from "../../runtime/sources/version.ts";
 import { CORPUS_FOLDER, corpusFilesOf, entriesIn, hasRepros } from "./file.ts";
 
 /** Without a project, the working folder may be a whole disk. */

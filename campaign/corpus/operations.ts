@@ -4,7 +4,7 @@ import { resolveParts } from "../../run/resolve.ts";
 import type { RunInput, RunOutcome } from "../../run/result.ts";
 import type { PlannedOperation, Scenario } from "../../run/scenario.ts";
 import { alwaysThrows } from "../../run/verdict/tested.ts";
-import { quoted } from "../../runtime/errors.ts";
+import { quoted } from "../../runtime/command/errors.ts";
 import type { RunSummary } from "../workers/protocol.ts";
 
 /** `error`: what the client threw, if all of many calls were lost, and no fault explains that. */

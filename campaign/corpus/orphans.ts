@@ -4,7 +4,7 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { shellPath } from "../../runtime/shell.ts";
+import { shellPath } from "../../runtime/text/shell.ts";
 import { LISTED } from "../../scenarios/index.ts";
 import { type Cataloged, SCENARIO_FILE, scenariosIn } from "../catalog.ts";
 import { corpusFiles, corpusFilesOf, entriesIn, hasRepros, scenarioOf } from "./file.ts";

@@ -1,6 +1,6 @@
 /** Adds up what the entries of the corpus did in a campaign. */
 import { compareText } from "../../checkers/values.ts";
-import { seedbedCommand } from "../../runtime/package-manager.ts";
+import { seedbedCommand } from "../../runtime/packages/package-manager.ts";
 import { shortId } from "./file.ts";
 import { type DeletedRule, deletedRulesOf } from "../failures/deleted-rules.ts";
 import { isKnown } from "../failures/kinds.ts";

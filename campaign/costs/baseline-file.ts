@@ -1,7 +1,7 @@
 /** baseline.json: all that a later campaign needs to compare itself with this one. It has nothing that is timed. */
 import { z } from "zod";
 import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
-import { parseJson } from "../../runtime/json-document.ts";
+import { parseJson } from "../../runtime/files/json-document.ts";
 import type { FailureKindReport } from "../failures/kinds.ts";
 import { readTextFile } from "../store/document.ts";
 import { demandStored, FORMAT_VERSIONS } from "../store/formats.ts";

@@ -2,7 +2,7 @@
 import { inputHashOf, SUBJECTS_MAX } from "../../run/costs/costs.ts";
 import { costNamed } from "../../run/costs/kinds.ts";
 import { countsOf } from "../../checkers/values.ts";
-import { toolVersion } from "../../runtime/version.ts";
+import { toolVersion } from "../../runtime/sources/version.ts";
 import { correctionsAfter } from "../../sim/behaviours.ts";
 import type { Cataloged } from "../catalog.ts";
 import type { RunChoice } from "../runs/choose.ts";
@@ -16,7 +16,7 @@ import { type CostReport, type CostRow, isOverLimit, type Outlier } from "./cost
 import { findOutliers, judgeOutlier, LIMIT_MIN, RERUNS } from "./outliers.ts";
 import { type BaselineRun, drawer, type Pair } from "./pairs.ts";
 import { MARKS_MAX, type Sample } from "./samples.ts";
-import { quoted } from "../../runtime/errors.ts";
+import { quoted } from "../../runtime/command/errors.ts";
 
 export type Comparison = {
   readonly baseline?: Baseline | undefined;

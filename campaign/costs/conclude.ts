@@ -1,6 +1,6 @@
 /** The last step of a campaign or a merge: apply the limit on its costs, and write its own baseline. */
 import * as fs from "node:fs";
-import { exitOfVerdict, UsageError, worstExit } from "../../runtime/errors.ts";
+import { exitOfVerdict, UsageError, worstExit } from "../../runtime/command/errors.ts";
 import { type Store, withStoreError, writeWhole } from "../store/store.ts";
 import { CAMPAIGN_FILES } from "../store/store-files.ts";
 import type { StoredFlags } from "../store/stored-campaign.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { uncalledLine } from "../../cli/report/uncalled.ts";
 import { run } from "../../run/execute.ts";
-import { ownModules } from "../../runtime/guest-scripts.ts";
+import { ownModules } from "../../runtime/guest-bridge/guest-scripts.ts";
 import { projects } from "../../runtime/guests/project.fixture.ts";
 import { uniqueIds } from "../../workloads/index.ts";
 import { measureCalls } from "./calls.ts";

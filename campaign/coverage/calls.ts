@@ -4,10 +4,10 @@
  */
 import { type Profiler, Session } from "node:inspector";
 import type { Tested } from "../../run/result.ts";
-import { guestScriptsByName, importedPackages, ownModules } from "../../runtime/guest-scripts.ts";
+import { guestScriptsByName, importedPackages, ownModules } from "../../runtime/guest-bridge/guest-scripts.ts";
 import { post } from "./collector.ts";
 import { type Counted, publicFunctions } from "./public-functions.ts";
-import { forgettable } from "../../runtime/reload.ts";
+import { forgettable } from "../../runtime/user-code/reload.ts";
 
 /** While V8 counts, it optimizes less and keeps more memory. */
 const RUNS = { measuredMax: 12, idleMax: 3 };

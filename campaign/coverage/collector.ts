@@ -1,7 +1,7 @@
 /** Reads V8's block counters in a runner. Nothing is instrumented, so a run executes the same code as without it. */
 import { createHash } from "node:crypto";
 import { type Debugger, type Profiler, Session } from "node:inspector";
-import { guestScriptOf } from "../../runtime/guest-scripts.ts";
+import { guestScriptOf } from "../../runtime/guest-bridge/guest-scripts.ts";
 import { stepsOf } from "./counts.ts";
 import { guestOriginOf, originOf, type ScriptCounts } from "./script.ts";
 import { isSelected, type Selection } from "./selection.ts";

@@ -7,7 +7,7 @@
  */
 import * as fs from "node:fs";
 import { pathToFileURL } from "node:url";
-import { loadEsbuild } from "../../runtime/esbuild.ts";
+import { loadEsbuild } from "../../runtime/packages/esbuild.ts";
 import type { Range } from "./counts.ts";
 import { makeIgnore, type SyntaxNode } from "./ignored.ts";
 import type { FileCoverage, Libraries, Location } from "./libraries.ts";

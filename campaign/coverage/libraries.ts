@@ -1,6 +1,6 @@
 /** The optional packages of coverage, with the types of the parts that are used. */
 import { createRequire } from "node:module";
-import { type InstalledPackage, importPackage, requirePackages } from "../../runtime/packages.ts";
+import { type InstalledPackage, importPackage, requirePackages } from "../../runtime/packages/packages.ts";
 import type { Range } from "./counts.ts";
 import type { Ignore, SyntaxNode } from "./ignored.ts";
 import type { SourceMap } from "./script.ts";

@@ -1,7 +1,7 @@
 /** The code coverage of one campaign: sums the counts of its runs and writes the reports. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import type { ScenarioRef } from "../catalog.ts";
 import { StoreError } from "../store/store.ts";
 import { addCounts, coverageOf, emptyCoverage } from "./convert.ts";

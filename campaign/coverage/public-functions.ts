@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { isProxy } from "node:util/types";
-import type { ImportedPackage } from "../../runtime/guest-scripts.ts";
+import type { ImportedPackage } from "../../runtime/guest-bridge/guest-scripts.ts";
 
 export type Counted = { readonly name: string; readonly file: string; isCalled: boolean };
 

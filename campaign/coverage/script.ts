@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import type { GuestScript } from "../../runtime/guest-scripts.ts";
+import type { GuestScript } from "../../runtime/guest-bridge/guest-scripts.ts";
 import type { Steps } from "./counts.ts";
 
 /** A source map whose `sources` are file URLs. */

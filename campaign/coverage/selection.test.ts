@@ -1,6 +1,6 @@
 import * as path from "node:path";
 import { expect, test } from "vitest";
-import { toolRoot } from "../../runtime/version.ts";
+import { toolRoot } from "../../runtime/sources/version.ts";
 import { isSelected } from "./selection.ts";
 
 test.each([

@@ -1,8 +1,8 @@
 /** Which files are the code under test. */
 import * as path from "node:path";
-import { layerOf } from "../../runtime/layers.ts";
-import { PROGRAMS_FOLDER } from "../../runtime/package-table.ts";
-import { toolRoot } from "../../runtime/version.ts";
+import { layerOf } from "../../runtime/sources/layers.ts";
+import { PROGRAMS_FOLDER } from "../../runtime/packages/package-table.ts";
+import { toolRoot } from "../../runtime/sources/version.ts";
 
 export type Selection =
   /** Real paths. A file that no run loads is reported as not executed. */

@@ -1,6 +1,6 @@
 /** The figures of code coverage, as report.json has them. */
 import * as path from "node:path";
-import { portable } from "../../runtime/sources.ts";
+import { portable } from "../../runtime/sources/sources.ts";
 import type { FileCoverage } from "./libraries.ts";
 
 /** How many of a kind were executed at least once, and how many there are. */

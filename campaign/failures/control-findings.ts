@@ -2,7 +2,7 @@
 import type { HostDiskOptions } from "../../sim/disk/host-disk.ts";
 import { type Origin, runLabel } from "../runs/run-name.ts";
 import type { FaultWindow, RunOutcome } from "../../run/result.ts";
-import { escapeControls } from "../../runtime/printable.ts";
+import { escapeControls } from "../../runtime/text/printable.ts";
 import { provenAtUs } from "../../run/verdict/violation-time.ts";
 
 /** The run violates `properties` without any fault too; or, if it has `disk`, it holds on a disk with these options. */

@@ -4,10 +4,10 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import type { Repro } from "./repro.ts";
-import { changedSources, hashUserFile, type Sources } from "../../runtime/sources.ts";
-import { isSameHash } from "../../runtime/line-endings.ts";
+import { changedSources, hashUserFile, type Sources } from "../../runtime/sources/sources.ts";
+import { isSameHash } from "../../runtime/sources/line-endings.ts";
 
 /** Characters of a path in a message. */
 const PLACE_MAX = 200;

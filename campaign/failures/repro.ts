@@ -2,19 +2,26 @@
 import { createHash } from "node:crypto";
 import * as path from "node:path";
 import type { ScenarioRef } from "../catalog.ts";
-import { quoted, UsageError } from "../../runtime/errors.ts";
-import { REVISION } from "../../runtime/undecided.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
+import { REVISION } from "../../runtime/engine/undecided.ts";
 import { readTextFile } from "../store/document.ts";
-import { demandDocument, parseJson } from "../../runtime/json-document.ts";
+import { demandDocument, parseJson } from "../../runtime/files/json-document.ts";
 import { demandVersion, FORMAT_VERSIONS } from "../store/formats.ts";
 import type { PublicRunResult, RunOutcome, RunResult, RunVerdict } from "../../run/result.ts";
 import { demandTape } from "../../run/definition/demand-tape.ts";
 import { reproSchema } from "./repro-schema.ts";
 import { describeKinds, type JudgedRun, type Signature } from "./signature.ts";
-import { type Commit, gitCommit, hashSources, hashUserFile, portable, type Sources } from "../../runtime/sources.ts";
-import { OWN_CODE } from "../../runtime/guest-use.ts";
-import { toolVersion } from "../../runtime/version.ts";
-import { isSameHash } from "../../runtime/line-endings.ts";
+import {
+  type Commit,
+  gitCommit,
+  hashSources,
+  hashUserFile,
+  portable,
+  type Sources,
+} from "../../runtime/sources/sources.ts";
+import { OWN_CODE } from "../../runtime/guest-bridge/guest-use.ts";
+import { toolVersion } from "../../runtime/sources/version.ts";
+import { isSameHash } from "../../runtime/sources/line-endings.ts";
 
 /**
  * The complete input of a recorded run, with its result and the hashes of the code that ran (docs/reference/store.md).

@@ -1,6 +1,6 @@
 /** The campaign without any mutant: it must pass, and it shows which runs reach which mutants. */
 import { isDeepStrictEqual } from "node:util";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import type { Bench } from "./bench.ts";
 import type { Outcome } from "./protocol.ts";
 import type { Subject } from "./subject.ts";

@@ -1,7 +1,7 @@
 /** Takes a mutation test through its steps: the baseline, then each mutant, then the reports. */
 import { setMaxListeners } from "node:events";
 import * as path from "node:path";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { writeOverlay } from "../../runtime/loader/overlay.mjs";
 import { plannedJobOf } from "../workers/job.ts";
 import { Baseline, type BaselineEntry, demandSameRuns, extendBaseline, runsBeyond, runUnmutated } from "./baseline.ts";

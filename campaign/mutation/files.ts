@@ -1,9 +1,9 @@
 /** The source files that `--files` names. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { quoted, UsageError } from "../../runtime/errors.ts";
-import { portable } from "../../runtime/sources.ts";
-import { MIB, readTextFile } from "../../runtime/text-file.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
+import { portable } from "../../runtime/sources/sources.ts";
+import { MIB, readTextFile } from "../../runtime/files/text-file.ts";
 import { loadLibrary } from "./libraries.ts";
 
 type Glob = typeof import("tinyglobby").globSync;

@@ -1,5 +1,5 @@
 /** Lists the mutants of source files, and compiles chosen ones into them behind a switch, with StrykerJS's instrumenter. */
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import type { SourceTexts } from "./files.ts";
 import { loadLibrary } from "./libraries.ts";
 import { identify, type Mutant, type Mutation, type Position } from "./mutant.ts";

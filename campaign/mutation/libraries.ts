@@ -1,5 +1,5 @@
 /** The optional packages of mutation testing. */
-import { importPackage, requirePackages } from "../../runtime/packages.ts";
+import { importPackage, requirePackages } from "../../runtime/packages/packages.ts";
 
 const NAMES = ["@stryker-mutator/instrumenter", "tinyglobby"] as const;
 

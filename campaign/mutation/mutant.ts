@@ -1,6 +1,6 @@
 /** A mutant: one mechanical change to one source file. Its id, its diff, and how a sample of mutants is chosen. */
 import { createHash } from "node:crypto";
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 
 /** Lines and columns count from 1, and columns in UTF-16 code units. */
 export type Position = { readonly line: number; readonly column: number };

@@ -1,7 +1,7 @@
 /** From what was asked to the runs, the files and the mutants of a mutation test. It starts and writes nothing. */
 import * as fs from "node:fs";
-import { quoted, UsageError } from "../../runtime/errors.ts";
-import { changedSources, hashSources, hashUserFile, type Sources } from "../../runtime/sources.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
+import { changedSources, hashSources, hashUserFile, type Sources } from "../../runtime/sources/sources.ts";
 import type { Cataloged } from "../catalog.ts";
 import { chooseRuns } from "../runs/choose.ts";
 import type { RunPlan } from "../runs/run-plan.ts";

@@ -15,7 +15,7 @@ let reportedCpuMs = 0;
 
 /** Imported late, because Seedbed's own modules may be instrumented and need the switch. */
 async function loadTool(): Promise<typeof import("../catalog.ts") & typeof import("../../run/execute.ts")> {
-  (await import("../../runtime/guards.ts")).installGuards();
+  (await import("../../runtime/guards/guards.ts")).installGuards();
   return { ...(await import("../catalog.ts")), ...(await import("../../run/execute.ts")) };
 }
 

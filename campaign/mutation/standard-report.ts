@@ -1,5 +1,5 @@
 /** A report in the format of mutation-testing-report-schema, which Stryker's viewers and dashboard read. */
-import { toolVersion } from "../../runtime/version.ts";
+import { toolVersion } from "../../runtime/sources/version.ts";
 import type { SourceTexts } from "./files.ts";
 import type { MutationReport, ReportedMutant } from "./report.ts";
 

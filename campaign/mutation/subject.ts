@@ -4,8 +4,8 @@
  */
 import type { ChildProcess } from "node:child_process";
 import { OVERLAY_VARIABLE } from "../../runtime/loader/overlay.mjs";
-import { deathOf } from "../../runtime/last-words.ts";
-import { processorMs, residentBytes, spawnRunner } from "../../runtime/spawn.ts";
+import { deathOf } from "../../runtime/processes/last-words.ts";
+import { processorMs, residentBytes, spawnRunner } from "../../runtime/processes/spawn.ts";
 import type { ScenarioRef } from "../catalog.ts";
 import type { FromRunner, Outcome, Request } from "./protocol.ts";
 import { SWITCH_VARIABLE, type SwitchOptions } from "./switch.ts";

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { errorText, parseAddress } from "./address.ts";
 
 /** What a user sees of an address: its short form, or why it is refused. */

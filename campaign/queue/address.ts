@@ -1,5 +1,5 @@
 /** The address of a queue. It may contain a password, so messages use `shown` and never the URL itself. */
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 
 export type Address = {
   /** For ioredis only. */

@@ -8,8 +8,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Job as QueuedJob, Queue, Worker } from "bullmq";
 import type { Redis } from "ioredis";
-import { UsageError } from "../../runtime/errors.ts";
-import { importPackage, requirePackages } from "../../runtime/packages.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
+import { importPackage, requirePackages } from "../../runtime/packages/packages.ts";
 import { type Address, errorText, parseAddress } from "./address.ts";
 import { type Announcement, invalidData, readAnnouncement, readCampaignId } from "./messages.ts";
 import { isLoading, isReply, probe } from "./probe.ts";

@@ -8,8 +8,8 @@
 import { randomBytes } from "node:crypto";
 import * as path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { UsageError } from "../../runtime/errors.ts";
-import { portable } from "../../runtime/sources.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
+import { portable } from "../../runtime/sources/sources.ts";
 import type { StopReason } from "../summary/campaign-report.ts";
 import { Executor, type Elsewhere, type RemoteListener, type Task } from "../workers/executor.ts";
 import type { Job, RunSummary } from "../workers/protocol.ts";

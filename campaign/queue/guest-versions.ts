@@ -2,7 +2,7 @@
  * The versions of guests that the coordinator has executed itself. A scenario names a guest by a path and does not import
  * it, so the announced hashes do not cover it: a worker could report "held" for another version of the program.
  */
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import type { RunSummary } from "../workers/protocol.ts";
 
 export class GuestVersions {

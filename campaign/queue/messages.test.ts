@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { run } from "../../run/execute.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { loadScenario } from "../catalog.ts";
 import type { Job } from "../workers/protocol.ts";
 import { isSendable, readAnnouncement, readChunk, readChunkResult, readDigests } from "./messages.ts";

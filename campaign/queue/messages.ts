@@ -3,8 +3,8 @@ import { z } from "zod";
 import { RESULT_FIELDS } from "../store/result-fields.ts";
 import { pairHitsSchema } from "../../nemesis/execute/aiming.ts";
 import { formatPath } from "../../nemesis/issue.ts";
-import { quoted, UsageError } from "../../runtime/errors.ts";
-import type { Sources } from "../../runtime/sources.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
+import type { Sources } from "../../runtime/sources/sources.ts";
 import type { FromRunner, Job, RunSummary } from "../workers/protocol.ts";
 
 /** What workers know of the campaign before they take anything. */

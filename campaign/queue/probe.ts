@@ -1,6 +1,6 @@
 /** Checks once, before any work, whether a Redis server can hold the queue. */
 import type { Redis } from "ioredis";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { type Address, errorText } from "./address.ts";
 
 /** `hasInfo`: the server allows INFO, so its eviction policy is known. */

@@ -2,8 +2,8 @@
 import { filesOf, sourcesOf } from "../store/resume.ts";
 import type { Coordinator, CoordinatorOptions } from "./coordinator.ts";
 import type { ChosenRuns } from "../runs/choose.ts";
-import { portable } from "../../runtime/sources.ts";
-import { toolVersion } from "../../runtime/version.ts";
+import { portable } from "../../runtime/sources/sources.ts";
+import { toolVersion } from "../../runtime/sources/version.ts";
 import * as path from "node:path";
 
 type QueueOptions = CoordinatorOptions & { readonly runMsMax?: number };

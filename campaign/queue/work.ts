@@ -2,9 +2,9 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { quoted, UsageError } from "../../runtime/errors.ts";
-import { changedSources, type Sources } from "../../runtime/sources.ts";
-import { toolVersion } from "../../runtime/version.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
+import { changedSources, type Sources } from "../../runtime/sources/sources.ts";
+import { toolVersion } from "../../runtime/sources/version.ts";
 import type { Pool, PoolOptions, PoolResult } from "../workers/pool.ts";
 import type { Job } from "../workers/protocol.ts";
 import { sourcesOf } from "../store/resume.ts";

@@ -22,7 +22,7 @@ import {
   type SettingValue,
   settingsSpec,
 } from "../../run/settings.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import type { Cataloged } from "../catalog.ts";
 import type { RunLine } from "../store/run-line.ts";
 import { numberedSeeds, type PlannedRun, type RunPlan, type RunSelection, type SeedList } from "./run-plan.ts";

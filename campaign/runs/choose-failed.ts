@@ -1,5 +1,5 @@
 /** The runs of `--last-failed`. */
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import type { Cataloged } from "../catalog.ts";
 import { type ChosenRuns, demand, inputOf, narrowed, type RunChoice, select, withTiming } from "./choose.ts";
 import { corpusRuns } from "../corpus/corpus.ts";

@@ -8,7 +8,7 @@ import { planKindsOf } from "../../nemesis/reach.ts";
 import { Random } from "../../sim/random.ts";
 import type { PlannedRun } from "./run-plan.ts";
 import type { Cataloged } from "../catalog.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { contextOf, planContext } from "../../run/resolve.ts";
 import { type FaultVariant, policyOf } from "../../run/definition/fault-policy.ts";
 import { resolveSettings, type Settings, type SettingValue } from "../../run/settings.ts";

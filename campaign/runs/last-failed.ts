@@ -1,5 +1,5 @@
 /** Reads the failures of the latest campaign, for --last-failed. */
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { isKnown } from "../failures/kinds.ts";
 import { type RunLine, readLines } from "../store/run-line.ts";
 import { latestFolder } from "../store/store.ts";

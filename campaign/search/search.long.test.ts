@@ -4,7 +4,7 @@ import { run } from "../../run/execute.ts";
 import { chaosEndUs } from "../../run/timeline.ts";
 import { resolveInput } from "../../run/resolve.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import { installGuards } from "../../runtime/guards.ts";
+import { installGuards } from "../../runtime/guards/guards.ts";
 import { Random } from "../../sim/random.ts";
 import { loadScenario } from "../catalog.ts";
 import { mutate } from "./mutate.ts";

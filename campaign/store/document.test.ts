@@ -5,8 +5,8 @@ import * as fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
 import { sweep } from "../../tests/sweep.ts";
 import { readTextFile } from "./document.ts";
-import { demandUniqueKeys, parseJson } from "../../runtime/json-document.ts";
-import { findJsonProblem } from "../../runtime/json-syntax.ts";
+import { demandUniqueKeys, parseJson } from "../../runtime/files/json-document.ts";
+import { findJsonProblem } from "../../runtime/files/json-syntax.ts";
 
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-document-"));
 afterAll(() => fs.rmSync(folder, { recursive: true, force: true }));

@@ -1,8 +1,8 @@
 /** Reads the file of a repro, a plan or another document of a campaign. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { shownPath, UsageError } from "../../runtime/errors.ts";
-import { MIB, readTextFile as readText } from "../../runtime/text-file.ts";
+import { shownPath, UsageError } from "../../runtime/command/errors.ts";
+import { MIB, readTextFile as readText } from "../../runtime/files/text-file.ts";
 import { FAILURE_FILES } from "./store-files.ts";
 
 /** A repro with the largest workload, a million operations, takes about half of this. */

@@ -3,8 +3,8 @@
  * `format`.
  */
 import type { z } from "zod";
-import { UsageError } from "../../runtime/errors.ts";
-import { demandDocument } from "../../runtime/json-document.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
+import { demandDocument } from "../../runtime/files/json-document.ts";
 
 /** The version that is written, which is also the newest that can be read. */
 export const FORMAT_VERSIONS = {

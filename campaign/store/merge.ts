@@ -4,7 +4,7 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { Aggregate } from "../summary/aggregate.ts";
 import { readBaselineFile } from "../costs/baseline-file.ts";
 import { TRACES_MAX } from "../failures/traces.ts";

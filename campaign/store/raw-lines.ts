@@ -3,8 +3,8 @@
  * and resuming needs byte offsets; a text decoder would refuse the first and hide the second.
  */
 import * as fs from "node:fs";
-import { UsageError } from "../../runtime/errors.ts";
-import { MIB, readTextChunks } from "../../runtime/text-file.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
+import { MIB, readTextChunks } from "../../runtime/files/text-file.ts";
 
 export type RawLine = {
   /** Without the line ending and a byte order mark. */

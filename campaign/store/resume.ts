@@ -1,7 +1,7 @@
 /** What campaign.json says was asked, and whether a campaign may be gone on with. */
 import { hashSpecification } from "../../run/specification/specification-files.ts";
-import { quoted, shownPath, UsageError } from "../../runtime/errors.ts";
-import { changedSources, gitCommit, hashSources, hashUserFile, type Sources } from "../../runtime/sources.ts";
+import { quoted, shownPath, UsageError } from "../../runtime/command/errors.ts";
+import { changedSources, gitCommit, hashSources, hashUserFile, type Sources } from "../../runtime/sources/sources.ts";
 import type { ChosenRuns } from "../runs/choose.ts";
 import { FORMAT_VERSIONS } from "./formats.ts";
 import { IndexSet } from "./index-set.ts";

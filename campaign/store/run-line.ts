@@ -7,10 +7,10 @@
  */
 import { crc32 } from "node:zlib";
 import { z } from "zod";
-import { demandDocument, parseJson } from "../../runtime/json-document.ts";
+import { demandDocument, parseJson } from "../../runtime/files/json-document.ts";
 import { demandVersion } from "./formats.ts";
 import { type RawLine, rawLines } from "./raw-lines.ts";
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import type { AimedCoverage } from "../../nemesis/execute/aiming.ts";
 import type { EpisodeReport } from "../../run/episodes/episodes.ts";
 import type { FaultCounts, OperationCounts, PropertyResult, RunResult, RunVerdict } from "../../run/result.ts";

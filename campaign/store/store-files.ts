@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { RunName } from "../runs/run-name.ts";
-import { isMiscased } from "../../runtime/platform.ts";
+import { isMiscased } from "../../runtime/files/platform.ts";
 
 /** Files in the folder of a campaign. */
 export const CAMPAIGN_FILES = {

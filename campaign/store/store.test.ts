@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { expect, test } from "vitest";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { lockFolder } from "./lock.ts";
 import { formatLine, type RunLine, readLines } from "./run-line.ts";
 import { campaignIn, latestFolder, linkLatest, newRunFolder, Store } from "./store.ts";

@@ -1,18 +1,18 @@
 /** Reads the store of a campaign, as this or any earlier release wrote it. `Store` writes it. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { Aggregate, type FailureReport, type ScenarioReport } from "../summary/aggregate.ts";
 import type { CampaignReport } from "../summary/campaign-report.ts";
 import { readTextFile } from "./document.ts";
-import { parseJson } from "../../runtime/json-document.ts";
+import { parseJson } from "../../runtime/files/json-document.ts";
 import { demandStored } from "./formats.ts";
 import { eachLine, type PlacedLine } from "./run-line.ts";
 import type { RunName } from "../runs/run-name.ts";
 import { CAMPAIGN_FILES, FAILURES_FOLDER, failureFolderIn } from "./store-files.ts";
 import { StoredFailure } from "./stored-failure.ts";
 import { configSchema, reportSchema } from "./stored-schemas.ts";
-import { shellFlag } from "../../runtime/shell.ts";
+import { shellFlag } from "../../runtime/text/shell.ts";
 
 /** What the campaign was asked to do, as far as other commands need it. */
 export type CampaignConfig = {

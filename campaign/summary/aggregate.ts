@@ -2,7 +2,7 @@
 import { Samples } from "../costs/samples.ts";
 import { distinctWarnings } from "../../run/warnings.ts";
 import type { FaultCounts } from "../../run/result.ts";
-import { quoted } from "../../runtime/errors.ts";
+import { quoted } from "../../runtime/command/errors.ts";
 import { FaultEvidence } from "../runs/added-seeds.ts";
 import { type AimedReport, PairCoverage } from "../search/aimed.ts";
 import type { Account } from "../../run/service.ts";

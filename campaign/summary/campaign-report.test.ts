@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { EXIT } from "../../runtime/errors.ts";
+import { EXIT } from "../../runtime/command/errors.ts";
 import { Aggregate } from "./aggregate.ts";
 import type { Cataloged } from "../catalog.ts";
 import type { RunLine } from "../store/run-line.ts";

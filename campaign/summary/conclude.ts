@@ -1,7 +1,7 @@
 /** What a campaign came to: its document and its exit code. */
 import { assertInvariant } from "../../sim/invariant.ts";
-import { EXIT, exitOfVerdict, worstExit } from "../../runtime/errors.ts";
-import { toolVersion } from "../../runtime/version.ts";
+import { EXIT, exitOfVerdict, worstExit } from "../../runtime/command/errors.ts";
+import { toolVersion } from "../../runtime/sources/version.ts";
 import type { Aggregate, ScenarioReport } from "./aggregate.ts";
 import { corpusReport, outdatedKnown, uncheckedEntries } from "../corpus/report.ts";
 import { type EpisodesReport, episodesLeftOut, episodesPlanned } from "./episodes.ts";

@@ -9,7 +9,7 @@ import {
   isSameBug,
   merged,
 } from "../../run/episodes/episodes.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import type { Cataloged } from "../catalog.ts";
 import type { RunLine } from "../store/run-line.ts";
 import type { PlannedRun, RunPlan } from "../runs/run-plan.ts";

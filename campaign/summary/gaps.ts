@@ -12,7 +12,7 @@ import type { Scenario } from "../../run/scenario.ts";
 import { errorKey } from "../../run/verdict/error-rows.ts";
 import { alwaysThrows } from "../../run/verdict/tested.ts";
 import { isMistake } from "../../run/verdict/text-kinds.ts";
-import { quoted } from "../../runtime/errors.ts";
+import { quoted } from "../../runtime/command/errors.ts";
 import { UNCONFIRMED_PROPERTY } from "../corpus/known-failures.ts";
 import { isKnown } from "../failures/kinds.ts";
 import { ADDED_SEEDS_MAX } from "../runs/added-seeds.ts";

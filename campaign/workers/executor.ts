@@ -6,7 +6,7 @@ import type { StopReason } from "../summary/campaign-report.ts";
 import { Pool, type PoolOptions, type PoolResult } from "./pool.ts";
 import type { Job, RunSummary } from "./protocol.ts";
 import type { PlannedRun } from "../runs/run-plan.ts";
-import { processorMs, RESIDENT_MB_MAX } from "../../runtime/capacity.ts";
+import { processorMs, RESIDENT_MB_MAX } from "../../runtime/processes/capacity.ts";
 import { jobOf } from "./job.ts";
 import type { Laboratory } from "../shrink/laboratory.ts";
 

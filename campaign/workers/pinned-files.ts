@@ -5,7 +5,7 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { importsOf } from "../../runtime/imports.ts";
+import { importsOf } from "../../runtime/user-code/imports.ts";
 import { OVERLAY_VARIABLE, writeOverlay } from "../../runtime/loader/overlay.mjs";
 import { noteRead } from "../../runtime/loader/read-files.mjs";
 

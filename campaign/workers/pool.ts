@@ -4,7 +4,7 @@
  */
 import { EPISODES_TIME_FACTOR } from "../../run/episodes/episodes.ts";
 import { hasHung } from "../../run/stuck/hangs.ts";
-import { residentBytes } from "../../runtime/spawn.ts";
+import { residentBytes } from "../../runtime/processes/spawn.ts";
 import type { Measurement } from "../coverage/measurement.ts";
 import type { FromRunner, Job, ToRunner } from "./protocol.ts";
 import { RUN_MS_MAX, RunClock } from "./run-clock.ts";

@@ -7,7 +7,7 @@ import type { FailedOperation } from "../corpus/operations.ts";
 import type { ScriptCounts } from "../coverage/script.ts";
 import type { Selection } from "../coverage/selection.ts";
 import type { FaultWindow, RunInput, RunOutcome, RunResult } from "../../run/result.ts";
-import type { RunSettings, Sign } from "../../runtime/progress.ts";
+import type { RunSettings, Sign } from "../../runtime/processes/progress.ts";
 
 export type Job = {
   readonly id: number;

@@ -6,7 +6,7 @@ import {
   type RealTimeOptions,
   withSession,
 } from "../../run/real-time/real-time.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import type { StopReason } from "../summary/campaign-report.ts";
 import type { Cataloged } from "../catalog.ts";
 import type { RunChoice } from "../runs/choose.ts";

@@ -1,5 +1,5 @@
 /** The real time of one run: when it is over, and whether the run was slow or stuck then. */
-import type { Sign } from "../../runtime/progress.ts";
+import type { Sign } from "../../runtime/processes/progress.ts";
 
 export const RUN_MS_MAX = 30_000;
 

@@ -1,9 +1,9 @@
 /** Kills a runner that takes too long or grows too large. That is a backstop, and never a verdict about the system. */
 import type { ChildProcess } from "node:child_process";
-import { workersMbMax } from "../../runtime/capacity.ts";
-import { deathOf } from "../../runtime/last-words.ts";
-import type { RunSettings } from "../../runtime/progress.ts";
-import { askRunner } from "../../runtime/watchdog.ts";
+import { workersMbMax } from "../../runtime/processes/capacity.ts";
+import { deathOf } from "../../runtime/processes/last-words.ts";
+import type { RunSettings } from "../../runtime/processes/progress.ts";
+import { askRunner } from "../../runtime/processes/watchdog.ts";
 import type { RunClock } from "./run-clock.ts";
 
 export type KillReason = "killed: time" | "killed: memory" | "killed: crash";

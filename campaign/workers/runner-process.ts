@@ -4,7 +4,7 @@
  */
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { spawnRunner } from "../../runtime/spawn.ts";
+import { spawnRunner } from "../../runtime/processes/spawn.ts";
 import { LOOP_MB, type RunnerLimits } from "./runner-limits.ts";
 import { BUNDLE_VARIABLE, bundleUrl } from "../../runtime/loader/build.mjs";
 import { pinnedEnvironment, savedFiles } from "./pinned-files.ts";

@@ -1,5 +1,5 @@
 /** Chooses the kind of processes for the planned runs of a campaign. */
-import { isLongLived, LONG_MS_MIN } from "../../runtime/spawn.ts";
+import { isLongLived, LONG_MS_MIN } from "../../runtime/processes/spawn.ts";
 import type { ConductedOptions } from "../campaign-options.ts";
 import type { Runners } from "./executor.ts";
 import { HardRuns } from "./hard-runs.ts";

@@ -7,7 +7,7 @@ import { keepRepros, type KeptHunt, REPROS_FOLDER } from "../../campaign/bugs/ke
 import { buildMutant, demandSources } from "../../campaign/bugs/mutant.ts";
 import { PatchError } from "../../campaign/bugs/patch.ts";
 import { huntJson, huntLines } from "../report/bugs.ts";
-import { EXIT, quoted, UsageError } from "../../runtime/errors.ts";
+import { EXIT, quoted, UsageError } from "../../runtime/command/errors.ts";
 import { searchStrategyOf, workerCount } from "../arguments.ts";
 import { millisecondsOf, integerOf } from "../../runtime/command/values.ts";
 import { makeTerminal } from "../terminal.ts";

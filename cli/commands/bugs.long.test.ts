@@ -4,7 +4,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { readRepro, type Repro } from "../../campaign/failures/repro.ts";
-import { EXIT } from "../../runtime/errors.ts";
+import { EXIT } from "../../runtime/command/errors.ts";
 import { bugsRunCommand } from "./bugs-run.ts";
 import { corpusAddCommand } from "./corpus.ts";
 import { replayCommand } from "./replay.ts";

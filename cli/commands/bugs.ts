@@ -2,7 +2,7 @@
 import { BUGS } from "../../scenarios/bugs.ts";
 import { demandSources, patchText } from "../../campaign/bugs/mutant.ts";
 import { catalogueLines } from "../report/bugs.ts";
-import { EXIT } from "../../runtime/errors.ts";
+import { EXIT } from "../../runtime/command/errors.ts";
 import { makeTerminal } from "../terminal.ts";
 
 export type BugsListArguments = { readonly json: boolean; readonly color?: boolean | undefined };

@@ -1,5 +1,5 @@
 /** `seedbed check`: recorded histories, in any known format, judged by a checker. */
-import { EXIT, UsageError, worstExit } from "../../runtime/errors.ts";
+import { EXIT, UsageError, worstExit } from "../../runtime/command/errors.ts";
 import { unmarked } from "../../checkers/marked-values.ts";
 import { type CheckedHistory, checkLines } from "../report/check.ts";
 import { pairs } from "../arguments.ts";

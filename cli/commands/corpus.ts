@@ -7,7 +7,7 @@ import { inputsOf, type Repro } from "../../campaign/failures/repro.ts";
 import { shareIn } from "../../campaign/corpus/known-shares.ts";
 import { describeKinds, formerKindsOf } from "../../campaign/failures/signature.ts";
 import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
-import { EXIT, UsageError } from "../../runtime/errors.ts";
+import { EXIT, UsageError } from "../../runtime/command/errors.ts";
 import { entryDocument, entryLines, keptLines } from "../report/corpus.ts";
 import { makeTerminal } from "../terminal.ts";
 import { withoutFaults } from "../../run/without-faults.ts";

@@ -1,7 +1,7 @@
 /** `seedbed crash-check`: verifies every crash state of an unmodified Node script. */
 import * as fs from "node:fs";
 import { CHECKS_MAX, SECTOR_SIZES } from "../../run/crash/check-tasks.ts";
-import { exitOfVerdict, quoted, shownPath, UsageError } from "../../runtime/errors.ts";
+import { exitOfVerdict, quoted, shownPath, UsageError } from "../../runtime/command/errors.ts";
 import { pairs } from "../arguments.ts";
 import { millisecondsOf, integerOf } from "../../runtime/command/values.ts";
 import { checkScripts } from "../crash-runner.ts";

@@ -1,6 +1,6 @@
 /** `seedbed dashboard`: the campaigns of a folder in the terminal, while they run and afterwards. */
 import * as fs from "node:fs";
-import { EXIT, quoted, UsageError } from "../../runtime/errors.ts";
+import { EXIT, quoted, UsageError } from "../../runtime/command/errors.ts";
 import { Dashboard } from "../dashboard.ts";
 import { makeTerminal } from "../terminal.ts";
 

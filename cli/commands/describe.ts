@@ -2,7 +2,7 @@
 import * as path from "node:path";
 import { selectScenarios } from "../../campaign/catalog.ts";
 import { describeScenario, type ScenarioDescription } from "../../campaign/describe.ts";
-import { shellPath } from "../../runtime/shell.ts";
+import { shellPath } from "../../runtime/text/shell.ts";
 import type { Terminal } from "../report/reporters.ts";
 import { scenarioLines } from "../report/scenario.ts";
 

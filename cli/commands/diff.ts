@@ -1,6 +1,6 @@
 /** `seedbed diff`: the first moment at which two recorded runs part. */
 import { diffLines } from "../report/show.ts";
-import { EXIT, UsageError } from "../../runtime/errors.ts";
+import { EXIT, UsageError } from "../../runtime/command/errors.ts";
 import { isReproFile } from "../input.ts";
 import { makeTerminal } from "../terminal.ts";
 import { tracedRun } from "../traced-run.ts";

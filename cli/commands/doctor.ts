@@ -1,9 +1,9 @@
 /** `seedbed doctor`: versions, and a self-test of what a seed's promise rests on. */
 import * as os from "node:os";
 import { selfTest } from "../../campaign/self-test.ts";
-import { EXIT } from "../../runtime/errors.ts";
-import { gitCommit } from "../../runtime/sources.ts";
-import { toolVersion } from "../../runtime/version.ts";
+import { EXIT } from "../../runtime/command/errors.ts";
+import { gitCommit } from "../../runtime/sources/sources.ts";
+import { toolVersion } from "../../runtime/sources/version.ts";
 import { makeTerminal } from "../terminal.ts";
 
 export type DoctorArguments = { readonly json: boolean; readonly color?: boolean | undefined };

@@ -1,6 +1,6 @@
 /** `seedbed explain`: why a recorded run, or one seed, failed. */
-import { EXIT, exitOfVerdict, UsageError } from "../../runtime/errors.ts";
-import { optimizeLate } from "../../runtime/spawn.ts";
+import { EXIT, exitOfVerdict, UsageError } from "../../runtime/command/errors.ts";
+import { optimizeLate } from "../../runtime/processes/spawn.ts";
 import { abortOnSignals } from "../abort-on-signals.ts";
 import { workerCount } from "../arguments.ts";
 import { explainShrunk } from "../explain-shrunk.ts";

@@ -3,7 +3,7 @@ import { suggestion } from "../../nemesis/issue.ts";
 import { EXPORTS } from "../report/exports/formats.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { hasSpecification } from "../../run/specification/validation.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { printData } from "../terminal.ts";
 import { type TracedArguments, tracedRun } from "../traced-run.ts";
 import { writeOut } from "../write-out.ts";

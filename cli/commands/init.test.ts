@@ -3,7 +3,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { expect, test, vi } from "vitest";
 import { parse } from "yaml";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { initCommand } from "./init.ts";
 
 const temporary = (): string => fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-init-"));

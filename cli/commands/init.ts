@@ -1,15 +1,15 @@
 /** `seedbed init`: a starter that passes as written: a system, a scenario over it, and a CI file. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { EXIT, UsageError } from "../../runtime/errors.ts";
+import { EXIT, UsageError } from "../../runtime/command/errors.ts";
 import { makeFolder, writeWhole } from "../../campaign/store/store.ts";
 import { compilerSettings, goStarterOf, REGISTER, type Starter, starterOf } from "../starter.ts";
 import { typeScriptStarterOf } from "../model-starter.ts";
 import { nearestWith, textIn } from "../project-files.ts";
 import { workflowFor } from "../starter-workflow.ts";
-import { seedbedCommand } from "../../runtime/package-manager.ts";
-import { shellIn } from "../../runtime/shell.ts";
-import { packageRoot } from "../../runtime/version.ts";
+import { seedbedCommand } from "../../runtime/packages/package-manager.ts";
+import { shellIn } from "../../runtime/text/shell.ts";
+import { packageRoot } from "../../runtime/sources/version.ts";
 import { makeTerminal, shortPath } from "../terminal.ts";
 
 export type InitArguments = {

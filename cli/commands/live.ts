@@ -1,7 +1,7 @@
 /** `seedbed live`. The command starts itself again in new namespaces, and that process does the run (cli/live). */
 import { isolatedScratch, runIsolated } from "../../run/live/isolation.ts";
-import { EXIT } from "../../runtime/errors.ts";
-import { ownProgram } from "../../runtime/spawn.ts";
+import { EXIT } from "../../runtime/command/errors.ts";
+import { ownProgram } from "../../runtime/processes/spawn.ts";
 import { abortOnSignals } from "../abort-on-signals.ts";
 import type { LiveArguments } from "../live/request.ts";
 import { makeTerminal } from "../terminal.ts";

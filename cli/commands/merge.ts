@@ -1,7 +1,7 @@
 /** `seedbed merge`: the shards of a campaign as one store, one report and one exit code. */
 import * as path from "node:path";
 import { campaignIn, writeWhole, withStoreError } from "../../campaign/store/store.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { reporterNames } from "../campaign-arguments.ts";
 import { printEnd } from "../campaign-end.ts";
 import { type BaselineFlags, costLimitOf } from "../complete-report.ts";

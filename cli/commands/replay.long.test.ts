@@ -3,7 +3,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
 import { selectScenarios } from "../../campaign/catalog.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { execute } from "../../run/execute.ts";
 import { hashJson, makeRepro, Provenance, type Repro } from "../../campaign/failures/repro.ts";
 import { type ReplayArguments, replayCommand } from "./replay.ts";

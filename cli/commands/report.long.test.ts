@@ -5,7 +5,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import { selectScenarios } from "../../campaign/catalog.ts";
 import { makeRepro, Provenance } from "../../campaign/failures/repro.ts";
 import { execute } from "../../run/execute.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { type ReportArguments, reportCommand } from "./report.ts";
 
 const folder = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-report-")));

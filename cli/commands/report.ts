@@ -1,7 +1,7 @@
 /** `seedbed report`: the HTML report of a repro, a seed or a stored campaign. */
 import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
-import { EXIT, UsageError } from "../../runtime/errors.ts";
-import { optimizeLate } from "../../runtime/spawn.ts";
+import { EXIT, UsageError } from "../../runtime/command/errors.ts";
+import { optimizeLate } from "../../runtime/processes/spawn.ts";
 import { isReproFile } from "../input.ts";
 import { interruptible } from "../interruptible.ts";
 import { latestCampaign, targetOf } from "../latest-campaign.ts";

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { STALE_READ } from "../../explain/reruns/stale-read.fixture.ts";
 import { makeRepro, Provenance } from "../../campaign/failures/repro.ts";
 import { execute } from "../../run/execute.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { lessonStaleRead } from "../../scenarios/lessons/stale-read.ts";
 import { diffCommand } from "./diff.ts";
 import { explainCommand } from "./explain.ts";

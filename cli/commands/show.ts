@@ -1,6 +1,6 @@
 /** `seedbed show`: what led to a failure, or the records that are asked for, in the terminal. */
 import { showLines } from "../report/show.ts";
-import { EXIT, quoted, UsageError } from "../../runtime/errors.ts";
+import { EXIT, quoted, UsageError } from "../../runtime/command/errors.ts";
 import { recordWhole } from "../../explain/explain-run.ts";
 import { COLUMNS, wholeStory } from "../../explain/story/whole.ts";
 import { knownLoopOf } from "../../run/stuck/hangs.ts";

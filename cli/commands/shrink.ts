@@ -1,6 +1,6 @@
 /** `seedbed shrink`: reduces a recorded failure to a small run that fails in the same way. */
-import { EXIT } from "../../runtime/errors.ts";
-import { shellPath } from "../../runtime/shell.ts";
+import { EXIT } from "../../runtime/command/errors.ts";
+import { shellPath } from "../../runtime/text/shell.ts";
 import { abortOnSignals } from "../abort-on-signals.ts";
 import { workerCount } from "../arguments.ts";
 import { type ShrinkResult, shrinkOpened } from "../library/shrink.ts";

@@ -1,7 +1,7 @@
 /** `seedbed tla check`: explores every state of a specification with TLC's semantics, or walks through it at random. */
 import * as fs from "node:fs";
 import { reportLines, toJson } from "../report/tla/check.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { type EngineRun, exitCodeOf } from "../../tla/runner/engine.ts";
 import { findModel } from "../../tla/runner/model-files.ts";
 import type { CheckMode, SimulateMode } from "../../tla/runner/protocol.ts";

@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import { reportLines, toJson } from "../report/tla/check.ts";
 import { differenceLines } from "../report/tla/cross-check.ts";
-import { EXIT, quoted, UsageError } from "../../runtime/errors.ts";
+import { EXIT, quoted, UsageError } from "../../runtime/command/errors.ts";
 import { compareWithTlc } from "../../tla/runner/compare.ts";
 import { exitCodeOf } from "../../tla/runner/engine.ts";
 import { findModel, type ModelFiles } from "../../tla/runner/model-files.ts";

@@ -8,10 +8,10 @@ import { validationLines } from "../report/tla/validate.ts";
 import { demandInput, reproPlaces } from "../../run/definition/demand-input.ts";
 import type { RunInput } from "../../run/result.ts";
 import { SCENARIO_PROPERTY, SYSTEM_PROPERTY } from "../../run/verdict/run-error.ts";
-import { EXIT, UsageError } from "../../runtime/errors.ts";
+import { EXIT, UsageError } from "../../runtime/command/errors.ts";
 import { commandFor, type InputArguments, inputOf, isReproFile, oneScenario, timed } from "../input.ts";
 import { openRepro } from "../open-repro.ts";
-import { shellPath } from "../../runtime/shell.ts";
+import { shellPath } from "../../runtime/text/shell.ts";
 import { makeTerminal } from "../terminal.ts";
 import { toolCommand } from "../tool-command.ts";
 

@@ -5,12 +5,12 @@
 import * as path from "node:path";
 import type { CampaignResult } from "../../campaign/conduct.ts";
 import { controlText } from "../../campaign/failures/control-findings.ts";
-import { forgetUserFiles } from "../../runtime/reload.ts";
+import { forgetUserFiles } from "../../runtime/user-code/reload.ts";
 import { type FailureKind, FailureKinds } from "../../campaign/failures/kinds.ts";
 import { isFailureOf, type ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import type { PropertyResult } from "../../run/result.ts";
-import { EXIT, worstExit } from "../../runtime/errors.ts";
-import { shellPath } from "../../runtime/shell.ts";
+import { EXIT, worstExit } from "../../runtime/command/errors.ts";
+import { shellPath } from "../../runtime/text/shell.ts";
 import { PORT } from "../../services/gaps.ts";
 import { isJob } from "../../services/jobs/job-steps.ts";
 import { accountLines } from "../report/account.ts";

@@ -1,5 +1,5 @@
 /** `seedbed work`: executes runs for a campaign on another machine. */
-import { EXIT } from "../../runtime/errors.ts";
+import { EXIT } from "../../runtime/command/errors.ts";
 import { workerCount } from "../arguments.ts";
 import { queueFromEnvironment } from "../queue-flag.ts";
 import { makeTerminal } from "../terminal.ts";

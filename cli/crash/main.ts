@@ -1,8 +1,8 @@
 /** The entry of the process that runs one crash check for cli/crash-runner.ts. */
 import { type Task, TaskFailure } from "../../run/crash/boot.ts";
 import { checkTasks } from "../../run/crash/check-tasks.ts";
-import { UsageError } from "../../runtime/errors.ts";
-import { runAs } from "../../runtime/guards.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
+import { runAs } from "../../runtime/guards/guards.ts";
 import type { CrashJob, CrashMessage } from "./messages.ts";
 import { scriptTasks } from "./scripts.ts";
 

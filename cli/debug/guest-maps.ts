@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { guestOriginOf } from "../../campaign/coverage/script.ts";
-import type { GuestScript } from "../../runtime/guest-scripts.ts";
+import type { GuestScript } from "../../runtime/guest-bridge/guest-scripts.ts";
 
 const BASE64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 

@@ -7,7 +7,7 @@ import { SourceMap } from "node:module";
 import { post } from "../../campaign/coverage/collector.ts";
 import { type Origin, originOf } from "../../campaign/coverage/script.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import { guestScriptOf } from "../../runtime/guest-scripts.ts";
+import { guestScriptOf } from "../../runtime/guest-bridge/guest-scripts.ts";
 import { type Moment, withEvents } from "./events.ts";
 
 export type Executed = Moment & { readonly scripts: readonly Profiler.ScriptCoverage[] };

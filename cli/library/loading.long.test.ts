@@ -1,7 +1,7 @@
 import * as path from "node:path";
 import { build } from "esbuild";
 import { expect, test } from "vitest";
-import { runLayerOf } from "../../runtime/layers.ts";
+import { runLayerOf } from "../../runtime/sources/layers.ts";
 
 test("importing the package loads only what a patched build contains", async () => {
   const { metafile } = await build({

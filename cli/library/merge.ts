@@ -12,7 +12,7 @@ import { outputFolder, Store } from "../../campaign/store/store.ts";
 import { COVERAGE_FOLDER } from "../../campaign/store/store-files.ts";
 import { storeReport } from "../../campaign/store/store-report.ts";
 import type { CampaignConfig, StoredFlags } from "../../campaign/store/stored-campaign.ts";
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { workerCount } from "../arguments.ts";
 import { storedChoice } from "../campaign-arguments.ts";
 import { costRequestOf, reportCompleter } from "../complete-report.ts";

@@ -1,10 +1,10 @@
 /** The options that the library functions share, and their validation. */
 import { z } from "zod";
-import { demandDocument } from "../../runtime/json-document.ts";
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { demandDocument } from "../../runtime/files/json-document.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { isReproFile } from "../input.ts";
 import { type OpenedRepro, openRepro } from "../open-repro.ts";
-import { defaultWorkers } from "../../runtime/capacity.ts";
+import { defaultWorkers } from "../../runtime/processes/capacity.ts";
 
 /** Information that does not stop the work. */
 export type Notice = {

@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { HistoryEvent } from "../../checkers/history.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { writeOut } from "../write-out.ts";
 
 const RUNS = path.join(".seedbed", "live");

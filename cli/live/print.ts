@@ -3,11 +3,11 @@ import type { Where } from "../../nemesis/kinds/record.ts";
 import type { Fault } from "../../nemesis/plan.ts";
 import type { LiveInput } from "../../run/live/input.ts";
 import type { LiveOutcome } from "../../run/live/run.ts";
-import { toolVersion } from "../../runtime/version.ts";
+import { toolVersion } from "../../runtime/sources/version.ts";
 import { clientsOf } from "../report/client-names.ts";
 import { formatFailure } from "../report/failure.ts";
 import { detailsOf } from "../report/html/faults-data.ts";
-import { counted } from "../../runtime/numbers.ts";
+import { counted } from "../../runtime/text/numbers.ts";
 import type { Terminal } from "../report/reporters.ts";
 import { warningsOf } from "../report/run.ts";
 

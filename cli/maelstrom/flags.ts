@@ -2,7 +2,7 @@
 import * as path from "node:path";
 import { argumentName } from "../../runtime/command/flags.ts";
 import { INTEGER, type Notation, readValue } from "../../runtime/command/values.ts";
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { idleFields, type MaelstromDefinition, testOf } from "../../workloads/maelstrom/definition.ts";
 
 export type TestFlags = {

@@ -1,7 +1,7 @@
 /** The account of routes as text. */
 import type { Account, RouteCoverage } from "../../run/service.ts";
 import { gapRecordsOf, gapText } from "../../run/episodes/episodes.ts";
-import { escapeControls } from "../../runtime/printable.ts";
+import { escapeControls } from "../../runtime/text/printable.ts";
 
 /** Of more routes, those with the same reason share a line. The other reports list them all. */
 const ROUTES_SHOWN_MAX = 12;

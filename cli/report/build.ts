@@ -10,9 +10,9 @@ import { transform } from "esbuild";
 import { shippedEntries } from "../../runtime/loader/build.mjs";
 import { bundle } from "../../runtime/loader/bundle.mjs";
 import { quickenSpreads, SUPPORTED } from "../../runtime/loader/spreads.mjs";
-import { BUILT_HASHES, hashLayers } from "../../runtime/sources.ts";
-import { toolRoot } from "../../runtime/version.ts";
-import { BUILT_COMMIT, toolCommit } from "../../runtime/commit.ts";
+import { BUILT_HASHES, hashLayers } from "../../runtime/sources/sources.ts";
+import { toolRoot } from "../../runtime/sources/version.ts";
+import { BUILT_COMMIT, toolCommit } from "../../runtime/sources/commit.ts";
 import { collectParts } from "./collect-parts.ts";
 import { buildBundle } from "./html/bundle.ts";
 

@@ -3,7 +3,7 @@ import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import type { RunLine } from "../../campaign/store/run-line.ts";
 import { compareSeeds } from "../../campaign/runs/seed-order.ts";
-import { shellFlag, shellPath } from "../../runtime/shell.ts";
+import { shellFlag, shellPath } from "../../runtime/text/shell.ts";
 import { corpusLine } from "./corpus.ts";
 import { costLines } from "./costs.ts";
 import { baselineLines } from "./kinds.ts";

@@ -6,7 +6,7 @@ import { CORPUS_FOLDER, shortId } from "../../campaign/corpus/file.ts";
 import type { Repair } from "../../campaign/corpus/report.ts";
 import { needsFaults } from "../../campaign/corpus/known-failures.ts";
 import { OR_OBLIGATION } from "../../campaign/failures/deleted-rules.ts";
-import { shellFlag, shellPath } from "../../runtime/shell.ts";
+import { shellFlag, shellPath } from "../../runtime/text/shell.ts";
 import { counted, grouped } from "./style.ts";
 import { runLabel } from "../../campaign/runs/run-name.ts";
 

@@ -14,7 +14,7 @@ import { explanationPart } from "./html/explanation-data.ts";
 import { runPage } from "./html/run-data.ts";
 import { warningsOf } from "./run.ts";
 import { counterScenario, judgedLate } from "../../explain/story/counter.fixture.ts";
-import { noticeOf } from "../../explain/story/steps.ts";
+import { noticeOf } from "../../explain/story/state/steps.ts";
 
 type Explained = { outcome: RunOutcome; explanation: Explanation; lines: readonly string[]; progress: string[] };
 

@@ -2,14 +2,14 @@
 import type { Explanation, StoryLine } from "../../explain/reruns/explain.ts";
 import type { Operation } from "../../checkers/history.ts";
 import { readable } from "../../checkers/marked-values.ts";
-import { brief } from "../../explain/story/brief.ts";
+import { brief } from "../../explain/story/lines/brief.ts";
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import { type ClientNames, clientsOf, withClientNames } from "./client-names.ts";
 import { noteLines, operationLines } from "./failure.ts";
-import { failedIn, shownProof } from "../../explain/story/violation.ts";
-import { cut, ms } from "../../explain/story/words.ts";
-import { FIRST_WRONG } from "../../explain/story/required.ts";
+import { failedIn, shownProof } from "../../explain/story/focus/violation.ts";
+import { cut, ms } from "../../explain/story/lines/words.ts";
+import { FIRST_WRONG } from "../../explain/story/selection/required.ts";
 import { wrapped } from "./style.ts";
 
 const WIDTH_MAX = 100;

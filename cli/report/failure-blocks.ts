@@ -10,7 +10,7 @@ import type { Shrinking, ShrunkFailure } from "../../campaign/shrink/failures.ts
 import { reproduce } from "../../campaign/shrink/recorded.ts";
 import { StoredFailure } from "../../campaign/store/stored-failure.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { clientsIn } from "./client-names.ts";
 import { type FailedRun, failureLines } from "./failure.ts";
 import { remarksOf, shareText } from "./kinds.ts";

@@ -10,7 +10,7 @@ import { NOTE } from "../../run/verdict/denials.ts";
 import type { FaultWindow, PropertyResult, RunResult } from "../../run/result.ts";
 import { type ClientNames, withClientNames } from "./client-names.ts";
 import { describeFates, linksOfFates } from "../../explain/trace/fates.ts";
-import { listed } from "../../explain/story/words.ts";
+import { listed } from "../../explain/story/lines/words.ts";
 import { wrapped } from "./style.ts";
 import { runLabel, type RunOrigin } from "../../campaign/runs/run-name.ts";
 import { SCRIPT_PROPERTY } from "../../run/script/records.ts";

@@ -8,7 +8,7 @@
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import type { ScenarioPlace } from "../../campaign/scenario-place.ts";
 import { controlText } from "../../campaign/failures/control-findings.ts";
-import { printable } from "../../runtime/printable.ts";
+import { printable } from "../../runtime/text/printable.ts";
 import { corpusConcerns, corpusLine } from "./corpus.ts";
 import { costLines, costTable, limitText } from "./costs.ts";
 import { baselineLines, failureKinds, remarksOf, shareText } from "./kinds.ts";

@@ -8,7 +8,7 @@
 import * as path from "node:path";
 import type { FailureReport, ScenarioReport } from "../../campaign/summary/aggregate.ts";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
-import { printable } from "../../runtime/printable.ts";
+import { printable } from "../../runtime/text/printable.ts";
 import { remarkLines } from "./account.ts";
 import { costLines, limitText } from "./costs.ts";
 import { failureKinds, kindTable } from "./kinds.ts";

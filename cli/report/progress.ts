@@ -1,6 +1,6 @@
 /** Shows on stderr that slow work goes on: one line that is redrawn on a terminal, and a line now and then elsewhere. */
 import { runAs } from "../../runtime/guards/kit.ts";
-import { escapeControls } from "../../runtime/printable.ts";
+import { escapeControls } from "../../runtime/text/printable.ts";
 import type { Terminal } from "./reporters.ts";
 
 /** A function is called with the time so far, in milliseconds, whenever the line is drawn. */

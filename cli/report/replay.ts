@@ -1,6 +1,6 @@
 /** A replay as text: whether the run came to what was recorded, and what that says. */
 import type { Plan } from "../../nemesis/plan.ts";
-import { escapeControls } from "../../runtime/printable.ts";
+import { escapeControls } from "../../runtime/text/printable.ts";
 import { printStory, printTrace, printVerdict, type RunText, shownWarnings } from "./run.ts";
 import type { Terminal } from "./reporters.ts";
 

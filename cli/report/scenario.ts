@@ -6,7 +6,7 @@ import { ownFieldsOf } from "../../nemesis/plan-schema.ts";
 import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
 import type { Spared } from "../../nemesis/reach.ts";
 import type { Setting } from "../../run/settings.ts";
-import { printable } from "../../runtime/printable.ts";
+import { printable } from "../../runtime/text/printable.ts";
 import type { Terminal } from "./reporters.ts";
 import { isCorrection } from "../../run/definition/corrections.ts";
 

@@ -5,9 +5,9 @@
 import type { RunOutcome } from "../../run/result.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { isSame } from "./comparison.ts";
-import { failedIn, wrongRecord } from "../../explain/story/violation.ts";
-import { hasName } from "../../explain/story/line.ts";
-import { focusOf } from "../../explain/story/focus.ts";
+import { failedIn, wrongRecord } from "../../explain/story/focus/violation.ts";
+import { hasName } from "../../explain/story/lines/line.ts";
+import { focusOf } from "../../explain/story/focus/focus.ts";
 import { counted } from "./style.ts";
 import { causesOf, chainOf } from "../../explain/trace/causes.ts";
 import { formatRecord } from "../../explain/trace/describe.ts";

@@ -3,9 +3,9 @@
  * is a terminal.
  */
 import { Chalk, type ChalkInstance } from "chalk";
-import { grouped } from "../../runtime/numbers.ts";
+import { grouped } from "../../runtime/text/numbers.ts";
 
-export { counted, grouped } from "../../runtime/numbers.ts";
+export { counted, grouped } from "../../runtime/text/numbers.ts";
 
 export type ColorWish = boolean | undefined;
 

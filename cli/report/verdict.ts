@@ -4,7 +4,7 @@ import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import { ENTRY_PROPERTY } from "../../campaign/corpus/report.ts";
 import type { MissCode } from "../../nemesis/index.ts";
 import { UNSUPPORTED_PROPERTY } from "../../run/verdict/denials.ts";
-import { shellFlag } from "../../runtime/shell.ts";
+import { shellFlag } from "../../runtime/text/shell.ts";
 import { limitText } from "./costs.ts";
 import { isRealTime } from "./episodes.ts";
 import { MISS_REASONS } from "./statistics.ts";

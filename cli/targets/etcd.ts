@@ -1,6 +1,6 @@
 /** The targets `etcd` and `serve-etcd`: etcd itself and Seedbed's implementation, under the same workloads. */
 import { type LiveTarget, target } from "../../run/live/index.ts";
-import { ownProgram } from "../../runtime/spawn.ts";
+import { ownProgram } from "../../runtime/processes/spawn.ts";
 import { isHealthy, leader, memberFlags } from "./etcd/cluster.ts";
 import { etcdWorkloads } from "./etcd/workloads.ts";
 

@@ -1,7 +1,7 @@
 /** What `try` has chosen for a simulated start, and how to change it. It is printed when the start goes wrong. */
 import * as path from "node:path";
-import { escapeControls } from "../../runtime/printable.ts";
-import { shellPath } from "../../runtime/shell.ts";
+import { escapeControls } from "../../runtime/text/printable.ts";
+import { shellPath } from "../../runtime/text/shell.ts";
 import type { Looked } from "../../services/probe/looked.ts";
 import { envFilesBelow } from "../../services/project/env-file.ts";
 import type { Environment } from "../../services/project/environment.ts";

@@ -1,10 +1,10 @@
 /** Which routes the probe has reached, which it has not, and which fail without any fault, as the user sees it. */
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { endsAs } from "../../services/discovery/unsent.ts";
 import { ACCEPTABLE_KINDS } from "../../services/gaps.ts";
 import { isWriteStep, namesOf } from "../../services/flows/flow.ts";
 import { type Answer, type Application, isWrite, type Known, type Looked } from "../../services/probe/looked.ts";
-import { escapeControls } from "../../runtime/printable.ts";
+import { escapeControls } from "../../runtime/text/printable.ts";
 import { counted } from "../report/style.ts";
 
 /** A request that fails without any fault. */

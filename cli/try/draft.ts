@@ -10,7 +10,7 @@ import {
   withFile,
   withOutsideFiles,
 } from "../../services/probe/looked.ts";
-import { formatDuration } from "../../runtime/duration.ts";
+import { formatDuration } from "../../runtime/text/duration.ts";
 import type { Coverage, Rule } from "./coverage.ts";
 import { hasSharedData, relative } from "../../services/project/programs.ts";
 import { wordsOf } from "../../services/project/project.ts";

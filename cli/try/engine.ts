@@ -1,10 +1,10 @@
 /** Which engine `try` uses for Postgres, and what it says about it. */
 import type { PropertyResult } from "../../run/result.ts";
 import type { Looked, PostgresEngine } from "../../services/probe/looked.ts";
-import { quoted, UsageError } from "../../runtime/errors.ts";
-import { INSTALL_POSTGRES, installedPostgres } from "../../runtime/installed.ts";
-import { requirePackages } from "../../runtime/packages.ts";
-import { POSTGRES, SQL_ENGINE } from "../../runtime/undecided.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
+import { INSTALL_POSTGRES, installedPostgres } from "../../runtime/packages/installed.ts";
+import { requirePackages } from "../../runtime/packages/packages.ts";
+import { POSTGRES, SQL_ENGINE } from "../../runtime/engine/undecided.ts";
 
 /** In the order of preference. */
 const ENGINES = ["installed", "seedbed", "pglite"] as const;

@@ -5,7 +5,7 @@ import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
 import { selectScenarios } from "../../campaign/catalog.ts";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import type { CampaignFinding } from "../../campaign/summary/episodes.ts";
-import { EXIT } from "../../runtime/errors.ts";
+import { EXIT } from "../../runtime/command/errors.ts";
 import type { CampaignArguments } from "../campaign-arguments.ts";
 import { type CampaignExtras, campaignWithShrinking } from "../commands/campaign.ts";
 import { writeReport } from "../library/report.ts";

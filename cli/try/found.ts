@@ -1,10 +1,10 @@
 /** What the probe has found, as the user sees it. */
 import { SERVERS } from "../../servers/kinds.ts";
 import type { Looked, Missing, Spoken } from "../../services/probe/looked.ts";
-import { formatDuration } from "../../runtime/duration.ts";
+import { formatDuration } from "../../runtime/text/duration.ts";
 import { guessAdvice, outsideLines } from "./outside.ts";
 import { type Coverage, requestsOf, routeLines } from "./coverage.ts";
-import { escapeControls } from "../../runtime/printable.ts";
+import { escapeControls } from "../../runtime/text/printable.ts";
 
 /** A name in capitals, but not an error code such as ENOENT or ERR_INVALID_URL. */
 const VARIABLE = "\\b(?!ERR_|E[A-Z]{3,}\\b)[A-Z][A-Z\\d_]{2,}\\b";

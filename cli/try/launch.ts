@@ -2,8 +2,8 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { millisecondsOf } from "../../runtime/command/values.ts";
-import { quoted, UsageError } from "../../runtime/errors.ts";
-import { shellFlag } from "../../runtime/shell.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
+import { shellFlag } from "../../runtime/text/shell.ts";
 import { SERVERS } from "../../servers/kinds.ts";
 import {
   KINDS,

@@ -2,8 +2,8 @@
 import { spawnSync } from "node:child_process";
 import type { Looked, LookRequest, Refused } from "../../services/probe/looked.ts";
 import { REAL_PROCESSES } from "../../services/project/project.ts";
-import { EXIT, UsageError } from "../../runtime/errors.ts";
-import { ownProgram } from "../../runtime/spawn.ts";
+import { EXIT, UsageError } from "../../runtime/command/errors.ts";
+import { ownProgram } from "../../runtime/processes/spawn.ts";
 
 /** Compiling large programs, and the first start of Postgres, take most of it. */
 const LOOK_MS_MAX = 300_000;

@@ -2,8 +2,8 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { millisecondsOf } from "../../runtime/command/values.ts";
-import { EXIT, UsageError } from "../../runtime/errors.ts";
-import { shellPath } from "../../runtime/shell.ts";
+import { EXIT, UsageError } from "../../runtime/command/errors.ts";
+import { shellPath } from "../../runtime/text/shell.ts";
 import { SERVERS } from "../../servers/kinds.ts";
 import { writesIn } from "../../services/discovery/unsent.ts";
 import { findFlows } from "../../services/importers/find.ts";

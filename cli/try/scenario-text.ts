@@ -4,8 +4,8 @@ import { SQL_EXAMPLE } from "../../servers/query.ts";
 import type { Application, Missing } from "../../services/probe/looked.ts";
 import type { Processes } from "../../services/processes/definition.ts";
 import { requireApplication } from "../../services/definition-schema.ts";
-import { UsageError } from "../../runtime/errors.ts";
-import { escapeControls } from "../../runtime/printable.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
+import { escapeControls } from "../../runtime/text/printable.ts";
 
 export type Draft = {
   /** File names are relative to the scenario. */

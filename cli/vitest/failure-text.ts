@@ -7,8 +7,8 @@ import { corpusConcerns, corpusLine } from "../report/corpus.ts";
 import { kindTable } from "../report/kinds.ts";
 import { gapRemarks, type Remarked } from "../report/untested.ts";
 import { runTool, type ToolContext } from "./tool.ts";
-import { seedbedCommand } from "../../runtime/package-manager.ts";
-import { shellPath } from "../../runtime/shell.ts";
+import { seedbedCommand } from "../../runtime/packages/package-manager.ts";
+import { shellPath } from "../../runtime/text/shell.ts";
 import { runLabel, type Named } from "../../campaign/runs/run-name.ts";
 
 /** Of the document that `campaign --json` prints, what is told here. */

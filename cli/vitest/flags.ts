@@ -1,9 +1,9 @@
 /** The options of a test as flags of a campaign. */
-import { UsageError } from "../../runtime/errors.ts";
-import { gitCommit } from "../../runtime/sources.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
+import { gitCommit } from "../../runtime/sources/sources.ts";
 import type { SimulateOptions } from "./simulate.ts";
-import { workerState } from "../../runtime/vitest-worker.ts";
-import { defaultWorkers } from "../../runtime/capacity.ts";
+import { workerState } from "../../runtime/user-code/vitest-worker.ts";
+import { defaultWorkers } from "../../runtime/processes/capacity.ts";
 
 const SEEDS_DEFAULT = 50;
 

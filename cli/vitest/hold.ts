@@ -5,11 +5,11 @@ import { run } from "../../run/execute.ts";
 import type { RunInput, RunResult } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { fileOf } from "../../run/scenario-file.ts";
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { vitest } from "./vitest.ts";
-import { seedbedCommand } from "../../runtime/package-manager.ts";
-import { printable } from "../../runtime/printable.ts";
-import { shellFlag, shellPath } from "../../runtime/shell.ts";
+import { seedbedCommand } from "../../runtime/packages/package-manager.ts";
+import { printable } from "../../runtime/text/printable.ts";
+import { shellFlag, shellPath } from "../../runtime/text/shell.ts";
 
 const { expect, vi } = vitest;
 

@@ -1,8 +1,8 @@
 /** A program: loads the file that it is given as a runner does, and prints the files that this took, as its last line. */
 import { Session } from "node:inspector";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { EXIT } from "../../runtime/errors.ts";
-import { prepareForUserFiles } from "../../runtime/user-files.ts";
+import { EXIT } from "../../runtime/command/errors.ts";
+import { prepareForUserFiles } from "../../runtime/user-code/user-files.ts";
 
 process.on("disconnect", () => process.exit(EXIT.interrupted));
 await prepareForUserFiles();

@@ -8,14 +8,14 @@ import type { RunLine } from "../../campaign/store/run-line.ts";
 import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
 import { run } from "../../run/execute.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import { packageOf } from "../../runtime/caller.ts";
-import { quoted } from "../../runtime/errors.ts";
-import { portable } from "../../runtime/sources.ts";
-import { ownProgram } from "../../runtime/spawn.ts";
-import { toolRoot } from "../../runtime/version.ts";
+import { packageOf } from "../../runtime/user-code/caller.ts";
+import { quoted } from "../../runtime/command/errors.ts";
+import { portable } from "../../runtime/sources/sources.ts";
+import { ownProgram } from "../../runtime/processes/spawn.ts";
+import { toolRoot } from "../../runtime/sources/version.ts";
 import type { SimulateOptions } from "./simulate.ts";
 import { runNode, type ToolContext } from "./tool.ts";
-import { workerState } from "../../runtime/vitest-worker.ts";
+import { workerState } from "../../runtime/user-code/vitest-worker.ts";
 import { isSeed } from "../../campaign/runs/run-name.ts";
 
 const ADVICE =

@@ -1,16 +1,16 @@
 /** A campaign as a test. */
 import type { Scenario } from "../../run/scenario.ts";
 import { fileOf } from "../../run/scenario-file.ts";
-import { EXIT, quoted, UsageError } from "../../runtime/errors.ts";
+import { EXIT, quoted, UsageError } from "../../runtime/command/errors.ts";
 import { type CampaignDocument, failureText, warningsOf } from "./failure-text.ts";
 import { flagsOf } from "./flags.ts";
 import { freshFolder } from "./folder.ts";
 import { otherDigest, otherModule } from "./same-code.ts";
 import { runTool } from "./tool.ts";
 import { vitest } from "./vitest.ts";
-import { portable } from "../../runtime/sources.ts";
-import { testFile, workerState } from "../../runtime/vitest-worker.ts";
-import { printable } from "../../runtime/printable.ts";
+import { portable } from "../../runtime/sources/sources.ts";
+import { testFile, workerState } from "../../runtime/user-code/vitest-worker.ts";
+import { printable } from "../../runtime/text/printable.ts";
 
 const { test, vi } = vitest;
 

@@ -3,7 +3,7 @@
  * mocks, the fake timers nor the module loader of the test runner reach into it.
  */
 import { spawn } from "node:child_process";
-import { ownProgram } from "../../runtime/spawn.ts";
+import { ownProgram } from "../../runtime/processes/spawn.ts";
 
 export type ToolResult = { readonly code: number | null; readonly stdout: string; readonly stderr: string };
 

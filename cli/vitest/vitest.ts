@@ -1,7 +1,7 @@
 /** The vitest of the project whose test is running. Another copy would not know the running test. */
 import * as path from "node:path";
-import { importPackage, requirePackages } from "../../runtime/packages.ts";
-import { testFile } from "../../runtime/vitest-worker.ts";
+import { importPackage, requirePackages } from "../../runtime/packages/packages.ts";
+import { testFile } from "../../runtime/user-code/vitest-worker.ts";
 
 type Vitest = typeof import("vitest");
 

@@ -7,7 +7,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { crc32 } from "node:zlib";
-import { ancestorsOf, isInPackages } from "../../runtime/paths.ts";
+import { ancestorsOf, isInPackages } from "../../runtime/files/paths.ts";
 import { isProgramPart, type Reading } from "../../runtime/loader/read-files.mjs";
 
 export type Change = {

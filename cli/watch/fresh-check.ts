@@ -4,8 +4,8 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { EXIT } from "../../runtime/errors.ts";
-import { counted } from "../../runtime/numbers.ts";
+import { EXIT } from "../../runtime/command/errors.ts";
+import { counted } from "../../runtime/text/numbers.ts";
 import type { Round, RoundEnd } from "./rounds.ts";
 import { RoundsProcess } from "./rounds-process.ts";
 

@@ -13,7 +13,7 @@ import type { ShrunkFailure } from "../../campaign/shrink/failures.ts";
 import type { RunLine } from "../../campaign/store/run-line.ts";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import { counted } from "../../runtime/numbers.ts";
+import { counted } from "../../runtime/text/numbers.ts";
 
 /** `demands` is the hash of what the scenario had to survive. */
 export type LastFailure = {

@@ -1,9 +1,9 @@
 /** Starts, stops and ends a process that conducts rounds (rounds.ts). */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { EXIT } from "../../runtime/errors.ts";
+import { EXIT } from "../../runtime/command/errors.ts";
 import { READ_FILES_VARIABLE } from "../../runtime/loader/read-files.mjs";
-import { ownProgram } from "../../runtime/spawn.ts";
+import { ownProgram } from "../../runtime/processes/spawn.ts";
 import type { Round, RoundEnd, ToRounds } from "./rounds.ts";
 
 /** A process that takes longer to stop is in a loop at the top level of a file, or in a build. */

@@ -3,7 +3,7 @@
  * (rounds.ts). That one keeps its runners, and is replaced together with them when they cannot load a change.
  */
 import { randomBytes } from "node:crypto";
-import { EXIT, UsageError } from "../../runtime/errors.ts";
+import { EXIT, UsageError } from "../../runtime/command/errors.ts";
 import { READ_FILES_VARIABLE } from "../../runtime/loader/read-files.mjs";
 import { abortOnSignals } from "../abort-on-signals.ts";
 import { type CampaignArguments, choiceOf, demandFitting, optionsOf } from "../campaign-arguments.ts";

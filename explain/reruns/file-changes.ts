@@ -1,6 +1,6 @@
 /** What hosts did to their files, with what a trace leaves out: contents, offsets, new names and callers. */
-import { libraryCalls } from "../../runtime/event-hooks.ts";
-import type { LibraryCall } from "../../runtime/library-calls.ts";
+import { libraryCalls } from "../../runtime/engine/event-hooks.ts";
+import type { LibraryCall } from "../../runtime/guest-bridge/library-calls.ts";
 import type { Control } from "../../sim/control.ts";
 import { type Change, ChangeRecorder, type Read } from "../../sim/disk/changes.ts";
 

@@ -5,8 +5,8 @@
 import type { RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { Sentence } from "../../run/definition/sentences.ts";
-import { libraryCalls } from "../../runtime/event-hooks.ts";
-import { followLibraries, type LibraryCall, type Waiting } from "../../runtime/library-calls.ts";
+import { libraryCalls } from "../../runtime/engine/event-hooks.ts";
+import { followLibraries, type LibraryCall, type Waiting } from "../../runtime/guest-bridge/library-calls.ts";
 import { AGREE } from "../../sim/agreement.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Tape } from "../../sim/tape.ts";

@@ -1,7 +1,7 @@
 /** Applies a scenario's sentences to observations. */
 import type { Scenario } from "../../run/scenario.ts";
 import type { Sentence } from "../../run/definition/sentences.ts";
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 
 /** The sentences of one observation or mark; none if it is routine, or of a kind without a function. */
 export type Narrator = (kind: string, record: unknown, host: string) => readonly Sentence[];

@@ -16,7 +16,7 @@ import { failingIn } from "../explain-run.ts";
 import { showLines } from "../../cli/report/show.ts";
 import { claimsOf } from "./claims.fixture.ts";
 import { storyOf } from "./story.ts";
-import { linesOf } from "./lines.ts";
+import { linesOf } from "./lines/lines.ts";
 
 const one = { kind: "choice", of: [1], about: "one" } as const;
 const talks = scenario({

@@ -19,10 +19,10 @@ import {
   typed,
 } from "../../sim/trace-records.ts";
 import { describeFates } from "../trace/fates.ts";
-import { counted } from "../../runtime/numbers.ts";
+import { counted } from "../../runtime/text/numbers.ts";
 import { ownType } from "../trace/rpc-calls.ts";
-import { groupedBy } from "./habits.ts";
-import { listed, ms } from "./words.ts";
+import { groupedBy } from "./state/habits.ts";
+import { listed, ms } from "./lines/words.ts";
 import { unplannedIn } from "../../run/unplanned-faults.ts";
 
 type Strike = RecordOf<"nemesis.strike">;

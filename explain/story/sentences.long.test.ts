@@ -5,7 +5,7 @@ import { execute } from "../../run/execute.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import type { Sentences } from "../../run/definition/sentences.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { explainIn } from "../explain-run.ts";
 import { explanationLines } from "../../cli/report/explanation.ts";
 import { explanationPart } from "../../cli/report/html/explanation-data.ts";

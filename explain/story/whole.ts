@@ -1,16 +1,16 @@
 /** A whole run as text to search: one line for each step, with its contents, its parent event and its operation. */
-import { grouped } from "../../runtime/numbers.ts";
+import { grouped } from "../../runtime/text/numbers.ts";
 import { recordsOf } from "../../sim/trace-records.ts";
 import type { Recording } from "../reruns/recording.ts";
 import { describeRecord } from "../trace/describe.ts";
-import { linksOf } from "./calls.ts";
-import { following } from "./follow.ts";
-import { type Line, lineAt } from "./line.ts";
-import { agreedLines, linesOf } from "./lines.ts";
-import { withRepeats } from "./merge.ts";
-import { stepOf } from "./pipeline.ts";
-import { withSources } from "./sources.ts";
-import { ms, WHOLE_MAX } from "./words.ts";
+import { linksOf } from "./lines/calls.ts";
+import { following } from "./selection/follow.ts";
+import { type Line, lineAt } from "./lines/line.ts";
+import { agreedLines, linesOf } from "./lines/lines.ts";
+import { withRepeats } from "./lines/merge.ts";
+import { stepOf } from "./selection/pipeline.ts";
+import { withSources } from "./lines/sources.ts";
+import { ms, WHOLE_MAX } from "./lines/words.ts";
 
 /** A longer story keeps its first tenth and its end. */
 const LINES_MAX = 20_000;

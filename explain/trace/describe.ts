@@ -2,10 +2,10 @@
 import { show } from "../../checkers/history.ts";
 import { readable } from "../../checkers/marked-values.ts";
 import { withEnds, withShortLists } from "../../sim/short-text.ts";
-import { STALL, SQLITE } from "../../runtime/undecided.ts";
+import { STALL, SQLITE } from "../../runtime/engine/undecided.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import type { Action, DataOf } from "../../sim/trace-records.ts";
-import { counted } from "../../runtime/numbers.ts";
+import { counted } from "../../runtime/text/numbers.ts";
 
 type Data = { readonly [key: string]: unknown };
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Random } from "../../sim/random.ts";
 import { directedPlan } from "./directed.ts";
 import { makeChatter } from "../fixtures/chatter.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { anchoredFaults } from "../../campaign/shrink/plans.ts";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { makeChatter } from "../fixtures/chatter.ts";
 import { Nemesis } from "./nemesis.ts";
 import { parsePlan, undeclaredTriggers } from "../parse-plan.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import type { ControlOptions } from "../../sim/control.ts";
 import { type Chatter, makeChatter } from "../fixtures/chatter.ts";
 import { Nemesis, type NemesisOptions } from "./nemesis.ts";

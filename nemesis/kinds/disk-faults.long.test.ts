@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { type Chatter, makeChatter } from "../fixtures/chatter.ts";
 import { Nemesis, type NemesisOptions } from "../execute/nemesis.ts";
 import type { Fault } from "../plan.ts";

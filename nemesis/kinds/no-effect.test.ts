@@ -3,7 +3,7 @@
  * change.
  */
 import { describe, expect, test } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control, type ControlOptions } from "../../sim/control.ts";
 import type { Program } from "../../sim/host.ts";
 import { makeChatter } from "../fixtures/chatter.ts";

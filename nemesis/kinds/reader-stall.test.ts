@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import { Random } from "../../sim/random.ts";
 import { directedPlan } from "../draw/directed.ts";

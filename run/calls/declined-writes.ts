@@ -2,7 +2,7 @@
  * After healing, every write may throw an expected error, as `put` does at a full queue. That tests no liveness, and
  * proves no bug. The run fails only if the same calls never end in such a state without the faults.
  */
-import { noteProgress } from "../../runtime/progress.ts";
+import { noteProgress } from "../../runtime/processes/progress.ts";
 import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Run } from "../run.ts";
 import type { Simulate } from "../stuck/usual-loops.ts";

@@ -1,6 +1,6 @@
 /** The calls of guests: over connections that break, on files, and in long chains of immediates. */
 import { expect, test } from "vitest";
-import { FILE_ORDER } from "../../runtime/file-order.ts";
+import { FILE_ORDER } from "../../runtime/guest-bridge/file-order.ts";
 import { replicas, set, workload } from "../../workloads/index.ts";
 import { run } from "../execute.ts";
 import { outcomeOf, QUICK, SECOND } from "./calls.fixture.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { guestUse } from "../../runtime/guest-use.ts";
+import { guestUse } from "../../runtime/guest-bridge/guest-use.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { validVerdict } from "../checks.ts";
 import { run } from "../execute.ts";

@@ -1,5 +1,5 @@
 /** Counts what the programs of a run send. It draws and schedules nothing. */
-import { guestUse } from "../../runtime/guest-use.ts";
+import { guestUse } from "../../runtime/guest-bridge/guest-use.ts";
 import type { ConflictReader, RequestReader } from "../../servers/traffic.ts";
 import type { EndpointStart } from "../../sim/net/endpoint.ts";
 import type { Meter } from "../../sim/net/meter.ts";

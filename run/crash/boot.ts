@@ -1,5 +1,5 @@
 /** Runs one boot of a program in a simulation of its own, on a given disk, and records how it changes that disk. */
-import { finishRun } from "../../runtime/event-hooks.ts";
+import { finishRun } from "../../runtime/engine/event-hooks.ts";
 import { Control, EPOCH_US } from "../../sim/control.ts";
 import { type Change, ChangeRecorder } from "../../sim/disk/changes.ts";
 import { type DiskImage, Replay } from "../../sim/disk/replay.ts";

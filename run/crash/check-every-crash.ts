@@ -1,5 +1,5 @@
 /** Exhaustive crash checking of a program that is written against `Host`. See docs/services/crash-check.md. */
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import type { Host, PlainData } from "../../sim/host.ts";
 import { TaskFailure } from "./boot.ts";
 import { type CrashCheckOptions, checkTasks } from "./check-tasks.ts";

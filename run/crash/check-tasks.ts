@@ -1,6 +1,6 @@
 /** The steps of a crash check: record the workload, search its crash states, shrink and describe a failure. */
-import { withNodeEngine } from "../../runtime/engine.ts";
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { DEFAULT_DISK_OPTIONS } from "../../sim/disk/options.ts";
 import { boot, type Environment, FIRST_START, type Problem, type Recording, type Task } from "./boot.ts";
 import { describeCrash } from "./operations.ts";

@@ -7,7 +7,7 @@ import { ScenarioError } from "./scenario-error.ts";
 import type { Scenario } from "../scenario.ts";
 import { SettingError } from "../settings.ts";
 import { demandSpecification } from "../specification/specification-files.ts";
-import { UsageError, WorkloadError } from "../../runtime/errors.ts";
+import { UsageError, WorkloadError } from "../../runtime/command/errors.ts";
 import { resolveInput } from "../resolve.ts";
 import type { RunInput } from "../result.ts";
 

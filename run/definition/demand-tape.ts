@@ -1,5 +1,5 @@
 /** Validates the tape of an input (docs/reference/store.md). */
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { DRAWS_AT, isOnTape, SHIFT_US_MAX, type TapeData } from "../../sim/tape.ts";
 
 export const TAPE_ENTRIES_MAX = 500_000;

@@ -1,6 +1,6 @@
 /** The shapes of a project's own mapping and observations, which no type checker sees in plain JavaScript. */
 import { z } from "zod";
-import { demandDocument } from "../../runtime/json-document.ts";
+import { demandDocument } from "../../runtime/files/json-document.ts";
 
 const SEE = "docs/simulation/tla.md has an example.";
 

@@ -1,6 +1,6 @@
 /** The settings of a scenario with `faults.storms`. */
 import type { Storm, Theme } from "../../nemesis/draw/storms/storm.ts";
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import type { Setting, Settings, SettingsSpec } from "../settings.ts";
 
 const WEIGHTS: { readonly [name in Theme | "none"]: number } = {

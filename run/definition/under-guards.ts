@@ -5,8 +5,8 @@
  *
  * They are synchronous and run outside of any event: a timer in one of them is an error that says so.
  */
-import { printable } from "../../runtime/printable.ts";
-import { GuardError, runAs } from "../../runtime/guards.ts";
+import { printable } from "../../runtime/text/printable.ts";
+import { GuardError, runAs } from "../../runtime/guards/guards.ts";
 import { scenarioFor } from "../episodes/episodes.ts";
 import { isGiven } from "./optional-parts.ts";
 import type { Scenario } from "../scenario.ts";

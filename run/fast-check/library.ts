@@ -1,8 +1,8 @@
 /** The project's own fast-check, whose version is checked when this entry point loads. */
 import { createRequire } from "node:module";
 import * as path from "node:path";
-import { requirePackages } from "../../runtime/packages.ts";
-import { testFile } from "../../runtime/vitest-worker.ts";
+import { requirePackages } from "../../runtime/packages/packages.ts";
+import { testFile } from "../../runtime/user-code/vitest-worker.ts";
 
 type FastCheck = typeof import("fast-check");
 

@@ -6,7 +6,7 @@
 import { BUSIEST } from "../../nemesis/execute/busiest.ts";
 import { interrupt, interruptionsOf } from "../../nemesis/draw/chains.ts";
 import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
-import { noteSettings } from "../../runtime/progress.ts";
+import { noteSettings } from "../../runtime/processes/progress.ts";
 import { policyOf } from "../definition/fault-policy.ts";
 import type { Execute, Extension } from "../extension.ts";
 import { resolveSettings, type Settings } from "../settings.ts";

@@ -1,7 +1,7 @@
 /** Resolves everything that is decided before a live run starts: workload, settings, plan and operations. */
 import { showValue, suggestion } from "../../nemesis/issue.ts";
 import type { Plan } from "../../nemesis/plan.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { Random } from "../../sim/random.ts";
 import { OPERATIONS_MAX } from "../definition/return-checks.ts";
 import { guarded } from "../definition/checked-scenario.ts";

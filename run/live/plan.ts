@@ -5,7 +5,7 @@ import type { DrawContext } from "../../nemesis/kinds/record.ts";
 import { drawFault, isFaultKind } from "../../nemesis/kinds/registry.ts";
 import { PlanError, parsePlan } from "../../nemesis/parse-plan.ts";
 import type { Fault, Plan } from "../../nemesis/plan.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { type Random, shuffled } from "../../sim/random.ts";
 import { LIVE_FAULT_KINDS, type LiveFaultKind, type LiveTarget } from "./target.ts";
 

@@ -5,7 +5,7 @@
  * The overtime only adds a line to the evidence, and decides its kinds.
  */
 import type { Evidence, Verdict } from "../../checkers/verdict.ts";
-import { noteProgress } from "../../runtime/progress.ts";
+import { noteProgress } from "../../runtime/processes/progress.ts";
 import type { World } from "../../sim/world.ts";
 import type { Wait } from "../extension.ts";
 import type { RunOutcome } from "../result.ts";

@@ -1,5 +1,5 @@
 /** Scenarios whose runs use real processes. They are no pure functions of their input (docs/services/processes.md). */
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import type { Extension } from "../extension.ts";
 import type { RunInput, RunOutcome } from "../result.ts";
 import type { Scenario } from "../scenario.ts";

@@ -1,8 +1,8 @@
 /** Names the statement at a stack frame. Corpora store these names, so no formatter and no release may change them. */
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
-import type { Frame } from "../../runtime/caller.ts";
-import { INSIGNIFICANT, tokensOf } from "../../runtime/imports-lexer.ts";
+import type { Frame } from "../../runtime/user-code/caller.ts";
+import { INSIGNIFICANT, tokensOf } from "../../runtime/user-code/imports-lexer.ts";
 
 /** `closers` has what to write at the end of each open bracket. A nested block is only "{}" in `words`. */
 type Statement = { readonly words: string[]; readonly closers: string[] };

@@ -3,7 +3,7 @@ import type { AssertionError } from "node:assert";
 import { readFileSync } from "node:fs";
 import { inspect, stripVTControlCharacters } from "node:util";
 import type { Verdict } from "../../checkers/verdict.ts";
-import { runAs } from "../../runtime/guards.ts";
+import { runAs } from "../../runtime/guards/guards.ts";
 import { behavioursOn } from "../../sim/behaviours.ts";
 import { callersOf, ownFramesOf, placeOf } from "../place.ts";
 import type { Run } from "../run.ts";

@@ -1,10 +1,10 @@
 /** Finds the modules of a scenario's TLA+ specification: those that Seedbed includes, or a project's own. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { quoted, shownPath, UsageError } from "../../runtime/errors.ts";
-import { findWithExtension } from "../../runtime/find-file.ts";
-import { toolRoot } from "../../runtime/version.ts";
-import { hashCode } from "../../runtime/sources.ts";
+import { quoted, shownPath, UsageError } from "../../runtime/command/errors.ts";
+import { findWithExtension } from "../../runtime/files/find-file.ts";
+import { toolRoot } from "../../runtime/sources/version.ts";
+import { hashCode } from "../../runtime/sources/sources.ts";
 
 type Modules = { readonly folder: string; readonly module: string };
 type Specification = Modules & { readonly also?: readonly Modules[] };

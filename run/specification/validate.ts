@@ -7,9 +7,9 @@
  * before.
  */
 import * as path from "node:path";
-import { UsageError } from "../../runtime/errors.ts";
-import { findWithExtension } from "../../runtime/find-file.ts";
-import { MIB, readTextFile } from "../../runtime/text-file.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
+import { findWithExtension } from "../../runtime/files/find-file.ts";
+import { MIB, readTextFile } from "../../runtime/files/text-file.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../checks.ts";
 import type { ScenarioContext, Specification } from "../scenario.ts";
 import { hashSpecification, isIncluded, SpecificationError, specificationFolder } from "./specification-files.ts";
@@ -33,7 +33,7 @@ import {
   type ValidationMismatch,
   type ValidationResult,
 } from "./validation.ts";
-import { forgettable } from "../../runtime/reload.ts";
+import { forgettable } from "../../runtime/user-code/reload.ts";
 import { noteRead } from "../../runtime/loader/read-files.mjs";
 
 /** The observations of one specification that have one label. */

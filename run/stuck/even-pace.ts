@@ -2,8 +2,8 @@
  * The clock races during a very long chain of immediates, which is taken to be polling. If the chain is chunked work,
  * that can make it miss a timeout. So a run that has raced and does not hold is repeated at an even pace.
  */
-import { guestUse } from "../../runtime/guest-use.ts";
-import { noteProgress } from "../../runtime/progress.ts";
+import { guestUse } from "../../runtime/guest-bridge/guest-use.ts";
+import { noteProgress } from "../../runtime/processes/progress.ts";
 import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Simulate } from "./usual-loops.ts";
 

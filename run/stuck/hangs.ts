@@ -4,10 +4,10 @@
  * An event includes its promise reactions, but not a slow call of a monitor.
  */
 import { getHeapStatistics, promiseHooks } from "node:v8";
-import { collectGarbage } from "../../runtime/garbage.ts";
-import { type Look, onLongStep } from "../../runtime/long-events.ts";
-import { longEvents, progress } from "../../runtime/progress.ts";
-import { MIB } from "../../runtime/text-file.ts";
+import { collectGarbage } from "../../runtime/processes/garbage.ts";
+import { type Look, onLongStep } from "../../runtime/engine/long-events.ts";
+import { longEvents, progress } from "../../runtime/processes/progress.ts";
+import { MIB } from "../../runtime/files/text-file.ts";
 import { describeOpenCalls } from "../calls/accounting.ts";
 import { callsOf } from "../place.ts";
 import type { RunResult } from "../result.ts";

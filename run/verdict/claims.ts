@@ -1,7 +1,7 @@
 /** The verdicts on the system's own assertions (`always` and `agree`) and on its uncaught errors. */
 import type { Mismatch } from "../../checkers/differences.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
-import { bootKey, uncaughtOrigins } from "../../runtime/event-hooks.ts";
+import { bootKey, uncaughtOrigins } from "../../runtime/engine/event-hooks.ts";
 import { AGREE } from "../../sim/agreement.ts";
 import type { Properties } from "../../sim/properties.ts";
 import { invalidVerdict, validVerdict } from "../checks.ts";

@@ -1,6 +1,6 @@
 /** What Seedbed did not give to the programs of a run: add-ons, APIs and names. A failure may be its consequence. */
 import { showValue } from "../../nemesis/issue.ts";
-import type { Undecided } from "../../runtime/undecided.ts";
+import type { Undecided } from "../../runtime/engine/undecided.ts";
 import type { Exit } from "../../sim/control.ts";
 import type { Refusal } from "../../sim/engine.ts";
 import type { Denial, Properties } from "../../sim/properties.ts";

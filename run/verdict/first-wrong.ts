@@ -1,7 +1,7 @@
 /** Where in a history a check begins to fail. */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import type { Evidence, Verdict } from "../../checkers/verdict.ts";
-import { installGuards } from "../../runtime/guards.ts";
+import { installGuards } from "../../runtime/guards/guards.ts";
 import { insightOf } from "../clients/call-order.ts";
 import { guarded } from "../definition/checked-scenario.ts";
 import { chaosEndUs } from "../timeline.ts";

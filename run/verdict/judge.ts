@@ -4,8 +4,8 @@
  */
 import { isDeparture, thin, type Verdict, withDefaults } from "../../checkers/verdict.ts";
 import { noWriteReason, writesOf } from "../../checkers/writes.ts";
-import { doubtOfSharing } from "../../runtime/event-hooks.ts";
-import type { Undecided } from "../../runtime/undecided.ts";
+import { doubtOfSharing } from "../../runtime/engine/event-hooks.ts";
+import type { Undecided } from "../../runtime/engine/undecided.ts";
 import { shortfallsOf } from "../clients/catch-up.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../checks.ts";
 import { type Checkable, type Checked, checkHistory } from "./check-history.ts";

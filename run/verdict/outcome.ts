@@ -1,9 +1,9 @@
 /** Builds the outcome of a simulated run: judge.ts decides the verdict, and the rest is copied. */
-import type { Undecided } from "../../runtime/undecided.ts";
+import type { Undecided } from "../../runtime/engine/undecided.ts";
 import { callsSucceed, refusalsInBlamedCalls } from "../calls/accounting.ts";
 import { declinedNotes } from "../calls/declined-writes.ts";
 import { strandingNotes } from "../calls/stranding.ts";
-import { guestUse } from "../../runtime/guest-use.ts";
+import { guestUse } from "../../runtime/guest-bridge/guest-use.ts";
 import { collectRemarks } from "./remarks.ts";
 import { missingActions } from "../actions/actions.ts";
 import { withPresumedExports } from "../actions/presumed.ts";

@@ -6,8 +6,8 @@ import { ScenarioError } from "../definition/scenario-error.ts";
 import { SpecificationError } from "../specification/specification-files.ts";
 import { isEngineLimit, SimulationError } from "../../sim/world.ts";
 import { describeThrown, isFromUserCode, placeOf } from "../place.ts";
-import { DefinitionError } from "../../runtime/errors.ts";
-import { PackageError } from "../../runtime/packages.ts";
+import { DefinitionError } from "../../runtime/command/errors.ts";
+import { PackageError } from "../../runtime/packages/packages.ts";
 import type { ENDLESS_LOOP_PROPERTY } from "../stuck/endless-loops.ts";
 
 /** A function of the scenario threw, or returned an invalid value. */

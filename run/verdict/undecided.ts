@@ -1,7 +1,7 @@
 /** Makes a run unknown if one of Seedbed's servers reports that it cannot serve it. */
 import { injectedFaults } from "../../nemesis/execute/injected.ts";
 import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
-import { POSTGRES, UNDECIDED, type Undecided, WITHOUT_DISK } from "../../runtime/undecided.ts";
+import { POSTGRES, UNDECIDED, type Undecided, WITHOUT_DISK } from "../../runtime/engine/undecided.ts";
 import type { Control } from "../../sim/control.ts";
 
 export function needsDisk(kind: FaultKind): boolean {

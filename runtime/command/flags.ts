@@ -1,6 +1,6 @@
 /** The kinds of flags and positional arguments from which a command is defined. */
 import type { Options, PositionalOptions } from "yargs";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "./errors.ts";
 
 /** A flag whose value reaches the command as a `T`. Its name is its key in a command's definition. */
 export type Flag<T> = {

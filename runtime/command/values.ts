@@ -2,8 +2,8 @@
  * Reads the values of flags. Every function throws UsageError for an invalid value. Its `name` begins the message, and
  * is usually the flag with its dashes.
  */
-import { parseDuration } from "../duration.ts";
-import { quoted, UsageError } from "../errors.ts";
+import { parseDuration } from "../text/duration.ts";
+import { quoted, UsageError } from "./errors.ts";
 
 /** A notation for values. `expected` describes it in messages, and `parse` returns null for any other text. */
 export type Notation<T> = { readonly expected: string; readonly parse: (text: string) => T | null };

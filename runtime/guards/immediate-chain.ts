@@ -2,7 +2,7 @@
  * How long each turn of a program's event loop takes while immediates follow each other. A program that polls in this way
  * must see the clock move, or it would wait forever. Chunked work looks the same, so the turns stay short for long.
  */
-import { guestUse } from "../guest-use.ts";
+import { guestUse } from "../guest-bridge/guest-use.ts";
 
 /** After so many turns in a row, each one takes time. */
 const TURNS_FREE = 1_000;

@@ -4,9 +4,9 @@
  * they are awaited, in a job that has no stack of the caller, so each promise remembers where it was made.
  */
 import { promiseHooks } from "node:v8";
-import { eventHooks, ORIGINS } from "../event-hooks.ts";
+import { eventHooks, ORIGINS } from "../engine/event-hooks.ts";
 import { type AnyFunction, current as currentHost, runAs } from "../guards/kit.ts";
-import { type LibraryCall, OWN } from "../library-calls.ts";
+import { type LibraryCall, OWN } from "../guest-bridge/library-calls.ts";
 import type { Internal } from "./internals.ts";
 import { packageCallsIn } from "./package-calls.ts";
 import { GUEST_ROOT } from "./project/project.ts";

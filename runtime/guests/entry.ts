@@ -2,9 +2,9 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
-import { callerIn } from "../caller.ts";
-import { quoted, UsageError } from "../errors.ts";
-import { runAs } from "../guards.ts";
+import { callerIn } from "../user-code/caller.ts";
+import { quoted, UsageError } from "../command/errors.ts";
+import { runAs } from "../guards/guards.ts";
 
 /** This file and the one that calls it. */
 const OWN = /^(?:entry|guest)\.[jt]s$/;

@@ -5,11 +5,11 @@
  * They are taken through the inspector, from the scope of `process.binding`: so any process can boot guests, and none
  * has to be started with --expose-internals. Nothing is touched before the first guest boots.
  */
-import { UsageError } from "../errors.ts";
-import { runAs } from "../guards.ts";
+import { UsageError } from "../command/errors.ts";
+import { runAs } from "../guards/guards.ts";
 import { GUEST_MAJORS, runsGuests } from "./majors.ts";
 import { processBinding } from "../guards/originals.ts";
-import { type Internal, takeFromScopes } from "../scopes.ts";
+import { type Internal, takeFromScopes } from "../engine/scopes.ts";
 
 export type { Internal };
 

@@ -2,7 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
-import { runAs } from "../guards.ts";
+import { runAs } from "../guards/guards.ts";
 import { guestClient } from "./guest.ts";
 import { simulate } from "./run.fixture.ts";
 

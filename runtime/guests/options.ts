@@ -1,5 +1,5 @@
 /** Scenarios in plain JavaScript have no compiler that would notice an option without effect. */
-import { quoted, UsageError } from "../errors.ts";
+import { quoted, UsageError } from "../command/errors.ts";
 import type { GuestOptions } from "./boot.ts";
 import { timeZoneOf } from "./time-zone.ts";
 

@@ -1,5 +1,5 @@
 /** The calls in the stacks of a guest, at the lines of their sources. */
-import { type LibraryCall, OWN } from "../library-calls.ts";
+import { type LibraryCall, OWN } from "../guest-bridge/library-calls.ts";
 import { placeInPackage } from "./modules/stacks.ts";
 import { GUEST_ROOT } from "./project/project.ts";
 

@@ -1,9 +1,9 @@
 /** The `process` of one boot: its environment, its output, its end. */
 import { EventEmitter } from "node:events";
 import { Readable, Writable } from "node:stream";
-import { bootKey, eventHooks, uncaughtOrigins } from "../event-hooks.ts";
-import { guestUse } from "../guest-use.ts";
-import { runAs } from "../guards.ts";
+import { bootKey, eventHooks, uncaughtOrigins } from "../engine/event-hooks.ts";
+import { guestUse } from "../guest-bridge/guest-use.ts";
+import { runAs } from "../guards/guards.ts";
 import { countStep, STEPS } from "../guards/steps.ts";
 import type { Boot } from "./boot.ts";
 import { originOf } from "./call-site.ts";

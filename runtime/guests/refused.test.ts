@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { withNodeEngine } from "../engine.ts";
+import { withNodeEngine } from "../engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import { guest } from "./guest.ts";
 

@@ -1,6 +1,6 @@
 /** Boots guests in a world of their own, and gives what they printed. */
 import { expect } from "vitest";
-import { type NodeEngineOptions, withNodeEngine } from "../engine.ts";
+import { type NodeEngineOptions, withNodeEngine } from "../engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import type { Program } from "../../sim/host.ts";
 

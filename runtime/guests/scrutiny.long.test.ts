@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from "vitest";
-import type { NodeEngineOptions } from "../engine.ts";
+import type { NodeEngineOptions } from "../engine/engine.ts";
 import { guest } from "./guest.ts";
 import { type Simulated, simulate } from "./run.fixture.ts";
 

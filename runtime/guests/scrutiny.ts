@@ -2,7 +2,7 @@
  * What the second execution of a run does to guests. They share one realm with each other and with later runs, and
  * native code can read the real clock: neither shows while two executions are alike in every other respect.
  */
-import { eventHooks, scrutiny, SHARED_STATE_MARK } from "../event-hooks.ts";
+import { eventHooks, scrutiny, SHARED_STATE_MARK } from "../engine/event-hooks.ts";
 import type { Host } from "../../sim/host.ts";
 import { changes } from "./shared.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { doubtOfSharing, eventHooks } from "../event-hooks.ts";
+import { doubtOfSharing, eventHooks } from "../engine/event-hooks.ts";
 import { guest } from "./guest.ts";
 import { projects } from "./project.fixture.ts";
 import { simulate } from "./run.fixture.ts";

@@ -13,9 +13,9 @@
 import { EventEmitter } from "node:events";
 import { getDefaultHighWaterMark, Readable, setDefaultHighWaterMark, Writable } from "node:stream";
 import { inspect } from "node:util";
-import { eventHooks, type SharedFunction } from "../event-hooks.ts";
+import { eventHooks, type SharedFunction } from "../engine/event-hooks.ts";
 import { separateOwnValues } from "../guards/own-values.ts";
-import { runAs } from "../guards.ts";
+import { runAs } from "../guards/guards.ts";
 import { disguise, makeReplace } from "../guards/kit.ts";
 import type { Internal } from "./internals.ts";
 import { changedKeys, OwnProperties, propertiesOf } from "./own-properties.ts";

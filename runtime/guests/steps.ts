@@ -4,10 +4,10 @@
  */
 import { promiseHooks } from "node:v8";
 import type { LoopWatch } from "../../sim/loops.ts";
-import { eventHooks } from "../event-hooks.ts";
+import { eventHooks } from "../engine/event-hooks.ts";
 import { current, runAs } from "../guards/kit.ts";
 import { countStep, STEPS, setStepCounter } from "../guards/steps.ts";
-import { abandonEvent } from "../abandon.ts";
+import { abandonEvent } from "../engine/abandon.ts";
 import { guestCalls } from "./call-site.ts";
 import type { Internals } from "./internals.ts";
 

@@ -1,6 +1,6 @@
 /** The TZ of each boot. The engine has one time zone, so it is changed when the running host has another. */
 import type { HostGlobals } from "../../sim/engine.ts";
-import { eventHooks } from "../event-hooks.ts";
+import { eventHooks } from "../engine/event-hooks.ts";
 import { current, setEnterListener } from "../guards/kit.ts";
 import { noteRefusal } from "./errors.ts";
 

@@ -1,6 +1,6 @@
 /** Which timers a service has, against those that it had before its first client came. */
 import type { DueTimer } from "../../sim/engine.ts";
-import { eventHooks } from "../event-hooks.ts";
+import { eventHooks } from "../engine/event-hooks.ts";
 import { current } from "../guards/kit.ts";
 import type { Boot } from "./boot.ts";
 import type { Internal } from "./internals.ts";

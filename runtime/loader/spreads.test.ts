@@ -5,7 +5,7 @@ import * as path from "node:path";
 import { pathToFileURL } from "node:url";
 import { transform } from "esbuild";
 import { expect, it } from "vitest";
-import { SOURCE_FOLDERS } from "../layers.ts";
+import { SOURCE_FOLDERS } from "../sources/layers.ts";
 import { quickenSpreads, SUPPORTED } from "./spreads.mjs";
 
 const SOURCE = `

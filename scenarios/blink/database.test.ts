@@ -1,6 +1,6 @@
 /** What campaigns do not cover: arguments, limits, and the exact response to damage. */
 import { expect, test } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import { openBlink } from "../../systems/blink/database.ts";
 import { LIMITS } from "../../systems/blink/options.ts";

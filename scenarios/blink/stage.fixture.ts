@@ -7,7 +7,7 @@ import type { BlinkOptions } from "../../systems/blink/options.ts";
 import type { Blink } from "../../systems/blink/types.ts";
 
 export type Modules = {
-  readonly withNodeEngine: typeof import("../../runtime/engine.ts").withNodeEngine;
+  readonly withNodeEngine: typeof import("../../runtime/engine/engine.ts").withNodeEngine;
   readonly Control: typeof Control;
   readonly openBlink: typeof import("../../systems/blink/database.ts").openBlink;
 };

@@ -1,5 +1,5 @@
 /** Simulated servers and a topology store for tests. The body runs on a host of its own, in virtual time. */
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import * as mysql from "../../systems/mysql/index.ts";

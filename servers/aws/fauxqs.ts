@@ -3,12 +3,12 @@
  * nothing in an outage. Its one connection is in memory too, so no fault reaches it and no trace shows it.
  */
 import { fileURLToPath } from "node:url";
-import { runAs } from "../../runtime/guards.ts";
+import { runAs } from "../../runtime/guards/guards.ts";
 import { awsServer } from "../../runtime/guests/emulators.ts";
 import { firstBasesOf } from "../../runtime/guests/project/own-programs.ts";
 import { type GuestProgram, programOf } from "../../runtime/guests/project/program.ts";
 import { bootGuest } from "../../runtime/guests/realm.ts";
-import { requirePackages } from "../../runtime/packages.ts";
+import { requirePackages } from "../../runtime/packages/packages.ts";
 import type { Connection, ConnectionHandlers, Host, Net, Timer } from "../../sim/host.ts";
 import { Messages, NO_BODY, type Request, type Response, refuse, requestBytes } from "./wire.ts";
 

@@ -1,6 +1,6 @@
 /** S3 and SQS as a server of any scenario or workload (docs/servers/aws.md). */
-import { quoted, UsageError } from "../../runtime/errors.ts";
-import { eventHooks } from "../../runtime/event-hooks.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
+import { eventHooks } from "../../runtime/engine/event-hooks.ts";
 import { answerFor } from "../../runtime/guests/bindings/names.ts";
 import { keepingData } from "../../runtime/guests/emulators.ts";
 import type { Host, Program } from "../../sim/host.ts";

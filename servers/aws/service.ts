@@ -1,7 +1,7 @@
 /** The host of `aws()`. Its data belongs to the run, so a crash is an outage in which nothing is forgotten. */
 import type { GuestProgram } from "../../runtime/guests/project/program.ts";
 import { withTls } from "../../runtime/guests/tls-terminator.ts";
-import { UNDECIDED, type Undecided } from "../../runtime/undecided.ts";
+import { UNDECIDED, type Undecided } from "../../runtime/engine/undecided.ts";
 import { offerHandle } from "../../sim/handles.ts";
 import type { Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
 import { ServerError } from "../kit/channel.ts";

@@ -1,7 +1,7 @@
 /** The objects and queues of AWS as episodes compare them. */
 import { createHash } from "node:crypto";
 import type { Collection, Row, State } from "../../checkers/states/state.ts";
-import { plainText } from "../../runtime/message-text.ts";
+import { plainText } from "../../runtime/text/message-text.ts";
 import { valueIn } from "../store.ts";
 import { type Buckets, storedOf } from "./s3.ts";
 import type { QueueState } from "./sqs.ts";

@@ -1,9 +1,9 @@
 /** Seedbed's etcd as a guest: the served program, on the production host, over simulated sockets and files. */
 import { fileURLToPath } from "node:url";
 import type { Program } from "../../sim/host.ts";
-import { quoted, UsageError } from "../../runtime/errors.ts";
-import { runAs } from "../../runtime/guards.ts";
-import { requirePackages } from "../../runtime/packages.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
+import { runAs } from "../../runtime/guards/guards.ts";
+import { requirePackages } from "../../runtime/packages/packages.ts";
 import type { GuestOptions } from "../../runtime/guests/boot.ts";
 import { firstBasesOf } from "../../runtime/guests/project/own-programs.ts";
 import { etcdServer, keepingData } from "../../runtime/guests/emulators.ts";

@@ -1,5 +1,5 @@
 /** The bytes of one direction of a connection, cut into the messages of its protocol. */
-import { plainText } from "../../runtime/message-text.ts";
+import { plainText } from "../../runtime/text/message-text.ts";
 import type { Advice } from "./advice.ts";
 import type { Statement } from "./statement.ts";
 

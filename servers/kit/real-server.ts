@@ -1,10 +1,10 @@
 /** What the real servers have in common: how a scenario uses one, and how runs share its processes. */
 import { crc32 } from "node:zlib";
 import type { Host, Program } from "../../sim/host.ts";
-import { eventHooks } from "../../runtime/event-hooks.ts";
+import { eventHooks } from "../../runtime/engine/event-hooks.ts";
 import { current, runAs } from "../../runtime/guards/kit.ts";
-import type { Installed } from "../../runtime/installed.ts";
-import { REPLY_OF, UNDECIDED, type Undecided, WITHOUT_DISK } from "../../runtime/undecided.ts";
+import type { Installed } from "../../runtime/packages/installed.ts";
+import { REPLY_OF, UNDECIDED, type Undecided, WITHOUT_DISK } from "../../runtime/engine/undecided.ts";
 import { ServerError } from "./channel.ts";
 
 /** One kind of real server. */

@@ -1,5 +1,5 @@
 /** An installed server that runs in real time, behind a proxy, for an application of real processes. */
-import type { Installed } from "../../runtime/installed.ts";
+import type { Installed } from "../../runtime/packages/installed.ts";
 import type { Address, Host } from "../../sim/host.ts";
 
 /** The user and the database in the variables that programs get. */

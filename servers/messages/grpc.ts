@@ -1,5 +1,5 @@
 /** Describes gRPC calls as `Put {key:"a", value:"b"}` and `Put reply {revision:5}`. Only etcd's fields have names. */
-import { messageText, plainText } from "../../runtime/message-text.ts";
+import { messageText, plainText } from "../../runtime/text/message-text.ts";
 import { ENUMS, isEnum, isMessage, layoutOf } from "../../systems/etcd/messages.ts";
 import { LENGTH, VARINT, WireReader } from "../../systems/etcd/wire.ts";
 import { DecodeError } from "../../systems/kit/decode-error.ts";

@@ -1,6 +1,6 @@
 /** The messages of a WebSocket (RFC 6455), unmasked, joined and inflated (RFC 7692). */
 import { constants, inflateRawSync } from "node:zlib";
-import { messageText } from "../../runtime/message-text.ts";
+import { messageText } from "../../runtime/text/message-text.ts";
 import type { Message, Parser, Protocol } from "../kit/reader.ts";
 
 const [CLOSE, PING, PONG] = [8, 9, 10];

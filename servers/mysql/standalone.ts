@@ -1,5 +1,5 @@
 /** The installed MySQL or MariaDB, for real processes. */
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { APP, type Handshake, type Standalone } from "../kit/standalone.ts";
 import { ask, loginRequest } from "./query.ts";
 import { initializerOf, LOCKS_CACHED_MS, WAITS } from "./real/daemon.ts";

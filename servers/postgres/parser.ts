@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import { createRequire } from "node:module";
 import type { Node, ParseResult } from "libpg-query";
-import { runAs } from "../../runtime/guards.ts";
+import { runAs } from "../../runtime/guards/guards.ts";
 import type { Internal } from "../../runtime/guests/internals.ts";
 
 const engine: Internal = Reflect.get(globalThis, "WebAssembly");

@@ -1,6 +1,6 @@
 /** Loads the `.sql` files of a setup as psql does (docs/servers/postgres.md). */
 import * as path from "node:path";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Script, ServerNode, Variables } from "../kind.ts";
 import { exchange } from "../kit/exchange.ts";

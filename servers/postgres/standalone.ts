@@ -1,6 +1,6 @@
 /** The installed Postgres, unmodified, for real processes. */
 import * as path from "node:path";
-import { installedPostgres } from "../../runtime/installed.ts";
+import { installedPostgres } from "../../runtime/packages/installed.ts";
 import { APP, type Handshake, type Standalone } from "../kit/standalone.ts";
 import { quoted } from "./database.ts";
 import { NEGOTIATIONS } from "./decoder.ts";

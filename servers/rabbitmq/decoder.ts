@@ -1,5 +1,5 @@
 /** Describes the methods of AMQP 0-9-1 as "publish to jobs: j7" and "ack of tag 3 from jobs: j7". */
-import { messageText } from "../../runtime/message-text.ts";
+import { messageText } from "../../runtime/text/message-text.ts";
 import type { Decoder, Parser, Protocol, Request, Response } from "../kit/reader.ts";
 import { ALL, HOUSEKEEPING, type Statement, UNKNOWN } from "../kit/statement.ts";
 import { PUSHED } from "../redis/decoder.ts";

@@ -1,5 +1,5 @@
 /** Seedbed's RabbitMQ emulator (docs/servers/rabbitmq.md). */
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import type { ServerKind } from "../kind.ts";
 import { isAmqp } from "./decoder.ts";
 import { AMQP_PORT, AMQPS_PORT, rabbitmq } from "./program.ts";

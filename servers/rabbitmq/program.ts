@@ -1,5 +1,5 @@
 /** Seedbed's RabbitMQ emulator as the program of a host (docs/servers/rabbitmq.md). */
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { keepingData } from "../../runtime/guests/emulators.ts";
 import { requireKnown } from "../../runtime/guests/options.ts";
 import { withTls } from "../../runtime/guests/tls-terminator.ts";

@@ -1,5 +1,5 @@
 /** Describes the messages of Redis as "SET lock 1 PX 500" and "OK". */
-import { messageText } from "../../runtime/message-text.ts";
+import { messageText } from "../../runtime/text/message-text.ts";
 import type { Advice } from "../kit/advice.ts";
 import {
   type Decoder,

@@ -1,7 +1,7 @@
 /** The installed Redis or Valkey, for real processes. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { findInstalled, homebrew, type Installed, outputOf, type Search } from "../../runtime/installed.ts";
+import { findInstalled, homebrew, type Installed, outputOf, type Search } from "../../runtime/packages/installed.ts";
 import type { Standalone } from "../kit/standalone.ts";
 import { commandOf, plainLeaves, respAt } from "./resp.ts";
 

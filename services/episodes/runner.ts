@@ -3,7 +3,7 @@ import type { EpisodeReport, Finding } from "../../run/episodes/episodes.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
 import { type Flow, isExpected, namesOf } from "../flows/flow.ts";
 import type { GapKind } from "../gaps.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { StoreError } from "../../servers/store.ts";
 import { Baseline } from "./baseline.ts";
 import { Bench } from "./bench.ts";

@@ -3,7 +3,7 @@ import type { Verdict } from "../../checkers/verdict.ts";
 import type { Control } from "../../sim/control.ts";
 import { unknownVerdict, validVerdict } from "../../run/checks.ts";
 import { CHECKS, type EpisodeRuns, findingLines } from "../../run/episodes/episodes.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import type { Scenario, ScenarioContext } from "../../run/scenario.ts";
 import { isServer, type Job } from "../definition.ts";
 import { identifyFlows } from "../flows/of-application.ts";

@@ -2,7 +2,7 @@
  * Sits between the programs and their connections and disks. It lists their outgoing messages, holds a chosen one, and
  * knows which transactions are open.
  */
-import { eventHooks, guestCallSite } from "../../runtime/event-hooks.ts";
+import { eventHooks, guestCallSite } from "../../runtime/engine/event-hooks.ts";
 import type { Advice } from "../../servers/kit/advice.ts";
 import type { Response } from "../../servers/kit/reader.ts";
 import { resolverOf, type Statement } from "../../servers/kit/statement.ts";

@@ -1,9 +1,9 @@
 /** The file `<name>.flows.json`. */
 import { z } from "zod";
 import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../../nemesis/issue.ts";
-import { shownPath, UsageError } from "../../runtime/errors.ts";
-import { findJsonProblem, offsetOf, positionOf } from "../../runtime/json-syntax.ts";
-import { MIB, readTextFile } from "../../runtime/text-file.ts";
+import { shownPath, UsageError } from "../../runtime/command/errors.ts";
+import { findJsonProblem, offsetOf, positionOf } from "../../runtime/files/json-syntax.ts";
+import { MIB, readTextFile } from "../../runtime/files/text-file.ts";
 import { secretNamesIn } from "../secret-variables.ts";
 import { type Flow, isSetup, REFERENCE, referencesOf, type Step } from "./flow.ts";
 import { OWN_HOST } from "./http.ts";

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { flowsText, parseFlows } from "./file.ts";
 import { routeOfStep } from "./flow.ts";
 import { parseResponse } from "./http.ts";

@@ -1,6 +1,6 @@
 /** The flows of an application's definition. */
 import { createHash } from "node:crypto";
-import { shownPath, UsageError } from "../../runtime/errors.ts";
+import { shownPath, UsageError } from "../../runtime/command/errors.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Application } from "../definition.ts";
 import type { Layout } from "../layout.ts";

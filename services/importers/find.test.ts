@@ -3,7 +3,7 @@ import * as path from "node:path";
 import fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { flowsText, parseFlows } from "../flows/file.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { Environment } from "../project/environment.ts";
 import { folderWith } from "../project/project.fixture.ts";
 import { declaredFlows } from "./declared.ts";

@@ -1,11 +1,11 @@
 /** Finds the files of a project that hold requests, and reads them into flows. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { parseJson } from "../../runtime/json-document.ts";
+import { parseJson } from "../../runtime/files/json-document.ts";
 import { parseFlows } from "../flows/file.ts";
-import { shownPath, UsageError } from "../../runtime/errors.ts";
-import { extensionOf, MIB, readTextFile } from "../../runtime/text-file.ts";
-import { counted } from "../../runtime/numbers.ts";
+import { shownPath, UsageError } from "../../runtime/command/errors.ts";
+import { extensionOf, MIB, readTextFile } from "../../runtime/files/text-file.ts";
+import { counted } from "../../runtime/text/numbers.ts";
 import { manifestOf, scriptsOf } from "../project/manifest.ts";
 import type { Placeholders } from "../project/placeholders.ts";
 import { declaredFlows } from "./declared.ts";

@@ -1,6 +1,6 @@
 /** Reads a HAR file, as browsers and proxies export it, into one flow. */
 import { z } from "zod";
-import { demandDocument } from "../../runtime/json-document.ts";
+import { demandDocument } from "../../runtime/files/json-document.ts";
 import { decoded, referencesOf, type Step } from "../flows/flow.ts";
 import type { Placeholders } from "../project/placeholders.ts";
 import { browserSteps, TRANSPORT_PATH } from "./browser.ts";

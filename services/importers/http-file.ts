@@ -1,7 +1,7 @@
 /** Reads .http and .rest files, in the syntax of REST Client for VS Code and of JetBrains' HTTP client. */
 import * as path from "node:path";
-import { parseJson } from "../../runtime/json-document.ts";
-import { quoted, shownPath, UsageError } from "../../runtime/errors.ts";
+import { parseJson } from "../../runtime/files/json-document.ts";
+import { quoted, shownPath, UsageError } from "../../runtime/command/errors.ts";
 import { isFile, textOf } from "../project/manifest.ts";
 import { type Declared, lenientJson } from "./declared.ts";
 import type { HeaderList } from "./recorder/log.ts";

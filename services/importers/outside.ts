@@ -4,7 +4,7 @@ import type { PlainJson } from "../../checkers/history.ts";
 import { bodyOf, callRoute, fieldsOf, isId, membersOf } from "../outside/call.ts";
 import { RECORDED_MAX, type RecordedCall, readRecorded, recordedText } from "../outside/recorded.ts";
 import { readable } from "../../servers/kit/reader.ts";
-import { counted } from "../../runtime/numbers.ts";
+import { counted } from "../../runtime/text/numbers.ts";
 import { isPlainSegment } from "../project/harmless.ts";
 import type { Placeholders } from "../project/placeholders.ts";
 import type { Exchange } from "./links.ts";

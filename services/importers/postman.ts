@@ -1,7 +1,7 @@
 /** Reads a Postman collection of format 2.0 or 2.1, and its environments. */
 import { z } from "zod";
-import { demandDocument } from "../../runtime/json-document.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { demandDocument } from "../../runtime/files/json-document.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import type { Placeholders } from "../project/placeholders.ts";
 import { type Declared, declaredFlows } from "./declared.ts";
 import type { Sourced } from "./recorded.ts";

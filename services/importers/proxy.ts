@@ -11,7 +11,7 @@ import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { createBrotliDecompress, createUnzip } from "node:zlib";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import type { Exchange } from "./links.ts";
 import type { HeaderList } from "./recorder/log.ts";
 import { Omissions } from "./requests.ts";

@@ -1,8 +1,8 @@
 /** Turns an HTTP request into a step, and keeps count of the requests that cannot become one. */
 import type { PlainJson } from "../../checkers/history.ts";
 import { routeOfStep, type Step } from "../flows/flow.ts";
-import { findJsonProblem } from "../../runtime/json-syntax.ts";
-import { counted } from "../../runtime/numbers.ts";
+import { findJsonProblem } from "../../runtime/files/json-syntax.ts";
+import { counted } from "../../runtime/text/numbers.ts";
 import type { HeaderList } from "./recorder/log.ts";
 import { isPlainSegment } from "../project/harmless.ts";
 

@@ -1,7 +1,7 @@
 /** Moves the secrets that a test needs unchanged out of flags and flows, into variables (services/secret-variables.ts). */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import type { Flow, Step } from "../flows/flow.ts";
 import { unescaped, valuesIn } from "../flows/html.ts";
 import { isSecretName } from "../project/harmless.ts";

@@ -1,5 +1,5 @@
 /** The `{{variables}}` of Postman collections and .http files, with values for those that the user would fill in. */
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { isSecretName } from "../project/harmless.ts";
 import { JWT, PASSWORD_NAME } from "./fields.ts";
 import type { Secrets } from "./secrets.ts";

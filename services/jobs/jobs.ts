@@ -1,5 +1,5 @@
 /** Runs the scheduled jobs of programs on request, and moves the clocks to where their work is due (docs/services/jobs.md). */
-import { parseDuration } from "../../runtime/duration.ts";
+import { parseDuration } from "../../runtime/text/duration.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { isServer, type Job } from "../definition.ts";

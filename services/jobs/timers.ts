@@ -1,6 +1,6 @@
 /** The scheduled callbacks of one boot: its own timers, and the tasks of cron libraries. Each can be muted, and run at will. */
-import { formatDuration } from "../../runtime/duration.ts";
-import { eventHooks } from "../../runtime/event-hooks.ts";
+import { formatDuration } from "../../runtime/text/duration.ts";
+import { eventHooks } from "../../runtime/engine/event-hooks.ts";
 import { GUEST_ROOT } from "../../runtime/guests/project/project.ts";
 import { afterCall, type Foreign } from "../discovery/frameworks/framework.ts";
 import { periodOf } from "./period.ts";

@@ -2,9 +2,9 @@
 import { z } from "zod";
 import type { PlainJson } from "../../checkers/history.ts";
 import { describeIssue, formatPath, showValue, valueAt } from "../../nemesis/issue.ts";
-import { shownPath, UsageError } from "../../runtime/errors.ts";
-import { findJsonProblem } from "../../runtime/json-syntax.ts";
-import { MIB, readTextFile } from "../../runtime/text-file.ts";
+import { shownPath, UsageError } from "../../runtime/command/errors.ts";
+import { findJsonProblem } from "../../runtime/files/json-syntax.ts";
+import { MIB, readTextFile } from "../../runtime/files/text-file.ts";
 import { fieldsOf, isId, membersOf, type OutsideRequest, type OutsideResponse } from "./call.ts";
 
 export type RecordedCall = OutsideResponse & {

@@ -1,8 +1,8 @@
 /** Finds the response to a call among the sources of an outside host. */
 import { createHash } from "node:crypto";
 import { isThenable } from "../../nemesis/issue.ts";
-import { shownPath, UsageError } from "../../runtime/errors.ts";
-import { runAs } from "../../runtime/guards.ts";
+import { shownPath, UsageError } from "../../runtime/command/errors.ts";
+import { runAs } from "../../runtime/guards/guards.ts";
 import { basesOf, documentsIn } from "../openapi-file.ts";
 import {
   callRoute,

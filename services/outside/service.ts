@@ -4,7 +4,7 @@
  */
 import { OUTSIDE_KINDS, type OutsideFault, outsideFaults } from "../../nemesis/kinds/outside.ts";
 import { withTls } from "../../runtime/guests/tls-terminator.ts";
-import { OUTSIDE, UNDECIDED, type Undecided } from "../../runtime/undecided.ts";
+import { OUTSIDE, UNDECIDED, type Undecided } from "../../runtime/engine/undecided.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Connection, ConnectionHandlers, Host, Program } from "../../sim/host.ts";
 import { SERVERS } from "../../servers/kinds.ts";

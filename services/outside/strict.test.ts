@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { outsideFaults } from "../../nemesis/kinds/outside.ts";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import { exchange } from "../../servers/kit/exchange.ts";
 import { OutsideStore } from "./store.ts";

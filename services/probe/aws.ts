@@ -1,8 +1,8 @@
 /** The calls to AWS that the host of outside services has answered with a guess, which never returns what was stored. */
-import { installCommand } from "../../runtime/package-manager.ts";
-import { findPackage } from "../../runtime/packages.ts";
-import { optionalPackage } from "../../runtime/package-table.ts";
-import { runAs } from "../../runtime/guards.ts";
+import { installCommand } from "../../runtime/packages/package-manager.ts";
+import { findPackage } from "../../runtime/packages/packages.ts";
+import { optionalPackage } from "../../runtime/packages/package-table.ts";
+import { runAs } from "../../runtime/guards/guards.ts";
 import { signedService } from "../../servers/aws/names.ts";
 import { callRoute, type OutsideCall } from "../outside/call.ts";
 import type { OutsideService } from "../outside/service.ts";

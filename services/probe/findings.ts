@@ -1,6 +1,6 @@
 /** What the starts of an application have shown so far: its servers, its ports, and the addresses that lead to them. */
 import * as path from "node:path";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
 import { GUEST_ROOT, isWithin, manifestFolder } from "../../runtime/guests/project/project.ts";
 import { isNodeName } from "../../run/definition/node-names.ts";

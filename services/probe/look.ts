@@ -2,11 +2,11 @@
  * Boots an application without faults, and finds out which servers it needs, what it listens on and what it answers.
  * Whenever a program connects to a new address, the application is booted again with what belongs there.
  */
-import { withNodeEngine } from "../../runtime/engine.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
 import { bootGuest } from "../../runtime/guests/realm.ts";
-import { POSTGRES, SQL_ENGINE, type Undecided } from "../../runtime/undecided.ts";
+import { POSTGRES, SQL_ENGINE, type Undecided } from "../../runtime/engine/undecided.ts";
 import type { Program } from "../../sim/host.ts";
 import { fileOf, isServer, type ProgramHost, sqliteHostOf, serverFor } from "../definition.ts";
 import type { Gaps } from "../discovery/hidden.ts";

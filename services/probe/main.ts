@@ -4,7 +4,7 @@
  * may never give the thread back.
  */
 import { readFileSync } from "node:fs";
-import { EXIT, UsageError } from "../../runtime/errors.ts";
+import { EXIT, UsageError } from "../../runtime/command/errors.ts";
 import { loadSecrets } from "../secret-variables.ts";
 import { look } from "./look.ts";
 import type { LookRequest } from "./looked.ts";

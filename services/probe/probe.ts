@@ -2,7 +2,7 @@
 import { MODULE_LOADED } from "../../runtime/guests/modules/loader.ts";
 import { type Executed, sqliteOn } from "../../runtime/guests/sqlite/databases.ts";
 import { timerDurationsOn } from "../../runtime/guests/timer-census.ts";
-import { SQLITE_STATEMENT } from "../../runtime/undecided.ts";
+import { SQLITE_STATEMENT } from "../../runtime/engine/undecided.ts";
 import { Control } from "../../sim/control.ts";
 import type { Engine } from "../../sim/engine.ts";
 import type { Address, Host, Net, Program } from "../../sim/host.ts";

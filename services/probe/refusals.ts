@@ -1,5 +1,5 @@
 /** What the servers of a probe could not do. During a request, that makes only the request's route a gap. */
-import { POSTGRES, SQL_ENGINE, UNDECIDED, type Undecided } from "../../runtime/undecided.ts";
+import { POSTGRES, SQL_ENGINE, UNDECIDED, type Undecided } from "../../runtime/engine/undecided.ts";
 import type { Control } from "../../sim/control.ts";
 import { isServer } from "../definition.ts";
 import type { Layout } from "../layout.ts";

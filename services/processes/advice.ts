@@ -1,6 +1,6 @@
 /** The error for a command of the project that fails: its output, its variables, and the next step. */
-import { UsageError } from "../../runtime/errors.ts";
-import { escapeControls } from "../../runtime/printable.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
+import { escapeControls } from "../../runtime/text/printable.ts";
 import type { Stack } from "./stack.ts";
 
 const HINTS: readonly (readonly [RegExp, string])[] = [

@@ -1,7 +1,7 @@
 /** The scenario of an application that runs as real processes (docs/services/processes.md). */
 import { z } from "zod";
-import { parseDuration } from "../../runtime/duration.ts";
-import { demandDocument } from "../../runtime/json-document.ts";
+import { parseDuration } from "../../runtime/text/duration.ts";
+import { demandDocument } from "../../runtime/files/json-document.ts";
 import { SERVER_NAMES, SERVERS, type ServerName } from "../../servers/kinds.ts";
 import type { Application, Duration } from "../definition.ts";
 import { RULE_FIELDS } from "../gaps.ts";

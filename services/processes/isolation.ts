@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { scratchFolder } from "./scratch.ts";
 import { WAIT_MS_MAX, WORK_MS_MAX } from "./time-limit.ts";
 import { isWithin, outermost, SYSTEM, toolchainOf, writableStateFolders } from "./visible.ts";

@@ -1,6 +1,6 @@
 /** Runs a project's own migrations and seeds, and keeps the data and files that they leave. */
 import type { RealTimeOptions } from "../../run/real-time/real-time.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { commandError } from "./advice.ts";
 import type { Launch } from "./definition.ts";
 import { firstPortOf } from "./programs.ts";

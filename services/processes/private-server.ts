@@ -2,8 +2,8 @@
 import * as fs from "node:fs";
 import * as net from "node:net";
 import * as path from "node:path";
-import { UsageError } from "../../runtime/errors.ts";
-import type { Installed } from "../../runtime/installed.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
+import type { Installed } from "../../runtime/packages/installed.ts";
 import { SERVERS, type ServerName } from "../../servers/kinds.ts";
 import { APP, type Rows, type Standalone } from "../../servers/kit/standalone.ts";
 import type { Address, ConnectionHandlers, Host } from "../../sim/host.ts";
@@ -13,7 +13,7 @@ import { endText, Sandbox } from "./sandbox.ts";
 import { copy, remove, scratchFolder } from "./scratch.ts";
 import { TimeLimitError, WAIT_MS_MAX, WORK_MS_MAX, within } from "./time-limit.ts";
 import { inheritedVariables, toolchainOf } from "./visible.ts";
-import { demandUnix } from "../../runtime/platform.ts";
+import { demandUnix } from "../../runtime/files/platform.ts";
 
 /** `image` is what `save` has returned. */
 type Options = {

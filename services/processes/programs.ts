@@ -1,7 +1,7 @@
 /** Starts and kills the `start` commands, and restarts one that ends, as a process manager would. */
 import { once } from "node:events";
 import * as net from "node:net";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { sendHttp } from "../flows/http.ts";
 import { commandError } from "./advice.ts";
 import { type Launch, microseconds } from "./definition.ts";

@@ -2,7 +2,7 @@
 import { EPISODES_TIME_FACTOR, episodeNumber, episodeSeed } from "../../run/episodes/episodes.ts";
 import type { RunInput, RunOutcome } from "../../run/result.ts";
 import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { StoreError } from "../../servers/store.ts";
 import { Baseline } from "../episodes/baseline.ts";
 import { shownStatement } from "../episodes/evidence.ts";

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import * as fs from "node:fs";
 import type { Socket } from "node:net";
 import * as path from "node:path";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { excerptOf } from "../first-error.ts";
 import type { AgentEvent, AgentMessage, Verbs } from "./agent.ts";
 import { bound, bubblewrapArguments, type Mount } from "./isolation.ts";

@@ -7,8 +7,8 @@ import type { RealTimeOptions, RealTimeSession } from "../../run/real-time/real-
 import type { RunInput } from "../../run/result.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import type { Service } from "../../run/service.ts";
-import { callerIn } from "../../runtime/caller.ts";
-import { shownPath, UsageError } from "../../runtime/errors.ts";
+import { callerIn } from "../../runtime/user-code/caller.ts";
+import { shownPath, UsageError } from "../../runtime/command/errors.ts";
 import { isTested, planEpisodes } from "../episodes/plan.ts";
 import { WALK } from "../episodes/scenario.ts";
 import { readFlows } from "../flows/file.ts";

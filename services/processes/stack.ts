@@ -1,7 +1,7 @@
 /** The surroundings of a project's commands: private servers, the proxy before them, and a sandbox that reaches it. */
 import type { Socket } from "node:net";
 import * as path from "node:path";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { Life } from "../../runtime/real/life.ts";
 import { type RealTimers, realClock, realTimers } from "../../runtime/real/timers.ts";
 import type { Variables } from "../../servers/kind.ts";

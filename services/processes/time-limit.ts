@@ -1,6 +1,6 @@
 /** The limits on waits for real processes, so that one which hangs, as in disk I/O, cannot hang a campaign. */
-import { formatDuration } from "../../runtime/duration.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { formatDuration } from "../../runtime/text/duration.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 
 /** For what usually takes a second at most, such as a query, a kill or a shutdown. */
 export const WAIT_MS_MAX = 120_000;

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { ancestorsOf } from "../../runtime/paths.ts";
+import { ancestorsOf } from "../../runtime/files/paths.ts";
 import type { Variables } from "../../servers/kind.ts";
 import type { Launch } from "./definition.ts";
 import { scratchParent } from "./scratch.ts";

@@ -2,14 +2,14 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { UsageError } from "../../runtime/errors.ts";
-import { ancestorsOf } from "../../runtime/paths.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
+import { ancestorsOf } from "../../runtime/files/paths.ts";
 import type { Variables } from "../../servers/kind.ts";
 import type { Launch } from "./definition.ts";
 import { bound, canOverlay, type Mount, readOnly, requireIsolation, socketsIn, withSystem } from "./isolation.ts";
 import { copy, scratchFolder } from "./scratch.ts";
 import { isTooWide, isWithin, outermost, visibleTo } from "./visible.ts";
-import { demandUnix } from "../../runtime/platform.ts";
+import { demandUnix } from "../../runtime/files/platform.ts";
 
 export type Workspace = {
   readonly cwd: string;

@@ -5,7 +5,7 @@ import dotenv from "dotenv";
 // Later versions run the commands in `$(…)`.
 import { expand } from "dotenv-expand";
 import { parse } from "yaml";
-import { MIB, readTextFile } from "../../runtime/text-file.ts";
+import { MIB, readTextFile } from "../../runtime/files/text-file.ts";
 import { foldersIn, isFile, textOf } from "./manifest.ts";
 import { looksRandom } from "./placeholders.ts";
 

@@ -1,6 +1,6 @@
 /** Which program a simple command starts: through node, tsx, nodemon, pm2, `nest start` and the like. */
 import * as path from "node:path";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { binOf, isFile, type Manifest, manifestOf, textOf } from "./manifest.ts";
 import { pm2ApplicationsIn } from "./pm2.ts";
 import { type Command, type Context, commandsIn, splitFlags, valuesOf } from "./scripts.ts";

@@ -1,8 +1,8 @@
 /** Reads package.json files, and finds the packages of a workspace. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { parseJson } from "../../runtime/json-document.ts";
-import { MIB, readTextFile } from "../../runtime/text-file.ts";
+import { parseJson } from "../../runtime/files/json-document.ts";
+import { MIB, readTextFile } from "../../runtime/files/text-file.ts";
 
 export type Manifest = { readonly [field: string]: unknown };
 

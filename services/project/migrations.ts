@@ -1,8 +1,8 @@
 /** Finds what creates a project's tables and fills them: its own scripts, its migration tool, or SQL files. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { UsageError } from "../../runtime/errors.ts";
-import { installCommand } from "../../runtime/package-manager.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
+import { installCommand } from "../../runtime/packages/package-manager.ts";
 import { type Launch, launchesOf, launchOf } from "./launches.ts";
 import { binOf, foldersIn, isFile, manifestOf, scriptsOf, textOf, workspacesOf } from "./manifest.ts";
 import type { Project } from "./project.ts";

@@ -3,8 +3,8 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { documentsIn } from "../openapi-file.ts";
-import { UsageError } from "../../runtime/errors.ts";
-import { MIB } from "../../runtime/text-file.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
+import { MIB } from "../../runtime/files/text-file.ts";
 import { textOf } from "./manifest.ts";
 
 /** Holds the OpenAPI documents of other services, which say nothing about the routes of this one. */

@@ -1,7 +1,7 @@
 /** Finds the programs of a project, as `npm start` would run them. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { type Launch, launchesOf, launchOf } from "./launches.ts";
 import { isFile, manifestOf, packageOf, scriptsOf, workspacesOf } from "./manifest.ts";
 import { commandsOf } from "./scripts.ts";

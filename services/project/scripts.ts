@@ -1,7 +1,7 @@
 /** Reduces a script of package.json to the simple commands that it would run. Nothing is executed. */
 import * as path from "node:path";
 import parse from "shell-quote/parse.js";
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import type { Variables } from "./env-file.ts";
 import { manifestOf, matches, scriptsOf, workspacesOf } from "./manifest.ts";
 

@@ -2,7 +2,7 @@
 import * as path from "node:path";
 import { SERVERS } from "../../servers/kinds.ts";
 import { type Looked, type LookRequest, type SetupStep, sqliteHostOf, serverFor } from "../probe/looked.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import type { Variables } from "./env-file.ts";
 import type { Environment } from "./environment.ts";
 import { dependsOn, type Migrations, migrationsOf, type Step } from "./migrations.ts";

@@ -4,15 +4,15 @@
  * on a silent server. Any other end fails the run.
  */
 import * as path from "node:path";
-import { runAs } from "../../runtime/guards.ts";
+import { runAs } from "../../runtime/guards/guards.ts";
 import { type GuestOptions, guest } from "../../servers/index.ts";
 import { keepPortsInTurn } from "../../runtime/guests/bindings/any-port.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
 import { GUEST_ROOT, isWithin, manifestFolder } from "../../runtime/guests/project/project.ts";
-import { isInPackages } from "../../runtime/paths.ts";
+import { isInPackages } from "../../runtime/files/paths.ts";
 import { touch } from "../../runtime/guests/project/touched.ts";
 import { syncDatabases } from "../../runtime/guests/sqlite/images.ts";
-import { MIB, readTextFile } from "../../runtime/text-file.ts";
+import { MIB, readTextFile } from "../../runtime/files/text-file.ts";
 import type { FileSystem } from "../../sim/disk/file-system.ts";
 import { systemCallsOf } from "../../sim/disk/system-calls.ts";
 import type { Host, Net, Program, Timer } from "../../sim/host.ts";

@@ -4,11 +4,11 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { withNodeEngine } from "../../runtime/engine.ts";
-import { runAs } from "../../runtime/guards.ts";
-import { ancestorsOf, isInPackages } from "../../runtime/paths.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
+import { runAs } from "../../runtime/guards/guards.ts";
+import { ancestorsOf, isInPackages } from "../../runtime/files/paths.ts";
 import { touchedPaths } from "../../runtime/guests/project/touched.ts";
-import { UNDECIDED } from "../../runtime/undecided.ts";
+import { UNDECIDED } from "../../runtime/engine/undecided.ts";
 import { SERVERS } from "../../servers/kinds.ts";
 import { Control, EPOCH_US } from "../../sim/control.ts";
 import type { Net, Program } from "../../sim/host.ts";

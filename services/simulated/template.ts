@@ -6,11 +6,11 @@ import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { runAs } from "../../runtime/guards.ts";
+import { runAs } from "../../runtime/guards/guards.ts";
 import { writableCacheOf } from "../../runtime/guests/project/cache.ts";
 import { madeOnce } from "../../servers/kit/image.ts";
-import { ownProgram } from "../../runtime/spawn.ts";
-import { toolVersion } from "../../runtime/version.ts";
+import { ownProgram } from "../../runtime/processes/spawn.ts";
+import { toolVersion } from "../../runtime/sources/version.ts";
 import {
   type Application,
   isOutside,
@@ -21,7 +21,7 @@ import {
   realServerOf,
 } from "../definition.ts";
 import type { Layout } from "../layout.ts";
-import { forgettable } from "../../runtime/reload.ts";
+import { forgettable } from "../../runtime/user-code/reload.ts";
 import { noteRead } from "../../runtime/loader/read-files.mjs";
 
 export type Template = {

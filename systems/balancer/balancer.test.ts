@@ -1,6 +1,6 @@
 /** The balancer on the simulator, with a membership that never fails: from tasks to connections. */
 import { expect, test } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { type Balancer, startBalancer } from "./balancer.ts";

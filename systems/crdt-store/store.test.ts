@@ -1,6 +1,6 @@
 /** One store and one client in a simulated world: nothing is done twice, and a boot is never taken for another. */
 import { describe, expect, it } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import { ANSWER_PROPERTY, type StoreAnswer, StoreClient } from "./client.ts";
 import { COUNTER_KINDS } from "./counters.ts";

@@ -1,6 +1,6 @@
 /** The library as a JavaScript program with untidy data calls it. */
 import { expect, test, vi } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import * as crdt from "./index.ts";
 

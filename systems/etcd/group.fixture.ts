@@ -1,6 +1,6 @@
 /** A group of the etcd store on the simulator, and a client that follows a script: for tests. */
 import { expect } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { RAFT_DEFAULTS } from "../raft/options.ts";

@@ -1,6 +1,6 @@
 /** Files and journals on a simulated disk, under what a disk and its machine may do. */
 import { describe, expect, it } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { makeFolder, readFile, replaceFile } from "./files.ts";

@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { expect, test } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { openHost } from "../../runtime/real/host.ts";
 import { Control } from "../../sim/control.ts";
 import type { Address, Codec, Host, Program } from "../../sim/host.ts";

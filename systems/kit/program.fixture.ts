@@ -1,4 +1,4 @@
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 

@@ -1,7 +1,7 @@
 /** `rpc` and `openJournal`, alone and under storms. */
 import { expect, test } from "vitest";
 import { cluster, type Host, jsonCodec, openJournal, rpc, run, scripted } from "../../index.ts";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import { sweep } from "../../tests/sweep.ts";
 import { set } from "../../workloads/index.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { cluster, play } from "../../run/script/play.fixture.ts";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import { isAdminMessage } from "./admin-protocol.ts";
 import { ANSWER_PROPERTY, createKvClient } from "./client.ts";

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { RaftMonitor } from "../../checkers/raft/monitor.ts";
 import type { RaftStateRecord } from "../../checkers/raft/record.ts";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import { RAFT_DEFAULTS } from "../raft/options.ts";
 import { createKvClient, type KvClient } from "./client.ts";

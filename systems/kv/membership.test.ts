@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { RaftMonitor } from "../../checkers/raft/monitor.ts";
 import type { RaftStateRecord } from "../../checkers/raft/record.ts";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { RAFT_DEFAULTS, type RaftOptions } from "../raft/options.ts";

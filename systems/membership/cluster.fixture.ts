@@ -1,6 +1,6 @@
 /** A simulated cluster with production options, whose nodes a test starts, calls and stops by name. */
 import assert from "node:assert/strict";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Membership } from "./membership.ts";

@@ -1,6 +1,6 @@
 /** All layers together, over the real overlay. */
 import { describe, expect, it } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import { Clock } from "../crdt/causal/clock.ts";
 import { Journal } from "../kit/journal.ts";

@@ -3,5 +3,5 @@ import type { Declaration } from "../declarations.ts";
 export const DECLARATION: Declaration = {
   name: "organizer",
   entryPoints: { "seedbed/organizer": "node" },
-  node: { imports: ["systems/storage/node", "runtime/json-document.ts"] },
+  node: { imports: ["systems/storage/node", "runtime/files/json-document.ts"] },
 };

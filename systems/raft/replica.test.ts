@@ -3,7 +3,7 @@
  * campaign.
  */
 import { expect, test } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import { inProgram } from "../kit/program.fixture.ts";
 import { commandBytesMax, RAFT_DEFAULTS } from "./options.ts";

@@ -1,7 +1,7 @@
 /** A simulated cluster for tests, with a service of counters. */
 import { expect } from "vitest";
 import type { ReplicaView } from "../../checkers/ranges/record.ts";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { struct, UINT } from "../kit/shape.ts";

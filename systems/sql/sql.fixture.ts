@@ -1,6 +1,6 @@
 /** A front end with a store of its own, on one simulated host. */
 import { expect } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { startEmbeddedStore, type TransactionClient } from "../transactions/index.ts";

@@ -7,7 +7,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { markedGaps, PROJECT, unexecutedIn } from "../../campaign/coverage/project.fixture.ts";
-import { ENTRY_POINTS } from "../../runtime/layers.ts";
+import { ENTRY_POINTS } from "../../runtime/sources/layers.ts";
 import { debug } from "../cli/debugger.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
 import { until } from "../etcd/servers.ts";

@@ -11,7 +11,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { builtPackage } from "./built.ts";
 import { headline, row } from "./measure.ts";
 

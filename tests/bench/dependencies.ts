@@ -3,7 +3,7 @@ import { run } from "../../run/execute.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { application } from "../../services/application.ts";
 import { installedMongodb } from "../../servers/mongodb/real/program.ts";
-import { installedPostgres } from "../../runtime/installed.ts";
+import { installedPostgres } from "../../runtime/packages/installed.ts";
 import { install } from "../guests/install.fixture.ts";
 import { headline, median, row, treeMs } from "./measure.ts";
 

@@ -9,7 +9,7 @@ import * as path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { integerOf } from "../../runtime/command/values.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { builtPackage } from "./built.ts";
 import { SYSTEMS } from "./explanations/subjects.ts";
 import { median, treeMs } from "./measure.ts";

@@ -7,10 +7,10 @@ import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { GOPATH_ENV, sourceInGopath } from "../../runtime/guests/go/go.fixture.ts";
 import { installedGo } from "../../runtime/guests/go/toolchain.ts";
-import { engineFlags } from "../../runtime/spawn.ts";
+import { engineFlags } from "../../runtime/processes/spawn.ts";
 import { builtPackage } from "./built.ts";
 import { headline, row } from "./measure.ts";
 

@@ -3,7 +3,7 @@ import * as path from "node:path";
 import { loadScenario } from "../../campaign/catalog.ts";
 import { guest, guestClient } from "../../servers/index.ts";
 import { execute } from "../../run/execute.ts";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import { repository } from "../docs/pages.ts";
 import { install } from "../guests/install.fixture.ts";

@@ -1,7 +1,7 @@
 /** A broadcast test against real time, in JavaScript and Go, and whether runs leave memory behind. */
 import * as path from "node:path";
 import { run } from "../../run/execute.ts";
-import { installGuards } from "../../runtime/guards.ts";
+import { installGuards } from "../../runtime/guards/guards.ts";
 import { installedGo } from "../../runtime/guests/go/toolchain.ts";
 import { maelstrom } from "../../workloads/maelstrom/index.ts";
 import { repository } from "../docs/pages.ts";

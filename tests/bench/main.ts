@@ -3,7 +3,7 @@
  * flags, and the benchmarks that take their own arguments.
  */
 import { parseArgs } from "node:util";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { benchCampaign } from "./campaign.ts";
 import { benchCheckers } from "./checkers.ts";
 import { benchCrashBugs, benchCrashStates } from "./crashes.ts";

@@ -5,7 +5,7 @@
  * begun to ping.
  */
 import * as fs from "node:fs";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import { DETECTOR_DEFAULTS } from "../../systems/membership/detector/options.ts";
 import { OVERLAY_DEFAULTS } from "../../systems/membership/overlay/options.ts";

@@ -8,7 +8,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { processorMs } from "../../runtime/spawn.ts";
+import { processorMs } from "../../runtime/processes/spawn.ts";
 import { open, ROOT } from "../../systems/organizer/node/index.ts";
 import { plainEnv } from "../package/pack.ts";
 import { builtMain } from "./built.ts";

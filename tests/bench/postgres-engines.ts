@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { installedPostgres } from "../../runtime/installed.ts";
+import { installedPostgres } from "../../runtime/packages/installed.ts";
 import { plainEnv } from "../package/pack.ts";
 import { headline, median, row } from "./measure.ts";
 

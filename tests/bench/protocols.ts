@@ -8,7 +8,7 @@ import * as path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { integerOf } from "../../runtime/command/values.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { builtPackage } from "./built.ts";
 import { treeMs } from "./measure.ts";
 import { PLANTED, type Project, projectWith } from "./planted.ts";

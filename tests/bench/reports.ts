@@ -6,7 +6,7 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { writeRows } from "./page.ts";
 import { hashOf, type Installed, installReport, installSeedbed } from "./reports/install.ts";
 import { dependenciesOf, type Report, readReport, reportNames, SCENARIO, type Side } from "./reports/manifest.ts";

@@ -2,7 +2,7 @@
  * Scheduler: events a second with synchronous handlers, and with async handlers of three awaits, the barrier between
  * them.
  */
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import type { EventKind, Incarnation } from "../../sim/kernel.ts";
 import { World } from "../../sim/world.ts";
 import { medianOf, row, secondsOf, short } from "./measure.ts";

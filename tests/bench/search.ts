@@ -11,7 +11,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs, promisify } from "node:util";
 import { applyPatch } from "../../campaign/bugs/patch.ts";
 import { integerOf } from "../../runtime/command/values.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import type { Bug } from "../../scenarios/bug.ts";
 import { BUGS_BY_SYSTEM, patchPath } from "../../scenarios/bugs.ts";
 import { repository } from "../package/pack.ts";

@@ -20,7 +20,7 @@ import { describeSignature } from "../../campaign/failures/signature.ts";
 import { writeWhole } from "../../campaign/store/store.ts";
 import { execute } from "../../run/execute.ts";
 import { integerOf } from "../../runtime/command/values.ts";
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { printSlippage } from "./shrinking-slippage.ts";
 import { Executor } from "../../campaign/workers/executor.ts";
 

@@ -1,7 +1,7 @@
 /** Statements over many rows in `serve sql`, in Postgres, and in another checkout. Each runs once, with syncs. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { startPostgres } from "../sql/postgres.fixture.ts";
 import { startSql } from "../sql/server.fixture.ts";
 import { builtMain } from "./built.ts";

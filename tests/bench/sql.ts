@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { residentBytes } from "../../runtime/spawn.ts";
+import { residentBytes } from "../../runtime/processes/spawn.ts";
 import { builtMain } from "./built.ts";
 import { startPostgres } from "../sql/postgres.fixture.ts";
 import { type SqlProcess, startSql } from "../sql/server.fixture.ts";

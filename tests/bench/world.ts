@@ -1,5 +1,5 @@
 /** Whole worlds: a thousand hosts that idle, and a thousand that chat; events a second and memory. */
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import type { Codec, Program } from "../../sim/host.ts";
 import { row, secondsOf, short } from "./measure.ts";

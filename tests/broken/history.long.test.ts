@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { FORMATS, readHistory } from "../../checkers/formats/read-history.ts";
 import { CHECKERS } from "../../checkers/check.ts";
 import { checkCommand } from "../../cli/commands/check.ts";
-import { decodeText } from "../../runtime/text-decoder.ts";
+import { decodeText } from "../../runtime/files/text-decoder.ts";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";
 import { changedJson, type Damage, damage, damaged, jsonChange } from "./changes.ts";
 import { everyCase, expectRefusal, type CommandResult, told } from "./project.ts";

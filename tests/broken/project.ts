@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import fc from "fast-check";
 import { expect, vi } from "vitest";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 
 /** A register on n1 whose check calls a read of 7 wrong. Faults reach it; seeds 1 to 5 have failures and others. */
 export const SCENARIO = `const codec = {

@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect, test } from "vitest";
 import { readLines } from "../../campaign/store/store.ts";
-import { tierFlags } from "../../runtime/spawn.ts";
+import { tierFlags } from "../../runtime/processes/spawn.ts";
 import { seedbed, temporaryFolder } from "./seedbed.ts";
 
 type Report = {

@@ -17,8 +17,8 @@ export function importCompiled(file: string) {
 export async function inProcess(args: readonly string[], options: Omit<Options, "onErr"> = {}): Promise<ProcessResult> {
   const { cwd = temporaryFolder(), env } = options;
   const { main } = await importCompiled("cli/program.js");
-  const { EXIT, UsageError } = await importCompiled("runtime/errors.js");
-  const { forgetUserFiles } = await importCompiled("runtime/reload.js");
+  const { EXIT, UsageError } = await importCompiled("runtime/command/errors.js");
+  const { forgetUserFiles } = await importCompiled("runtime/user-code/reload.js");
   const before = process.cwd();
   const output = { stdout: "", stderr: "" };
   const spies = (["stdout", "stderr"] as const).map((name) =>

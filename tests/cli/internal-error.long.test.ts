@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect, test } from "vitest";
-import { EXIT } from "../../runtime/errors.ts";
+import { EXIT } from "../../runtime/command/errors.ts";
 import { seedbed, temporaryFolder } from "./seedbed.ts";
 
 test("an internal error ends the command, although a timer is left", async () => {

@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { main } from "../../cli/program.ts";
 import { seedbed, temporaryFolder } from "./seedbed.ts";
 

@@ -10,7 +10,7 @@ import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
 import { main } from "../../cli/program.ts";
 import { Board } from "../../cli/report/dashboard/board.ts";
 import type { CampaignPage, RunPage } from "../../cli/report/html/page-data.ts";
-import { EXIT } from "../../runtime/errors.ts";
+import { EXIT } from "../../runtime/command/errors.ts";
 import * as crdt from "../../systems/crdt/index.ts";
 import { type CommandResult, expectRefusal, told } from "../broken/project.ts";
 import { type CrdtBytes, crdtSamples } from "./crdt-samples.ts";

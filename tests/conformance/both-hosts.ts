@@ -8,7 +8,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, vi } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { type OpenHost, openClientHost, openHost } from "../../runtime/real/host.ts";
 import { logLine } from "../../runtime/real/log.ts";
 import { Control } from "../../sim/control.ts";

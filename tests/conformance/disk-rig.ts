@@ -2,7 +2,7 @@
  * A world with one disk and nothing else: what the tests of the disk run on. A boot runs a body as the program of one
  * incarnation until nothing is left to happen.
  */
-import { makeDrive } from "../../runtime/barrier.ts";
+import { makeDrive } from "../../runtime/engine/barrier.ts";
 import { HostDisk, type HostDiskOptions } from "../../sim/disk/host-disk.ts";
 import type { Disk } from "../../sim/host.ts";
 import type { ActiveFault, EventKind, Incarnation } from "../../sim/kernel.ts";

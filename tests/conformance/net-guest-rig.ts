@@ -1,7 +1,7 @@
 /** The rig of Node's own net, inside a guest: both ends are on the loopback of one simulated host. */
 import { guestClient } from "../../servers/index.ts";
-import { makeDrive } from "../../runtime/barrier.ts";
-import { installGuards, setCurrent } from "../../runtime/guards.ts";
+import { makeDrive } from "../../runtime/engine/barrier.ts";
+import { installGuards, setCurrent } from "../../runtime/guards/guards.ts";
 import { Control } from "../../sim/control.ts";
 import type { Net } from "../../sim/host.ts";
 import type { NetRig } from "./net-rig.ts";

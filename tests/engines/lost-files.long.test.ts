@@ -1,6 +1,6 @@
 /** After a kill, each file of a store is deleted or replaced by an older one: the store is then whole, or an error. */
 import { describe, expect, test } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { type Files, keyOf, play, type Stage } from "../../scenarios/blink/stage.fixture.ts";
 import { Control } from "../../sim/control.ts";
 import { openBlink } from "../../systems/blink/database.ts";

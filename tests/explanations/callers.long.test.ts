@@ -2,8 +2,8 @@
 import * as fs from "node:fs";
 import { expect, test } from "vitest";
 import { record } from "../../explain/reruns/recording.ts";
-import { withLibraryCalls } from "../../explain/story/library-calls.ts";
-import { linesOf } from "../../explain/story/lines.ts";
+import { withLibraryCalls } from "../../explain/story/lines/library-calls.ts";
+import { linesOf } from "../../explain/story/lines/lines.ts";
 import { execute } from "../../run/execute.ts";
 import { go } from "../../runtime/guests/go/go.ts";
 import { projects } from "../../runtime/guests/project.fixture.ts";

@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { localLaboratory } from "../../campaign/shrink/local-laboratory.fixture.ts";
 import { explainIn } from "../../explain/explain-run.ts";
 import { debugLine, explanationLines } from "../../cli/report/explanation.ts";
-import { failedIn } from "../../explain/story/violation.ts";
+import { failedIn } from "../../explain/story/focus/violation.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import { CASES } from "./cases.fixture.ts";
 import { brokenRules } from "./rules.fixture.ts";

@@ -6,7 +6,7 @@ import { loadScenario } from "../../campaign/catalog.ts";
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { execute } from "../../run/execute.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
-import { toolRoot } from "../../runtime/version.ts";
+import { toolRoot } from "../../runtime/sources/version.ts";
 import { BUGS } from "../../scenarios/bugs.ts";
 import { redisServer } from "../../servers/index.ts";
 import { keyValue, lock, membership, replicas, uniqueIds } from "../../workloads/index.ts";

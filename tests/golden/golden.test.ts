@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { formatTraceRecord } from "../../sim/trace.ts";
 import { GOLDEN_PROGRAMS, runGolden } from "./programs.ts";
 

@@ -1,5 +1,5 @@
 /** Runs a little program twice: in this Node as it is, and on a simulated host. */
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Print } from "../../sim/world.ts";

@@ -4,7 +4,7 @@
  */
 import { builtinModules } from "node:module";
 import { expect, test } from "vitest";
-import { installGuards } from "../../runtime/guards.ts";
+import { installGuards } from "../../runtime/guards/guards.ts";
 import { GuardError } from "../../runtime/guards/kit.ts";
 import { MODULES, SURFACES, type Surface, words } from "../../runtime/guards/surface.ts";
 import { simulated } from "./rig.ts";

@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { beforeAll, expect, test } from "vitest";
-import { EXIT } from "../../runtime/errors.ts";
+import { EXIT } from "../../runtime/command/errors.ts";
 import { folderWith } from "../../services/project/project.fixture.ts";
 import { seedbed } from "../cli/seedbed.ts";
 import { repository } from "../docs/pages.ts";

@@ -6,7 +6,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { folderWith } from "../../services/project/project.fixture.ts";
-import { EXIT } from "../../runtime/errors.ts";
+import { EXIT } from "../../runtime/command/errors.ts";
 import { repository } from "../docs/pages.ts";
 import { plainEnv } from "../package/pack.ts";
 import { install } from "./install.fixture.ts";

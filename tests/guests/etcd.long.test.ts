@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect, test } from "vitest";
-import { EXIT } from "../../runtime/errors.ts";
+import { EXIT } from "../../runtime/command/errors.ts";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";
 import { blocksOf, readPage, repository } from "../docs/pages.ts";
 

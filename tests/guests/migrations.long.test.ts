@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { EngineChoice } from "../../cli/try/engine.ts";
 import { prepare } from "../../cli/try/prepare.ts";
 import { folderWith } from "../../services/project/project.fixture.ts";
-import { EXIT } from "../../runtime/errors.ts";
+import { EXIT } from "../../runtime/command/errors.ts";
 import { seedbed } from "../cli/seedbed.ts";
 import { repository } from "../docs/pages.ts";
 import { install } from "./install.fixture.ts";

@@ -1,6 +1,6 @@
 /** What follows from the layers, the systems, the commands and the faults. Run as a program, it updates these files. */
 import * as path from "node:path";
-import { ENTRY_POINTS } from "../../runtime/layers.ts";
+import { ENTRY_POINTS } from "../../runtime/sources/layers.ts";
 import { DECLARATIONS } from "../../systems/declarations.ts";
 import { type Updates, updateIfMain } from "./lists.ts";
 import { TABLES } from "./tables.ts";

@@ -90,14 +90,14 @@ test("every file imports only what its layer allows", () => {
 });
 
 test.each([
-  ["sim", "../runtime/errors.ts", "sim/ imports no other layer"],
+  ["sim", "../runtime/command/errors.ts", "sim/ imports no other layer"],
   ["sim", "node:fs", "sim/ imports no Node module"],
   ["sim/a/b/c/d/e", "../../../../../../index.ts", "sim/ imports no other layer"],
   ["systems", "../checkers/raft/monitor.ts", "systems/ imports only sim/host.ts"],
   ["systems/sql", "./node/start.ts", "systems/ imports only"],
   ["checkers/kv", "../../systems/kv/store.ts", "checkers/ imports only sim/plain-data.ts"],
   ["checkers/lsm", "../../systems/lsm/bytes.ts", "checkers/lsm/ imports only sim/plain-data.ts, checkers, systems"],
-  ["systems/sql/node", "../../../runtime/engine.ts", "systems/sql/node/ imports only"],
+  ["systems/sql/node", "../../../runtime/engine/engine.ts", "systems/sql/node/ imports only"],
   ["cli", "../systems/sql/node/start.ts", "cli/ imports only"],
   ["systems/kit", "../raft/core.ts", "systems/kit/ imports only sim/host.ts"],
   ["runtime/guards", "../guests/guest.ts", "runtime/ imports only sim"],

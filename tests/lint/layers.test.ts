@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { LAYERS, layerOf, runLayerOf, SOURCE_FOLDERS } from "../../runtime/layers.ts";
+import { LAYERS, layerOf, runLayerOf, SOURCE_FOLDERS } from "../../runtime/sources/layers.ts";
 import { SERVER_NAMES } from "../../servers/kinds.ts";
 import { DECLARATIONS } from "../../systems/declarations.ts";
 import { repository } from "../docs/pages.ts";
@@ -78,7 +78,7 @@ test("the episode engine names no database, and imports no kind's folder", () =>
 });
 
 test("only code that can change a run belongs to the layer of a run", () => {
-  const files = ["runtime/guards.ts", "runtime/guests/boot.ts", "scenarios/kv/kv.ts", "tla/runner/worker.ts"];
+  const files = ["runtime/guards/guards.ts", "runtime/guests/boot.ts", "scenarios/kv/kv.ts", "tla/runner/worker.ts"];
   expect(files.map((file) => runLayerOf(file)?.name)).toEqual(["runtime", "guests", "scenarios", undefined]);
   const others = ["scenarios/kv/bugs/index.ts", "scenarios/bugs.ts", "sim/a.test.ts", "sim/a.fixture.ts", "tests/a.ts"];
   expect(others.filter((file) => runLayerOf(file) !== undefined)).toEqual([]);

@@ -1,6 +1,6 @@
 /** Which imports each folder may have. The rules derive from the layers and the declarations of the systems. */
 import * as path from "node:path";
-import { LAYERS, type Layer, layerOf } from "../../runtime/layers.ts";
+import { LAYERS, type Layer, layerOf } from "../../runtime/sources/layers.ts";
 import { DECLARATIONS } from "../../systems/declarations.ts";
 
 type Zone = Pick<Layer, "path" | "imports" | "usesNode">;
@@ -32,7 +32,7 @@ export function importProblem(file: string, specifier: string): string | null {
   if (specifier.startsWith("node:")) return zone.usesNode ? null : `${zone.path}/ imports no Node module`;
   if (!specifier.startsWith(".") || mayImport(zone, path.posix.join(file, "..", specifier))) return null;
   const allowed = zone.imports.length === 0 ? "no other layer" : `only ${zone.imports.join(", ")}`;
-  return `${zone.path}/ imports ${allowed} (runtime/layers.ts)`;
+  return `${zone.path}/ imports ${allowed} (runtime/sources/layers.ts)`;
 }
 
 function mayImport(zone: Zone, target: string): boolean {

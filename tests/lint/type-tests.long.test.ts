@@ -3,8 +3,8 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect, inject, onTestFinished, test } from "vitest";
-import { specifiersOf } from "../../runtime/imports-lexer.ts";
-import { SOURCE_FOLDERS } from "../../runtime/layers.ts";
+import { specifiersOf } from "../../runtime/user-code/imports-lexer.ts";
+import { SOURCE_FOLDERS } from "../../runtime/sources/layers.ts";
 import "../cli/compiled.ts";
 
 const repository = path.resolve(import.meta.dirname, "../..");

@@ -2,7 +2,7 @@
  * A simulated world with the hosts n1, n2, … of a topology that the test holds, for tests of the layers above the
  * overlay.
  */
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control, type ControlOptions } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { namesUpTo, Topology } from "../../systems/membership/fake-overlay.fixture.ts";

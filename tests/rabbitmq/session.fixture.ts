@@ -1,5 +1,5 @@
 /** A client that sends single frames, to the emulator or to the real broker, and lists what each step causes. */
-import { withNodeEngine } from "../../runtime/engine.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import { type Field, integerOf, type Table, uint } from "../../servers/rabbitmq/fields.ts";
 import { contentFrames, FRAME, frameAt, methodFrame, PROTOCOL_HEADER } from "../../servers/rabbitmq/frames.ts";

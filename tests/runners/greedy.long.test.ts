@@ -5,7 +5,7 @@ import { Pool, type PoolResult } from "../../campaign/workers/pool.ts";
 import { RunClock } from "../../campaign/workers/run-clock.ts";
 import { runCampaign } from "../../campaign/run-campaign.ts";
 import { startRunner } from "../../campaign/workers/runner-process.ts";
-import { WATCHDOG_DESCRIPTOR } from "../../runtime/watchdog.ts";
+import { WATCHDOG_DESCRIPTOR } from "../../runtime/processes/watchdog.ts";
 import { selectScenarios } from "../../campaign/catalog.ts";
 import type { RunLine } from "../../campaign/store/store.ts";
 

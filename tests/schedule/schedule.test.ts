@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { globSync } from "tinyglobby";
 import { expect, test } from "vitest";
-import { SOURCE_FOLDERS } from "../../runtime/layers.ts";
+import { SOURCE_FOLDERS } from "../../runtime/sources/layers.ts";
 import { repository } from "../docs/pages.ts";
 import { formatSchedule, parseSchedule, readSchedule, shardOf } from "./schedule.ts";
 

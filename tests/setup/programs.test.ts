@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { globSync } from "tinyglobby";
 import { afterEach, expect, test, vi } from "vitest";
-import { SOURCE_FOLDERS } from "../../runtime/layers.ts";
+import { SOURCE_FOLDERS } from "../../runtime/sources/layers.ts";
 import { repository } from "../docs/pages.ts";
 import { has } from "./programs.ts";
 

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { ownProgram } from "../../runtime/spawn.ts";
+import { ownProgram } from "../../runtime/processes/spawn.ts";
 import { stablePort } from "../ports.ts";
 
 export type SqlProcess = {

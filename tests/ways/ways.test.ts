@@ -5,7 +5,7 @@ import yargs from "yargs";
 import { choiceOf, demandFitting, demandResumable } from "../../cli/campaign-arguments.ts";
 import { costRequestOf } from "../../cli/complete-report.ts";
 import { DEFINITIONS } from "../../cli/definitions/index.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { CROSSED, IMPOSSIBLE, NOT_CROSSED, REFUSED, wordsOf } from "./flags.mjs";
 import { CHOICES, isListed, nameOf, rowsOf } from "./rows.mjs";
 

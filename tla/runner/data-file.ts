@@ -1,7 +1,7 @@
 /** Reads the JSON files that a specification names in JsonDeserialize and ndJsonDeserialize. */
 import * as fs from "node:fs";
-import { shownPath, UsageError } from "../../runtime/errors.ts";
-import { MIB, readTextFile } from "../../runtime/text-file.ts";
+import { shownPath, UsageError } from "../../runtime/command/errors.ts";
+import { MIB, readTextFile } from "../../runtime/files/text-file.ts";
 
 export const DATA_BYTES_MAX: number = 256 * MIB;
 export const DATA_NESTING_MAX = 1_000;

@@ -1,8 +1,8 @@
 /** Runs the engine in a thread, so that limits and signals can end it even inside one long evaluation. */
 import { fileURLToPath } from "node:url";
 import { Worker } from "node:worker_threads";
-import { EXIT, exitOfVerdict, UsageError } from "../../runtime/errors.ts";
-import { MIB } from "../../runtime/text-file.ts";
+import { EXIT, exitOfVerdict, UsageError } from "../../runtime/command/errors.ts";
+import { MIB } from "../../runtime/files/text-file.ts";
 import { isStackOverflow, type Progress } from "../index.ts";
 import {
   backlogOf,

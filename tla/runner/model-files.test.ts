@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { checkSpecification, describeError, TlaError } from "../index.ts";
 import { DATA_NESTING_MAX, readDataFile } from "./data-file.ts";
 import { CONFIG_BYTES_MAX, findModel, MODULE_BYTES_MAX, moduleLoader } from "./model-files.ts";

@@ -7,9 +7,9 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { UsageError } from "../../runtime/errors.ts";
-import { findWithExtension } from "../../runtime/find-file.ts";
-import { extensionOf, MIB, readTextFile } from "../../runtime/text-file.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
+import { findWithExtension } from "../../runtime/files/find-file.ts";
+import { extensionOf, MIB, readTextFile } from "../../runtime/files/text-file.ts";
 
 export const MODULE_BYTES_MAX: number = 16 * MIB;
 export const CONFIG_BYTES_MAX: number = 4 * MIB;

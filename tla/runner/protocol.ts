@@ -1,5 +1,5 @@
 /** What the command and the thread that runs the engine say to each other: plain data only. */
-import { MIB } from "../../runtime/text-file.ts";
+import { MIB } from "../../runtime/files/text-file.ts";
 import type { ActionCoverage, AlgorithmStep, Progress, TranslationStatus, ViolationKind } from "../index.ts";
 
 export type CheckMode = {

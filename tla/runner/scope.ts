@@ -1,5 +1,5 @@
 /** The bounds of a check in words: the constants of its configuration, and what it checks. */
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import { type Config, describeError, parseConfig, TlaError } from "../index.ts";
 import type { Scope } from "./protocol.ts";
 

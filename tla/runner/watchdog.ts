@@ -2,7 +2,7 @@
  * Enforces the time limit, the memory limit and signals from outside the engine's thread. The engine is first asked to
  * stop, so that it reports exact counts; it is abandoned if it stays inside one long evaluation.
  */
-import { MIB } from "../../runtime/text-file.ts";
+import { MIB } from "../../runtime/files/text-file.ts";
 import { INTERRUPTED, OUT_OF_MEMORY, STOP_CODES, type StopCause, stopText } from "./protocol.ts";
 
 export type WatchdogOptions = {

@@ -6,7 +6,7 @@
  * the thread with it.
  */
 import { parentPort, workerData } from "node:worker_threads";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import {
   type CheckResult,
   type Counterexample,

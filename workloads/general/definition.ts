@@ -9,7 +9,7 @@ import {
   type UntypedFunctions,
 } from "../../checkers/linearizability/plain/model.ts";
 import type { Check } from "../../run/scenario.ts";
-import { UsageError } from "../../runtime/errors.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
 import type { Random } from "../../sim/random.ts";
 import { type Definition, requireDefinition } from "../definition.ts";
 import { editionOf, NEWEST_EDITION } from "../editions.ts";

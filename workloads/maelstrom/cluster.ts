@@ -2,8 +2,8 @@
 import type { Verdict } from "../../checkers/verdict.ts";
 import { validVerdict, violatedVerdict } from "../../run/checks.ts";
 import type { ScenarioContext, WatchOptions } from "../../run/scenario.ts";
-import { noteProgress } from "../../runtime/progress.ts";
-import { UNDECIDED, type Undecided } from "../../runtime/undecided.ts";
+import { noteProgress } from "../../runtime/processes/progress.ts";
+import { UNDECIDED, type Undecided } from "../../runtime/engine/undecided.ts";
 import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";

@@ -4,7 +4,7 @@ import { MODELS, modelName } from "../../checkers/isolation/lattice.ts";
 import { describeIssue, formatPath, suggestion, valueAt } from "../../nemesis/issue.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import { isNodeName, NODE_NAMES } from "../../run/definition/node-names.ts";
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { SERVICE_NAMES } from "./services.ts";
 import { TOPOLOGY_NAMES, type Topology } from "./topologies.ts";
 

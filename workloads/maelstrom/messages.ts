@@ -1,6 +1,6 @@
 /** Maelstrom's messages: one JSON object on each line, which crosses the simulated network as a datagram. */
 import { withImmutableMessages } from "../../sim/net/snapshot.ts";
-import { describeText } from "../../runtime/message-text.ts";
+import { describeText } from "../../runtime/text/message-text.ts";
 import { readOneValue } from "../../checkers/formats/nested-values.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import { MARK } from "../../checkers/marked-values.ts";

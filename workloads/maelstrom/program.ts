@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { Readable } from "node:stream";
 import { fileURLToPath } from "node:url";
-import { quoted, UsageError } from "../../runtime/errors.ts";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import type { GuestOptions } from "../../runtime/guests/boot.ts";
 import { loadGo } from "../../runtime/guests/go/module.ts";
 import { startGo } from "../../runtime/guests/go/process.ts";

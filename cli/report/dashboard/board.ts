@@ -12,7 +12,7 @@ import type { RunLine } from "../../../campaign/store/run-line.ts";
 import { type FailureKind, FailureKinds, isKnown } from "../../../campaign/failures/kinds.ts";
 import { StoredCampaign } from "../../../campaign/store/stored-campaign.ts";
 import { StoredFailure } from "../../../campaign/store/stored-failure.ts";
-import { UsageError } from "../../../runtime/errors.ts";
+import { UsageError } from "../../../runtime/command/errors.ts";
 import { Series } from "./series.ts";
 
 /** A kind of failure as something to do. `fixed`: it is in the corpus, and holds in the newest campaign that ran it. */

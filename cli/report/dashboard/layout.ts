@@ -1,5 +1,5 @@
 /** The lines of the dashboard for a terminal of any size, without a terminal: the tree, and what is selected in it. */
-import { printable } from "../../../runtime/printable.ts";
+import { printable } from "../../../runtime/text/printable.ts";
 import { compact, counted, grouped } from "../style.ts";
 import type { CampaignRow, Task } from "./board.ts";
 

@@ -1,5 +1,5 @@
 /** Finds ink, and the copy of React that ink itself imports: hooks fail with any other. */
-import { optionalPackage } from "../../../runtime/package-table.ts";
+import { optionalPackage } from "../../../runtime/packages/package-table.ts";
 import {
   describeProblem,
   type InstalledPackage,
@@ -8,8 +8,8 @@ import {
   PackageError,
   searchPath,
   separateInstallAdvice,
-} from "../../../runtime/packages.ts";
-import { installCommand } from "../../../runtime/package-manager.ts";
+} from "../../../runtime/packages/packages.ts";
+import { installCommand } from "../../../runtime/packages/package-manager.ts";
 
 export type DashboardPackages = { readonly ink: InstalledPackage; readonly react: InstalledPackage };
 

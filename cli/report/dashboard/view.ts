@@ -1,10 +1,10 @@
 /** The dashboard in a terminal: ink draws what layout.ts has laid out, and hears the keys. */
 import type { ReactNode } from "react";
-import { importPackage } from "../../../runtime/packages.ts";
+import { importPackage } from "../../../runtime/packages/packages.ts";
 import type { Board, CampaignRow, Task } from "./board.ts";
 import { headLines, itemsOf, type Line, taskLines, tasksOf, treeLines, windowed } from "./layout.ts";
 import { findDashboardPackages } from "./packages.ts";
-import { printable } from "../../../runtime/printable.ts";
+import { printable } from "../../../runtime/text/printable.ts";
 
 const { ink, react } = findDashboardPackages();
 const { Box, render, Text, useApp, useInput, useStdout } = await importPackage<typeof import("ink")>(ink);

@@ -4,7 +4,7 @@
  * goes up by one at each record of its host.
  */
 import type { RunOutcome } from "../../../run/result.ts";
-import { escapeControls } from "../../../runtime/printable.ts";
+import { escapeControls } from "../../../runtime/text/printable.ts";
 import { formatTraceData } from "../../../sim/trace.ts";
 import { causesOf } from "../../../explain/trace/causes.ts";
 

@@ -8,11 +8,11 @@ import type { Settings } from "../../../run/settings.ts";
 import { recordsOf } from "../../../sim/trace-records.ts";
 import { HEADINGS } from "../explanation.ts";
 import { hasEffect } from "../../../explain/story/faults.ts";
-import { failedIn, wrongRecord } from "../../../explain/story/violation.ts";
-import { lostUpdateSteps } from "../../../explain/story/lost-update.ts";
-import { serviceFindings } from "../../../explain/story/service.ts";
-import { stepsTo } from "../../../explain/story/pipeline.ts";
-import { DECISIVE } from "../../../explain/story/words.ts";
+import { failedIn, wrongRecord } from "../../../explain/story/focus/violation.ts";
+import { lostUpdateSteps } from "../../../explain/story/requests/lost-update.ts";
+import { serviceFindings } from "../../../explain/story/requests/service.ts";
+import { stepsTo } from "../../../explain/story/selection/pipeline.ts";
+import { DECISIVE } from "../../../explain/story/lines/words.ts";
 import type { PageExplanation } from "./page-data.ts";
 
 /** The faults that `stepsPart` names. */

@@ -1,6 +1,6 @@
 /** What a service's page hides at first: requests that only wait for work, and the packets of TCP itself. */
 import type { TraceRecord } from "../../../sim/trace.ts";
-import { type Exchange, isWrite } from "../../../explain/story/exchanges.ts";
+import { type Exchange, isWrite } from "../../../explain/story/requests/exchanges.ts";
 import type { PageNoise } from "./page-data.ts";
 
 /** A few equal requests are retries or a race, which a reader needs to see. */

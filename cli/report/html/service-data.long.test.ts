@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { postgresStatement } from "../../../servers/postgres/statement.ts";
 import { redisStatement } from "../../../servers/redis/statement.ts";
-import { OVERWRITES } from "../../../explain/story/lost-update.ts";
+import { OVERWRITES } from "../../../explain/story/requests/lost-update.ts";
 import { pollingIn } from "./polling.ts";
 import { expiredLockPage } from "./service.fixture.ts";
 import { serviceOf } from "./service-data.ts";

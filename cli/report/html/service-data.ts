@@ -1,12 +1,12 @@
 /** The run of a service as its page shows it: requests with their responses, log lines and faults. */
 import { ACCESS } from "../../../checkers/lost-updates/lost-updates.ts";
-import { REPLY_OF, WITHOUT_DISK } from "../../../runtime/undecided.ts";
+import { REPLY_OF, WITHOUT_DISK } from "../../../runtime/engine/undecided.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
-import { type Exchange, exchangesOf } from "../../../explain/story/exchanges.ts";
-import { NOT_SYNCED } from "../../../explain/story/lost-data.ts";
-import { OVERWRITES, TRANSACTION_NAME } from "../../../explain/story/lost-update.ts";
-import { UNANSWERED, UNFINISHED, LAST_WRITE } from "../../../explain/story/service.ts";
-import { cut } from "../../../explain/story/words.ts";
+import { type Exchange, exchangesOf } from "../../../explain/story/requests/exchanges.ts";
+import { NOT_SYNCED } from "../../../explain/story/selection/lost-data.ts";
+import { OVERWRITES, TRANSACTION_NAME } from "../../../explain/story/requests/lost-update.ts";
+import { UNANSWERED, UNFINISHED, LAST_WRITE } from "../../../explain/story/requests/service.ts";
+import { cut } from "../../../explain/story/lines/words.ts";
 import { describeRecord } from "../../../explain/trace/describe.ts";
 import type { PageActivity, PageExplanation, PageService } from "./page-data.ts";
 import { noiseOf, pollingIn } from "./polling.ts";

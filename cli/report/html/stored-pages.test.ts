@@ -7,7 +7,7 @@ import type { CampaignReport } from "../../../campaign/summary/campaign-report.t
 import { makeRepro, Provenance } from "../../../campaign/failures/repro.ts";
 import { StoredCampaign } from "../../../campaign/store/stored-campaign.ts";
 import { execute } from "../../../run/execute.ts";
-import { UsageError } from "../../../runtime/errors.ts";
+import { UsageError } from "../../../runtime/command/errors.ts";
 import { lessonStaleRead } from "../../../scenarios/lessons/stale-read.ts";
 import { formatTraceRecord } from "../../../sim/trace.ts";
 import type { CampaignPage, RunPage } from "./page-data.ts";

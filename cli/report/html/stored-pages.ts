@@ -8,7 +8,7 @@ import * as path from "node:path";
 import { writeWhole } from "../../../campaign/store/store.ts";
 import { StoredCampaign, type StoredReport } from "../../../campaign/store/stored-campaign.ts";
 import { StoredFailure } from "../../../campaign/store/stored-failure.ts";
-import { UsageError } from "../../../runtime/errors.ts";
+import { UsageError } from "../../../runtime/command/errors.ts";
 import { kindGroups } from "../../../campaign/failures/numbered-failures.ts";
 import { type ClientNames, clientsOf } from "../client-names.ts";
 import { leadingWith } from "../leading-kind.ts";

@@ -2,7 +2,7 @@
  * When requests began, in virtual time. Node keeps this in native code, by the real clock: a server would end requests
  * that took long to simulate.
  */
-import { eventHooks } from "../../event-hooks.ts";
+import { eventHooks } from "../../engine/event-hooks.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 

@@ -1,5 +1,5 @@
 /** For traces with contents. HTTP/2 writes to its socket from native code, so each stream keeps the stacks of its writers. */
-import { eventHooks, type HeldStack } from "../../event-hooks.ts";
+import { eventHooks, type HeldStack } from "../../engine/event-hooks.ts";
 import type { Internal } from "../internals.ts";
 import { hidden } from "./http2-remains.ts";
 

@@ -3,7 +3,7 @@
  * unanswered pings, and each of them holds the whole boot. Closing the sessions as Node does would call the dead
  * program.
  */
-import { eventHooks } from "../../event-hooks.ts";
+import { eventHooks } from "../../engine/event-hooks.ts";
 import { current, perHost } from "../../guards/kit.ts";
 import type { Internal } from "../internals.ts";
 

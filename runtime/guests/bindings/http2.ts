@@ -1,9 +1,9 @@
 /**
  * HTTP/2: Node's native nghttp2 sessions, reading and writing simulated sockets through its adapter for
- * JavaScript streams. runtime/event-hooks.ts says how their native immediates become part of an event.
+ * JavaScript streams. runtime/engine/event-hooks.ts says how their native immediates become part of an event.
  */
 import type { Socket } from "node:net";
-import { eventHooks, resumeEvent } from "../../event-hooks.ts";
+import { eventHooks, resumeEvent } from "../../engine/event-hooks.ts";
 import { current } from "../../guards/kit.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";

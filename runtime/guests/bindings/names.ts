@@ -1,5 +1,5 @@
 /** Names and addresses: those of the hosts, and the names that the scenario gives. Only A records exist. */
-import { eventHooks } from "../../event-hooks.ts";
+import { eventHooks } from "../../engine/event-hooks.ts";
 import { current } from "../../guards/kit.ts";
 import { addressOf, hostAt, isLoopback, isNumbered, isOwnAddress } from "../addresses.ts";
 import type { Boot } from "../boot.ts";

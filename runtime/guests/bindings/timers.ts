@@ -1,7 +1,7 @@
 /** libuv's one timer and its check phase, over the timers of the host. Node's own timer lists run on top. */
 import { behavioursOn } from "../../../sim/behaviours.ts";
 import type { Host, Timer } from "../../../sim/host.ts";
-import { eventHooks } from "../../event-hooks.ts";
+import { eventHooks } from "../../engine/event-hooks.ts";
 import { ImmediateChain } from "../../guards/immediate-chain.ts";
 import { current } from "../../guards/kit.ts";
 import type { DueTimer } from "../../../sim/engine.ts";

@@ -2,7 +2,7 @@
 import { withImmutableMessages } from "../../../sim/net/snapshot.ts";
 import { type Codec, NetError } from "../../../sim/host.ts";
 import { type GroupSocket, type Origin, openWithGroups } from "../../../sim/net/groups.ts";
-import { describeText, messageText, plainText } from "../../message-text.ts";
+import { describeText, messageText, plainText } from "../../text/message-text.ts";
 import { addressOf, boundTo, destinationOf, isBroadcast, isMulticast, isWildcard, sourceOf } from "../addresses.ts";
 import type { Boot } from "../boot.ts";
 import { AnyPort } from "./any-port.ts";

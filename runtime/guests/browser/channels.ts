@@ -1,5 +1,5 @@
 /** `MessageChannel` and `BroadcastChannel` within one boot. Each message is a copy, and arrives in an event of its own. */
-import { runAs } from "../../guards.ts";
+import { runAs } from "../../guards/guards.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 import { mapDeep } from "./map-deep.ts";

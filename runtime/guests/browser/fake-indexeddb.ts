@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import { createRequire } from "node:module";
 import * as path from "node:path";
 import * as vm from "node:vm";
-import { runAs } from "../../guards.ts";
+import { runAs } from "../../guards/guards.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 

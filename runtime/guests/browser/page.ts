@@ -2,7 +2,7 @@
 import { GuestError } from "../errors.ts";
 import type { Internal } from "../internals.ts";
 import type { Source } from "../modules/source.ts";
-import { isInPackages } from "../../paths.ts";
+import { isInPackages } from "../../files/paths.ts";
 import { defineHandlers } from "./web-socket.ts";
 
 const FRAME_MS = 16;

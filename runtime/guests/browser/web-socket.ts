@@ -2,7 +2,7 @@
  * The states and events of the WHATWG standard, over Node's WebSocket, which speaks the protocol. Node's own differ
  * between its versions: 20 never closes a failed attempt, and reports an error from within `close`.
  */
-import { eventHooks } from "../../event-hooks.ts";
+import { eventHooks } from "../../engine/event-hooks.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 

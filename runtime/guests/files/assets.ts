@@ -8,17 +8,17 @@ import { readCache } from "../../../sim/disk/file-data.ts";
 import type { FileSystem } from "../../../sim/disk/file-system.ts";
 import type { Node } from "../../../sim/disk/names.ts";
 import { systemCallsOf } from "../../../sim/disk/system-calls.ts";
-import { runAs } from "../../guards.ts";
+import { runAs } from "../../guards/guards.ts";
 import type { Boot } from "../boot.ts";
 import { type FileHash, type Fingerprint, hashOf } from "../project/fingerprint.ts";
 import { isShipped } from "../project/own-programs.ts";
 import type { GuestProgram } from "../project/program.ts";
 import { isWithin, type Project, realOrNull } from "../project/project.ts";
-import { isInPackages } from "../../paths.ts";
+import { isInPackages } from "../../files/paths.ts";
 import { touch } from "../project/touched.ts";
 import { parentOf } from "./paths.ts";
 import { noteRead } from "../../loader/read-files.mjs";
-import { forgettable } from "../../reload.ts";
+import { forgettable } from "../../user-code/reload.ts";
 
 type Entry = { readonly real: string; readonly size: number; readonly isDirectory: boolean };
 

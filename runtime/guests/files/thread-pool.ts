@@ -5,7 +5,7 @@
 import { behavioursOn } from "../../../sim/behaviours.ts";
 import { type SystemCall, systemCallsOf } from "../../../sim/disk/system-calls.ts";
 import type { Boot } from "../boot.ts";
-import { FILE_ORDER, reordersByDefault } from "../../file-order.ts";
+import { FILE_ORDER, reordersByDefault } from "../../guest-bridge/file-order.ts";
 import { current } from "../../guards/kit.ts";
 
 /** Runs one call, and settles as it does. */

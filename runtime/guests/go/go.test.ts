@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { afterAll, afterEach, expect, test, vi } from "vitest";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../command/errors.ts";
 import { go } from "./go.ts";
 
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-go-"));

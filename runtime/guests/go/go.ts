@@ -2,8 +2,8 @@
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Host } from "../../../sim/host.ts";
-import { callerIn } from "../../caller.ts";
-import { quoted, UsageError } from "../../errors.ts";
+import { callerIn } from "../../user-code/caller.ts";
+import { quoted, UsageError } from "../../command/errors.ts";
 import { requireKnown } from "../options.ts";
 import { loadGo } from "./module.ts";
 import { startGo } from "./process.ts";

@@ -7,7 +7,7 @@
  */
 import type { Host } from "../../../sim/host.ts";
 import { current } from "../../guards/kit.ts";
-import { STALL } from "../../undecided.ts";
+import { STALL } from "../../engine/undecided.ts";
 
 /** One in how many locks and unlocks yields. Zero is never. */
 const YIELD_ONE_IN = [0, 0, 2, 4, 16, 64];

@@ -2,7 +2,7 @@
  * The memories of Go programs, which pass from boot to boot. V8 collects all garbage whenever a large memory is made or
  * grows, which would take a quarter of a run with restarts. A boot always finds only zeros, so no run can observe this.
  */
-import { eventHooks, finishEarlierBoots } from "../../event-hooks.ts";
+import { eventHooks, finishEarlierBoots } from "../../engine/event-hooks.ts";
 import { engine, type WasmMemory } from "../wasm.ts";
 
 /** A module whose memory is the import `gojs.memory`, and how many pages that starts with. */

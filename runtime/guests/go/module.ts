@@ -2,9 +2,9 @@
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { UsageError } from "../../errors.ts";
-import { runAs } from "../../guards.ts";
-import { GO_PROGRAM } from "../../undecided.ts";
+import { UsageError } from "../../command/errors.ts";
+import { runAs } from "../../guards/guards.ts";
+import { GO_PROGRAM } from "../../engine/undecided.ts";
 import { engine } from "../wasm.ts";
 import { type BuildOptions, build } from "./build/build.ts";
 import { GO_PAGE, GO_VARIABLE } from "./build/failures.ts";
@@ -12,7 +12,7 @@ import { compileGlue, type Glue } from "./glue.ts";
 import { HOST_DEVICE } from "./host-device.ts";
 import { importingMemory } from "./memories.ts";
 import { type Toolchain, toolchainFor } from "./toolchain.ts";
-import { forgettable } from "../../reload.ts";
+import { forgettable } from "../../user-code/reload.ts";
 import { noteRead } from "../../loader/read-files.mjs";
 
 export type GoModule = {

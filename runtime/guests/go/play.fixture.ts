@@ -1,8 +1,8 @@
 /** Runs Go programs without a scenario, and collects what they print and how they end. */
 import { Control } from "../../../sim/control.ts";
 import type { Program } from "../../../sim/host.ts";
-import { withNodeEngine } from "../../engine.ts";
-import { UNDECIDED } from "../../undecided.ts";
+import { withNodeEngine } from "../../engine/engine.ts";
+import { UNDECIDED } from "../../engine/undecided.ts";
 
 type Script = (control: Control) => Promise<unknown>;
 type Played = { readonly digest: string; readonly lines: string[] } & Record<

@@ -1,9 +1,9 @@
 /** One boot of a Go program on a simulated host: its start, its standard streams, and the ways in which it ends. */
 import type { Host } from "../../../sim/host.ts";
 import { current } from "../../guards/kit.ts";
-import { UNDECIDED, type Undecided } from "../../undecided.ts";
-import { collectIfLarge } from "../../garbage.ts";
-import { guestUse } from "../../guest-use.ts";
+import { UNDECIDED, type Undecided } from "../../engine/undecided.ts";
+import { collectIfLarge } from "../../processes/garbage.ts";
+import { guestUse } from "../../guest-bridge/guest-use.ts";
 import { CRASH_START, crashError } from "./crash.ts";
 import { makeFiles } from "./files.ts";
 import { instantiate } from "./glue.ts";

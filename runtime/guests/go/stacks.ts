@@ -1,6 +1,6 @@
 /** For a run that is explained: the stack of each goroutine that sends or changes a file, and of all that wait at the end. */
-import { eventHooks } from "../../event-hooks.ts";
-import { type LibraryCall, OWN, type Waiting, waitingGoroutines } from "../../library-calls.ts";
+import { eventHooks } from "../../engine/event-hooks.ts";
+import { type LibraryCall, OWN, type Waiting, waitingGoroutines } from "../../guest-bridge/library-calls.ts";
 import { GOROUTINE, userFrames } from "./crash.ts";
 
 const CALLS_MAX = 3;

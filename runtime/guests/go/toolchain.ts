@@ -1,11 +1,11 @@
 /** The user's Go toolchain: where it is, its settings, and its glue file for WebAssembly. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { UsageError } from "../../errors.ts";
-import { findInstalled, homebrew, type Installed, outputOf, type Search } from "../../installed.ts";
+import { UsageError } from "../../command/errors.ts";
+import { findInstalled, homebrew, type Installed, outputOf, type Search } from "../../packages/installed.ts";
 import { GoFailure, runGo } from "./build/command.ts";
 import { explain, GO_VARIABLE } from "./build/failures.ts";
-import { demandUnix } from "../../platform.ts";
+import { demandUnix } from "../../files/platform.ts";
 
 export type Toolchain = {
   readonly command: string;

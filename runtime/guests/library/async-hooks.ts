@@ -3,7 +3,7 @@
  * kill, hold all memory of the boot, and hear of what other hosts do.
  */
 import real from "node:async_hooks";
-import { eventHooks } from "../../event-hooks.ts";
+import { eventHooks } from "../../engine/event-hooks.ts";
 import { type AnyFunction, current } from "../../guards/kit.ts";
 import type { Internal } from "../internals.ts";
 

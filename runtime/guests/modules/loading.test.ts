@@ -1,6 +1,6 @@
 /** Errors, stacks and call sites of loaded modules. */
 import { expect, test } from "vitest";
-import { guestCallSite } from "../../event-hooks.ts";
+import { guestCallSite } from "../../engine/event-hooks.ts";
 import { guest } from "../guest.ts";
 import { projects, runScript } from "../project.fixture.ts";
 import { simulate } from "../run.fixture.ts";

@@ -6,14 +6,14 @@ import * as fs from "node:fs";
 import Module from "node:module";
 import * as path from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { runAs } from "../../guards.ts";
+import { runAs } from "../../guards/guards.ts";
 import { noteLookup, noteRead } from "../../loader/read-files.mjs";
-import { isOptionalPackage } from "../../package-table.ts";
-import { type InstalledPackage, requirePackages } from "../../packages.ts";
+import { isOptionalPackage } from "../../packages/package-table.ts";
+import { type InstalledPackage, requirePackages } from "../../packages/packages.ts";
 import { type Internal, internals } from "../internals.ts";
 import { isOwnProgram } from "../project/own-programs.ts";
 import { manifestFolder, manifestOf } from "../project/project.ts";
-import { isInPackages } from "../../paths.ts";
+import { isInPackages } from "../../files/paths.ts";
 import { aliasesOf, isTypeScript } from "./tsconfig.ts";
 
 export type ImportKind = "import" | "require";

@@ -1,5 +1,5 @@
 /** The free variables of a guest's code are the properties of its own global object: `global.db = …`, then `db`. */
-import { eventHooks } from "../../event-hooks.ts";
+import { eventHooks } from "../../engine/event-hooks.ts";
 import type { Internal } from "../internals.ts";
 import { PROTOTYPE_NAME, prototypeToFill } from "./quick-prototypes.ts";
 

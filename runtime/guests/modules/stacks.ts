@@ -5,7 +5,7 @@
 import { SourceMap } from "node:module";
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
-import type { SourceMapText } from "../../guest-scripts.ts";
+import type { SourceMapText } from "../../guest-bridge/guest-scripts.ts";
 import { current, runAs } from "../../guards/kit.ts";
 import type { Internals } from "../internals.ts";
 import type { Project } from "../project/project.ts";

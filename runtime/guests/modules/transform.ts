@@ -9,7 +9,7 @@ import * as path from "node:path";
 import { overlaidText, overlayFolder } from "../../loader/overlay.mjs";
 import { cacheFolderOf } from "../project/cache.ts";
 import { packagesHolder } from "../project/project.ts";
-import { isInPackages } from "../../paths.ts";
+import { isInPackages } from "../../files/paths.ts";
 import { type CompilerOptions, compilerOptionsOf, isTypeScript } from "./tsconfig.ts";
 
 export type Format = "commonjs" | "module";

@@ -2,7 +2,7 @@
 import { createRequire } from "node:module";
 import * as path from "node:path";
 import type { TsConfigJsonResolved, TsConfigResult } from "get-tsconfig";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../command/errors.ts";
 
 export type CompilerOptions = NonNullable<TsConfigJsonResolved["compilerOptions"]>;
 

@@ -4,8 +4,8 @@
  */
 import * as fs from "node:fs";
 import { createRequire } from "node:module";
-import { collectIfLarge } from "../../garbage.ts";
-import { runAs } from "../../guards.ts";
+import { collectIfLarge } from "../../processes/garbage.ts";
+import { runAs } from "../../guards/guards.ts";
 import type { Boot } from "../boot.ts";
 import { GuestError } from "../errors.ts";
 import type { Internal } from "../internals.ts";

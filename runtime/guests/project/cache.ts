@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { noteRead } from "../../loader/read-files.mjs";
-import { ancestorsOf } from "../../paths.ts";
+import { ancestorsOf } from "../../files/paths.ts";
 
 const known = new Map<string, string>();
 

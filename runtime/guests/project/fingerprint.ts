@@ -1,11 +1,11 @@
 /** The hash by which a result names the code that a guest has run, so that a replay can report changed files. */
 import { createHash } from "node:crypto";
-import { eventHooks } from "../../event-hooks.ts";
+import { eventHooks } from "../../engine/event-hooks.ts";
 import type { Host } from "../../../sim/host.ts";
-import { packageOf } from "../../caller.ts";
-import { runAs } from "../../guards.ts";
-import { guestUse, OWN_CODE } from "../../guest-use.ts";
-import { standingFor, withLineFeeds } from "../../line-endings.ts";
+import { packageOf } from "../../user-code/caller.ts";
+import { runAs } from "../../guards/guards.ts";
+import { guestUse, OWN_CODE } from "../../guest-bridge/guest-use.ts";
+import { standingFor, withLineFeeds } from "../../sources/line-endings.ts";
 import { manifestOf } from "./project.ts";
 
 /** The first ignores CRLF in code, and the second does not. */

@@ -1,9 +1,9 @@
 /** Seedbed's own guest programs import optional packages. These are looked up in the user's project. */
 import * as path from "node:path";
 import { DECLARATIONS } from "../../../systems/declarations.ts";
-import { callerIn } from "../../caller.ts";
-import { PROGRAMS_FOLDER } from "../../package-table.ts";
-import { toolRoot } from "../../version.ts";
+import { callerIn } from "../../user-code/caller.ts";
+import { PROGRAMS_FOLDER } from "../../packages/package-table.ts";
+import { toolRoot } from "../../sources/version.ts";
 
 const TOOL = path.join(toolRoot(), path.sep);
 /** These hold the code between a scenario's call and this file. */

@@ -5,15 +5,15 @@
 import * as fs from "node:fs";
 import { isBuiltin } from "node:module";
 import * as path from "node:path";
-import { quoted, UsageError } from "../../errors.ts";
-import { runAs } from "../../guards.ts";
+import { quoted, UsageError } from "../../command/errors.ts";
+import { runAs } from "../../guards/guards.ts";
 import type { Replacements } from "../modules/replacements.ts";
 import { isPath, Resolver } from "../modules/resolver.ts";
 import { type Source, sourceOf } from "../modules/source.ts";
 import { firstBasesOf, isOwnProgram } from "./own-programs.ts";
 import { isHiddenFile, isWithin, manifestFolder, manifestOf, Project, packagesHolder, realOrNull } from "./project.ts";
-import { ancestorsOf, isInPackages } from "../../paths.ts";
-import { forgettable } from "../../reload.ts";
+import { ancestorsOf, isInPackages } from "../../files/paths.ts";
+import { forgettable } from "../../user-code/reload.ts";
 
 export type GuestProgram = {
   /** The real path of the entry file. */

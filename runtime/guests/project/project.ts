@@ -4,8 +4,8 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { isInPackages } from "../../paths.ts";
-import { isMiscased } from "../../platform.ts";
+import { isInPackages } from "../../files/paths.ts";
+import { isMiscased } from "../../files/platform.ts";
 
 /** Where the guest sees the directory that holds its program. */
 export const GUEST_ROOT = "/app";

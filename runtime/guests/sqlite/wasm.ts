@@ -4,7 +4,7 @@
  */
 import * as fs from "node:fs";
 import { createRequire } from "node:module";
-import { runAs } from "../../guards.ts";
+import { runAs } from "../../guards/guards.ts";
 import type { Internal } from "../internals.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: numbers and bigints, as each signature says

@@ -1,7 +1,7 @@
 /** The servers of an older build of Seedbed, from which built-in scenarios upgrade. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { runAs } from "../../guards.ts";
+import { runAs } from "../../guards/guards.ts";
 import { VersionError } from "./revision.ts";
 
 /** The guest program of a system, in the package or clone that the environment variable names. Throws VersionError. */

@@ -5,15 +5,15 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Program } from "../../../sim/host.ts";
-import { quoted } from "../../errors.ts";
-import { runAs } from "../../guards.ts";
-import { REVISION } from "../../undecided.ts";
+import { quoted } from "../../command/errors.ts";
+import { runAs } from "../../guards/guards.ts";
+import { REVISION } from "../../engine/undecided.ts";
 import type { GuestOptions } from "../boot.ts";
 import { programOf, topOf } from "../project/program.ts";
 import { isWithin, realOrNull } from "../project/project.ts";
 import { providePackages } from "./packages.ts";
 import { exportRevision, link, VersionError } from "./revision.ts";
-import { forgettable } from "../../reload.ts";
+import { forgettable } from "../../user-code/reload.ts";
 
 /** Exactly one of `revision` and `directory`. Paths are relative to the calling file. */
 export type OldVersion = {

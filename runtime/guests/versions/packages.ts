@@ -4,10 +4,10 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { shellIn } from "../../shell.ts";
+import { shellIn } from "../../text/shell.ts";
 import { topOf } from "../project/program.ts";
 import { isWithin } from "../project/project.ts";
-import { ancestorsOf } from "../../paths.ts";
+import { ancestorsOf } from "../../files/paths.ts";
 import { type Exported, link, VersionError } from "./revision.ts";
 
 const NPM_LOCK = "package-lock.json";

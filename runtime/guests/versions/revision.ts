@@ -4,8 +4,8 @@ import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { quoted } from "../../errors.ts";
-import { PackageError } from "../../packages.ts";
+import { quoted } from "../../command/errors.ts";
+import { PackageError } from "../../packages/packages.ts";
 
 /** An old version cannot be run. Like a missing package, this is wrong with the project and not with a seed. */
 export class VersionError extends PackageError {}

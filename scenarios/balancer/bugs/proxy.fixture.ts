@@ -19,7 +19,10 @@ const USUAL: Exchange = {
 };
 
 export async function playProxy(root: string, exchange: Partial<Exchange>): Promise<Verdict> {
-  const { withNodeEngine } = await load<typeof import("../../../runtime/engine.ts")>(root, "runtime/engine.ts");
+  const { withNodeEngine } = await load<typeof import("../../../runtime/engine/engine.ts")>(
+    root,
+    "runtime/engine/engine.ts",
+  );
   const { Control } = await load<typeof import("../../../sim/control.ts")>(root, "sim/control.ts");
   const { startProxy } = await load<typeof import("../../../systems/balancer/proxy.ts")>(
     root,
@@ -49,7 +52,10 @@ export async function playProxy(root: string, exchange: Partial<Exchange>): Prom
 
 /** Nothing listens on the port of the heavier backend, so its breaker opens at the first of four exchanges. */
 export async function playFailedBackend(root: string): Promise<Verdict> {
-  const { withNodeEngine } = await load<typeof import("../../../runtime/engine.ts")>(root, "runtime/engine.ts");
+  const { withNodeEngine } = await load<typeof import("../../../runtime/engine/engine.ts")>(
+    root,
+    "runtime/engine/engine.ts",
+  );
   const { Control } = await load<typeof import("../../../sim/control.ts")>(root, "sim/control.ts");
   const { startTappedProxy } = await load<typeof import("../tcp-tap.ts")>(root, "scenarios/balancer/tcp-tap.ts");
   return withNodeEngine({}, async (engine) => {

@@ -57,7 +57,10 @@ export async function playBalancer(
   { nodes, patienceUs, network = {} }: Stage,
   script: Script,
 ): Promise<Verdict> {
-  const { withNodeEngine } = await load<typeof import("../../../runtime/engine.ts")>(root, "runtime/engine.ts");
+  const { withNodeEngine } = await load<typeof import("../../../runtime/engine/engine.ts")>(
+    root,
+    "runtime/engine/engine.ts",
+  );
   const control = await load<typeof import("../../../sim/control.ts")>(root, "sim/control.ts");
   const system = await loadSystem(root);
   const options: BalancerOptions = {

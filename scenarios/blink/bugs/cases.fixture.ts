@@ -14,7 +14,7 @@ function witness(property: string, script: Script): Case {
     breaks: [property],
     witness: async (root) => {
       const modules = {
-        ...(await load<object>(root, "runtime/engine.ts")),
+        ...(await load<object>(root, "runtime/engine/engine.ts")),
         ...(await load<object>(root, "sim/control.ts")),
         ...(await load<object>(root, "systems/blink/database.ts")),
       } as Modules;

@@ -7,7 +7,10 @@ const LIMITS = { roundUs: 10_000, roundBytesMax: 1_000, journalBytesMax: 10_000 
 /** a waits for two copies while c is cut off; b has acknowledged, and boots again; then c is back. */
 export async function witnessAck1(root: string): Promise<Verdict> {
   const { Control } = await load<typeof import("../../../sim/control.ts")>(root, "sim/control.ts");
-  const { withNodeEngine } = await load<typeof import("../../../runtime/engine.ts")>(root, "runtime/engine.ts");
+  const { withNodeEngine } = await load<typeof import("../../../runtime/engine/engine.ts")>(
+    root,
+    "runtime/engine/engine.ts",
+  );
   const library = await load<typeof import("../../../systems/crdt/index.ts")>(root, "systems/crdt/index.ts");
   const set = library.orSet(library.textCodec);
   return withNodeEngine({}, async (engine) => {

@@ -5,7 +5,10 @@ import { load, type Verdict } from "../../witness.fixture.ts";
 /** Two replicas on a host that is among their peers. The other peer never runs. */
 export async function witnessCaller(root: string): Promise<Verdict> {
   const { Control } = await load<typeof import("../../../sim/control.ts")>(root, "sim/control.ts");
-  const { withNodeEngine } = await load<typeof import("../../../runtime/engine.ts")>(root, "runtime/engine.ts");
+  const { withNodeEngine } = await load<typeof import("../../../runtime/engine/engine.ts")>(
+    root,
+    "runtime/engine/engine.ts",
+  );
   const crdt = await load<typeof import("../../../systems/crdt/index.ts")>(root, "systems/crdt/index.ts");
   const type = crdt.gSet(crdt.textCodec);
   const [violated, reads] = [new Set<string>(), [] as string[]];

@@ -25,7 +25,10 @@ type Claims = {
 /** a writes, each update to be acknowledged with this many copies; b has the copies. */
 async function write(root: string, copies: number, claims: Partial<Claims>): Promise<void> {
   const { Control } = await load<typeof import("../../../sim/control.ts")>(root, "sim/control.ts");
-  const { withNodeEngine } = await load<typeof import("../../../runtime/engine.ts")>(root, "runtime/engine.ts");
+  const { withNodeEngine } = await load<typeof import("../../../runtime/engine/engine.ts")>(
+    root,
+    "runtime/engine/engine.ts",
+  );
   const library = await load<typeof import("../../../systems/crdt/index.ts")>(root, "systems/crdt/index.ts");
   const set = library.orSet(library.textCodec);
   const limits = { roundUs: 5_000, roundBytesMax: 1_000, deltaCountMax: 50, journalBytesMax: JOURNAL_BYTES_MAX };

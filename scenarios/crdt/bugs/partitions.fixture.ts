@@ -18,7 +18,10 @@ type Stage = {
 /** Three replicas of a tree that know each other. */
 async function onTrees(root: string, mode: string, script: (stage: Stage) => Promise<Verdict>): Promise<Verdict> {
   const sim = await load<typeof import("../../../sim/control.ts")>(root, "sim/control.ts");
-  const { withNodeEngine } = await load<typeof import("../../../runtime/engine.ts")>(root, "runtime/engine.ts");
+  const { withNodeEngine } = await load<typeof import("../../../runtime/engine/engine.ts")>(
+    root,
+    "runtime/engine/engine.ts",
+  );
   const library = await load<typeof import("../../../systems/crdt/index.ts")>(root, "systems/crdt/index.ts");
   const type = library.moveTree(library.textCodec);
   return withNodeEngine({}, async (engine) => {

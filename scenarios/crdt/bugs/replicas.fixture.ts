@@ -25,7 +25,10 @@ type Cast = { readonly hosts: readonly string[]; readonly seed: string };
 
 async function play(root: string, cast: Cast, script: (group: Group) => Promise<Verdict>): Promise<Verdict> {
   const { Control } = await load<typeof import("../../../sim/control.ts")>(root, "sim/control.ts");
-  const { withNodeEngine } = await load<typeof import("../../../runtime/engine.ts")>(root, "runtime/engine.ts");
+  const { withNodeEngine } = await load<typeof import("../../../runtime/engine/engine.ts")>(
+    root,
+    "runtime/engine/engine.ts",
+  );
   const library = await load<typeof import("../../../systems/crdt/index.ts")>(root, "systems/crdt/index.ts");
   const set = library.orSet(library.textCodec);
   return withNodeEngine({}, (engine) => {

@@ -14,7 +14,10 @@ const LIMITS = {
 /** Each boot of c adds its number to the set at s. */
 export async function witnessReq1(root: string): Promise<Verdict> {
   const { Control } = await load<typeof import("../../../sim/control.ts")>(root, "sim/control.ts");
-  const { withNodeEngine } = await load<typeof import("../../../runtime/engine.ts")>(root, "runtime/engine.ts");
+  const { withNodeEngine } = await load<typeof import("../../../runtime/engine/engine.ts")>(
+    root,
+    "runtime/engine/engine.ts",
+  );
   const { SET_KINDS } = await load<typeof import("../../../systems/crdt-store/sets.ts")>(
     root,
     "systems/crdt-store/sets.ts",

@@ -7,7 +7,10 @@ const MOVES = 5;
 /** a makes moves, everybody trims them; a loses its disk, and moves again before it hears of b and c. */
 export async function witnessTrim1(root: string): Promise<Verdict> {
   const { Control } = await load<typeof import("../../../sim/control.ts")>(root, "sim/control.ts");
-  const { withNodeEngine } = await load<typeof import("../../../runtime/engine.ts")>(root, "runtime/engine.ts");
+  const { withNodeEngine } = await load<typeof import("../../../runtime/engine/engine.ts")>(
+    root,
+    "runtime/engine/engine.ts",
+  );
   const library = await load<typeof import("../../../systems/crdt/index.ts")>(root, "systems/crdt/index.ts");
   const tree = library.moveTree(library.textCodec);
   const limits = { roundUs: 20_000, roundBytesMax: 1_000, deltaCountMax: 50, journalBytesMax: 10_000 };

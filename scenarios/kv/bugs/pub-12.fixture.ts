@@ -24,7 +24,10 @@ export async function witnessPub12(root: string): Promise<Verdict> {
 
 /** What the key reads after its acknowledged write of "new". */
 async function readAfterPowerLoss(root: string, seed: string): Promise<string | null> {
-  const { withNodeEngine } = await load<typeof import("../../../runtime/engine.ts")>(root, "runtime/engine.ts");
+  const { withNodeEngine } = await load<typeof import("../../../runtime/engine/engine.ts")>(
+    root,
+    "runtime/engine/engine.ts",
+  );
   const { Control } = await load<typeof import("../../../sim/control.ts")>(root, "sim/control.ts");
   const { kvServer } = await load<typeof import("../../../systems/kv/server.ts")>(root, "systems/kv/server.ts");
   const { createKvClient } = await load<typeof import("../../../systems/kv/client.ts")>(root, "systems/kv/client.ts");

@@ -2,7 +2,10 @@
 import { load, type Verdict } from "../../witness.fixture.ts";
 
 export async function witnessRaft18(root: string): Promise<Verdict> {
-  const { withNodeEngine } = await load<typeof import("../../../runtime/engine.ts")>(root, "runtime/engine.ts");
+  const { withNodeEngine } = await load<typeof import("../../../runtime/engine/engine.ts")>(
+    root,
+    "runtime/engine/engine.ts",
+  );
   const { Control } = await load<typeof import("../../../sim/control.ts")>(root, "sim/control.ts");
   const { startReplica } = await load<typeof import("../../../systems/raft/index.ts")>(root, "systems/raft/index.ts");
   const apply = (state: number[]): number => state.push(Number.NaN);

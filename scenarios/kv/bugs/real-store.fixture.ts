@@ -10,7 +10,10 @@ export async function withRealStore<T>(
   { seed, ...group }: { readonly seed: string; readonly founders?: number },
   use: (control: Control, monitor: RaftMonitor) => Promise<T>,
 ): Promise<T> {
-  const { withNodeEngine } = await load<typeof import("../../../runtime/engine.ts")>(root, "runtime/engine.ts");
+  const { withNodeEngine } = await load<typeof import("../../../runtime/engine/engine.ts")>(
+    root,
+    "runtime/engine/engine.ts",
+  );
   const { Control } = await load<typeof import("../../../sim/control.ts")>(root, "sim/control.ts");
   const { kvServer } = await load<typeof import("../../../systems/kv/server.ts")>(root, "systems/kv/server.ts");
   const { KV_SERVER_DEFAULTS } = await load<typeof import("../../../systems/kv/options.ts")>(

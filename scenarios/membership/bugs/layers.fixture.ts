@@ -31,7 +31,10 @@ const MEMBERS: KvUpdate = { kind: "add", field: "members", members: ["a"] };
  * is lost.
  */
 async function openWorld(root: string, script: (world: World) => Promise<Verdict>): Promise<Verdict> {
-  const { withNodeEngine } = await load<typeof import("../../../runtime/engine.ts")>(root, "runtime/engine.ts");
+  const { withNodeEngine } = await load<typeof import("../../../runtime/engine/engine.ts")>(
+    root,
+    "runtime/engine/engine.ts",
+  );
   const sim = await load<typeof import("../../../sim/control.ts")>(root, "sim/control.ts");
   const fake = await load<typeof import("../../../systems/membership/fake-overlay.fixture.ts")>(
     root,

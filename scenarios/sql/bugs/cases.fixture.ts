@@ -4,7 +4,7 @@ import { loadParser } from "../../../systems/sql/node/parser.ts";
 import { Stage } from "../../../systems/transactions/stage.fixture.ts";
 import { type Case, expectStep, load, type Verdict } from "../../witness.fixture.ts";
 
-type Engine = typeof import("../../../runtime/engine.ts");
+type Engine = typeof import("../../../runtime/engine/engine.ts");
 type Simulator = typeof import("../../../sim/control.ts");
 type Sql = typeof import("../../../systems/sql/index.ts");
 type Store = typeof import("../../../systems/transactions/index.ts");
@@ -31,7 +31,7 @@ function scripted(breaks: string, steps: readonly Step[], query: string, codes: 
     const { startEmbeddedStore } = await load<Store>(root, "systems/transactions/index.ts");
     // The store recognizes the simulator's errors by their classes.
     const { Control } = await load<Simulator>(root, "sim/control.ts");
-    const { withNodeEngine } = await load<Engine>(root, "runtime/engine.ts");
+    const { withNodeEngine } = await load<Engine>(root, "runtime/engine/engine.ts");
     const parse = await loadParser();
     const errors: { readonly code: string }[] = [];
     let found: number | null = null;

@@ -2,12 +2,12 @@
 import { expect } from "vitest";
 import { Control } from "../../../sim/control.ts";
 import type { Host } from "../../../sim/host.ts";
-import { withNodeEngine } from "../../../runtime/engine.ts";
+import { withNodeEngine } from "../../../runtime/engine/engine.ts";
 import { binary, type Document, long, type Value } from "../bson.ts";
 import { bsonOf, type Json, jsonOf } from "../json.ts";
 import { replyText } from "../text.ts";
 import { Framer, message, nameOf, parse } from "../wire.ts";
-import { UNDECIDED, type Undecided } from "../../../runtime/undecided.ts";
+import { UNDECIDED, type Undecided } from "../../../runtime/engine/undecided.ts";
 import { installedMongodb, mongodbServer } from "./program.ts";
 
 type Fields = { readonly [name: string]: Value };

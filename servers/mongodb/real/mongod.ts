@@ -4,7 +4,7 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import type { Installed } from "../../../runtime/installed.ts";
+import type { Installed } from "../../../runtime/packages/installed.ts";
 import { at, binary, type Document, document, long, type Value } from "../bson.ts";
 import { Framer, isOk, message, nameOf, parse } from "../wire.ts";
 import { Channel, poll, ServerError } from "../../kit/channel.ts";

@@ -26,7 +26,7 @@ import {
   nameOf,
   parse,
 } from "../wire.ts";
-import { LOCK_WAIT } from "../../../runtime/undecided.ts";
+import { LOCK_WAIT } from "../../../runtime/engine/undecided.ts";
 import { ServerError } from "../../kit/channel.ts";
 import type { LockStep } from "../../kit/real-server.ts";
 import { dump, expiries, load } from "./data.ts";

@@ -1,9 +1,9 @@
 /** Finds the MySQL or MariaDB server that is installed on this machine. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { UsageError } from "../../../runtime/errors.ts";
-import { runAs } from "../../../runtime/guards.ts";
-import { findInstalled, homebrew, type Installed, outputOf, type Search } from "../../../runtime/installed.ts";
+import { UsageError } from "../../../runtime/command/errors.ts";
+import { runAs } from "../../../runtime/guards/guards.ts";
+import { findInstalled, homebrew, type Installed, outputOf, type Search } from "../../../runtime/packages/installed.ts";
 
 /** `installer`: MariaDB's program that makes a data directory. Null for MySQL, whose server does that. */
 export type InstalledMysql = Installed & { readonly server: string; readonly installer: string | null };

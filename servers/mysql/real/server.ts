@@ -4,7 +4,7 @@
  */
 import type { Connection, ConnectionHandlers, Host, Timer } from "../../../sim/host.ts";
 import { COMMAND, command, Fields, framed, identifier, loginIn, type Packet, Packets, STATUS } from "../wire.ts";
-import { LOCK_WAIT } from "../../../runtime/undecided.ts";
+import { LOCK_WAIT } from "../../../runtime/engine/undecided.ts";
 import type { LockStep } from "../../kit/real-server.ts";
 import type { Backend } from "./backend.ts";
 import type { Daemon } from "./daemon.ts";

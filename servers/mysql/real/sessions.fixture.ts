@@ -4,8 +4,8 @@ import { type Connection, type ConnectionOptions, createConnection } from "mysql
 import { expect } from "vitest";
 import { Control } from "../../../sim/control.ts";
 import type { Host } from "../../../sim/host.ts";
-import { withNodeEngine } from "../../../runtime/engine.ts";
-import { UNDECIDED, type Undecided } from "../../../runtime/undecided.ts";
+import { withNodeEngine } from "../../../runtime/engine/engine.ts";
+import { UNDECIDED, type Undecided } from "../../../runtime/engine/undecided.ts";
 import { mysqlServer } from "./program.ts";
 
 /** `ask` gives the values of the rows, the number of changed rows, or the number of an error. */

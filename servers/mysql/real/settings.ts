@@ -1,5 +1,5 @@
 /** The flags of a private MySQL server: those that make it small and repeatable, and those that a scenario may give. */
-import { quoted, UsageError } from "../../../runtime/errors.ts";
+import { quoted, UsageError } from "../../../runtime/command/errors.ts";
 import type { InstalledMysql } from "./installed.ts";
 
 export type Settings = {

@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import type { Installed } from "../../../runtime/installed.ts";
+import type { Installed } from "../../../runtime/packages/installed.ts";
 import { poll, ServerError } from "../../kit/channel.ts";
 import { DataDirectory, isAlive, madeOnce } from "../../kit/image.ts";
 import { Keeper } from "../../kit/keeper.ts";

@@ -1,9 +1,9 @@
 /** `postgres({ engine: "installed" })`: the program of a host that the machine's own Postgres serves. */
 import { parseArgs } from "node:util";
 import type { Program } from "../../../sim/host.ts";
-import { quoted, UsageError } from "../../../runtime/errors.ts";
-import { runAs } from "../../../runtime/guards.ts";
-import { INSTALL_POSTGRES, type Installed, installedPostgres } from "../../../runtime/installed.ts";
+import { quoted, UsageError } from "../../../runtime/command/errors.ts";
+import { runAs } from "../../../runtime/guards/guards.ts";
+import { INSTALL_POSTGRES, type Installed, installedPostgres } from "../../../runtime/packages/installed.ts";
 import type { GuestOptions } from "../../../runtime/guests/boot.ts";
 import { writableCacheOf } from "../../../runtime/guests/project/cache.ts";
 import { withTls } from "../../../runtime/guests/tls-terminator.ts";

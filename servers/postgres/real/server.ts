@@ -4,7 +4,7 @@
  */
 import { fineWallUs } from "../../../sim/clock.ts";
 import type { Connection, ConnectionHandlers, Host } from "../../../sim/host.ts";
-import { LOCK_WAIT } from "../../../runtime/undecided.ts";
+import { LOCK_WAIT } from "../../../runtime/engine/undecided.ts";
 import { ServerError } from "../../kit/channel.ts";
 import type { LockStep } from "../../kit/real-server.ts";
 import type { Cluster } from "./cluster.ts";

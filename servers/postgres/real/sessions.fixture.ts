@@ -2,8 +2,8 @@
 import { expect } from "vitest";
 import { Control } from "../../../sim/control.ts";
 import type { Connection, Host } from "../../../sim/host.ts";
-import { withNodeEngine } from "../../../runtime/engine.ts";
-import { UNDECIDED, type Undecided } from "../../../runtime/undecided.ts";
+import { withNodeEngine } from "../../../runtime/engine/engine.ts";
+import { UNDECIDED, type Undecided } from "../../../runtime/engine/undecided.ts";
 import { postgres } from "../guest.ts";
 import { Framer, fieldOf, firstValue, message, PROTOCOL_3_0, textsOf, typeOf } from "../wire.ts";
 

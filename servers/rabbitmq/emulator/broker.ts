@@ -2,8 +2,8 @@
  * One boot of the broker, which behaves as a single node of RabbitMQ 4.2. Each event changes the state, and then calls
  * `settle`, which lets the queues work and writes the replies.
  */
-import { messageText } from "../../../runtime/message-text.ts";
-import { UNDECIDED, type Undecided } from "../../../runtime/undecided.ts";
+import { messageText } from "../../../runtime/text/message-text.ts";
+import { UNDECIDED, type Undecided } from "../../../runtime/engine/undecided.ts";
 import type { ConnectionHandlers, Host, Connection as Socket, Timer } from "../../../sim/host.ts";
 import { Faults } from "../../kit/faults.ts";
 import { decoded } from "../fields.ts";

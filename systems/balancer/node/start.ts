@@ -1,6 +1,6 @@
 /** Checks the flags of `seedbed serve balancer`, and starts the server. */
 import { integerOf, microsecondsOf } from "../../../runtime/command/values.ts";
-import { quoted, UsageError } from "../../../runtime/errors.ts";
+import { quoted, UsageError } from "../../../runtime/command/errors.ts";
 import type { Address } from "../../../sim/host.ts";
 import { addressOf, destinationOf } from "../../kit/node/addresses.ts";
 import { type NodeArguments, nodesOf, serverOptions } from "../../kit/node/arguments.ts";

@@ -1,6 +1,6 @@
 /** Catching up after a boot, for replicas that trim: it ends, whatever a peer has promised and lost. */
 import { describe, expect, it } from "vitest";
-import { withNodeEngine } from "../../../runtime/engine.ts";
+import { withNodeEngine } from "../../../runtime/engine/engine.ts";
 import { Control } from "../../../sim/control.ts";
 import type { File, Host } from "../../../sim/host.ts";
 import { type MoveOp, type MoveTree, moveTree, TREE_ROOT } from "../types/move-tree.ts";

@@ -1,6 +1,6 @@
 /** What a boot has sent that ended since: nobody takes it who knows of its successor, or has booted again himself. */
 import { describe, expect, it } from "vitest";
-import { withNodeEngine } from "../../../runtime/engine.ts";
+import { withNodeEngine } from "../../../runtime/engine/engine.ts";
 import { Control } from "../../../sim/control.ts";
 import type { Codec, Host } from "../../../sim/host.ts";
 import { gCounter, gCounterIncrement } from "../types/counters.ts";

@@ -1,7 +1,7 @@
 /** Replicas in operations mode: causal delivery, retransmission, and whole states for those too far behind. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { withNodeEngine } from "../../../runtime/engine.ts";
+import { withNodeEngine } from "../../../runtime/engine/engine.ts";
 import { Control } from "../../../sim/control.ts";
 import type { Host } from "../../../sim/host.ts";
 import { Clock } from "../causal/clock.ts";

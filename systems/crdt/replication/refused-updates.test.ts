@@ -1,6 +1,6 @@
 /** Updates that a replica must not take, and those that must not suffer from a refused one. */
 import { describe, expect, it } from "vitest";
-import { withNodeEngine } from "../../../runtime/engine.ts";
+import { withNodeEngine } from "../../../runtime/engine/engine.ts";
 import { Control } from "../../../sim/control.ts";
 import type { Host } from "../../../sim/host.ts";
 import { Clock } from "../causal/clock.ts";

@@ -1,7 +1,7 @@
 /** Replicas of one set in a simulated world: durable, convergent after faults, and quiet when nothing changes. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { withNodeEngine } from "../../../runtime/engine.ts";
+import { withNodeEngine } from "../../../runtime/engine/engine.ts";
 import { Control } from "../../../sim/control.ts";
 import type { Host } from "../../../sim/host.ts";
 import { frame, readFrames } from "../../kit/frame.ts";

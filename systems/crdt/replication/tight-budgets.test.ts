@@ -3,7 +3,7 @@
  * same.
  */
 import { describe, expect, it } from "vitest";
-import { withNodeEngine } from "../../../runtime/engine.ts";
+import { withNodeEngine } from "../../../runtime/engine/engine.ts";
 import { Control } from "../../../sim/control.ts";
 import type { Host } from "../../../sim/host.ts";
 import type { Clock } from "../causal/clock.ts";

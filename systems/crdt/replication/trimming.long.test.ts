@@ -1,6 +1,6 @@
 /** Replicas that trim: the log stays small, and nothing is lost through crashes, wipes and lost messages. */
 import { describe, expect, it } from "vitest";
-import { withNodeEngine } from "../../../runtime/engine.ts";
+import { withNodeEngine } from "../../../runtime/engine/engine.ts";
 import { Control } from "../../../sim/control.ts";
 import type { Host } from "../../../sim/host.ts";
 import { Clock } from "../causal/clock.ts";

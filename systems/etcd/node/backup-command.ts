@@ -1,8 +1,8 @@
 /** Carries out `seedbed backup`. */
 import fs from "node:fs";
 import path from "node:path";
-import { UsageError } from "../../../runtime/errors.ts";
-import { printable } from "../../../runtime/printable.ts";
+import { UsageError } from "../../../runtime/command/errors.ts";
+import { printable } from "../../../runtime/text/printable.ts";
 import { StartError } from "../../../runtime/real/errors.ts";
 import { saveStoppedMember } from "./stopped-member.ts";
 

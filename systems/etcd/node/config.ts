@@ -1,6 +1,6 @@
 /** Checks the flags of a member, and fills in the defaults. */
 import { bounded, integerOf, readValue } from "../../../runtime/command/values.ts";
-import { quoted } from "../../../runtime/errors.ts";
+import { quoted } from "../../../runtime/command/errors.ts";
 import { StartError } from "../../../runtime/real/errors.ts";
 import type { LogLevel } from "../../../runtime/real/log.ts";
 import { allowedHostsOf, type HostNames } from "../../kit/node/web-pages.ts";

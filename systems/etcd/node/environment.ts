@@ -1,6 +1,6 @@
 /** Reads the flags of `serve etcd` from `ETCD_*` variables, as etcd does. */
 import { argumentName } from "../../../runtime/command/flags.ts";
-import { quoted, UsageError } from "../../../runtime/errors.ts";
+import { quoted, UsageError } from "../../../runtime/command/errors.ts";
 import { logLine } from "../../../runtime/real/log.ts";
 import { ETCD_FLAGS } from "./flags.ts";
 

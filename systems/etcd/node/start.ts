@@ -1,8 +1,8 @@
 /** Checks the flags of `seedbed serve etcd`, and starts the server. */
 import type * as Grpc from "@grpc/grpc-js";
 import { textValues } from "../../../runtime/command/flags.ts";
-import { UsageError } from "../../../runtime/errors.ts";
-import { importPackage, requirePackages } from "../../../runtime/packages.ts";
+import { UsageError } from "../../../runtime/command/errors.ts";
+import { importPackage, requirePackages } from "../../../runtime/packages/packages.ts";
 import { type DataLossArguments, requireData } from "../../kit/node/arguments.ts";
 import { type ClusterKeyArguments, readClusterKey, warnIfExposed } from "../../kit/node/cluster-key.ts";
 import { limitHeapGrowth } from "../../kit/node/heap.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { withNodeEngine } from "../../../runtime/engine.ts";
+import { withNodeEngine } from "../../../runtime/engine/engine.ts";
 import { Control } from "../../../sim/control.ts";
 import { EtcdClient } from "../client.ts";
 import type { Method, RequestOf, ResponseOf } from "../handler.ts";

@@ -1,5 +1,5 @@
 /** Loads the gateway's optional packages. */
-import { importPackage, requirePackages } from "../../../runtime/packages.ts";
+import { importPackage, requirePackages } from "../../../runtime/packages/packages.ts";
 import type { Packages } from "./gateway.ts";
 
 /** Rejects with an error that has the install command if one is missing. `feature` is the subject of its message. */

@@ -1,6 +1,6 @@
 /** The gateway as a process: its flags and its signals. */
 import { INTEGER, type Notation, readValue } from "../../../runtime/command/values.ts";
-import { parseDuration } from "../../../runtime/duration.ts";
+import { parseDuration } from "../../../runtime/text/duration.ts";
 import { ADDRESS } from "../../kit/node/addresses.ts";
 import type { GatewayFlags } from "./flags.ts";
 import { openGateway, type Packages } from "./gateway.ts";

@@ -1,6 +1,6 @@
 /** Reads the addresses in a server's flags. Every function throws UsageError; `name` is the flag with its dashes. */
 import { type Notation, readValue } from "../../../runtime/command/values.ts";
-import { UsageError } from "../../../runtime/errors.ts";
+import { UsageError } from "../../../runtime/command/errors.ts";
 import type { Address } from "../../../sim/host.ts";
 import { readAddress } from "../single-port.ts";
 

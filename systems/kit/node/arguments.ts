@@ -1,5 +1,5 @@
 /** Reads the flags of flags.ts, which several servers share. Every function throws UsageError or StartError. */
-import { quoted, UsageError } from "../../../runtime/errors.ts";
+import { quoted, UsageError } from "../../../runtime/command/errors.ts";
 import { refuseWiped } from "../../../runtime/real/wipe.ts";
 import { addressText } from "../single-port.ts";
 import { addressOf, destinationOf, destinationsOf, EVERY_ADDRESS } from "./addresses.ts";

@@ -1,8 +1,8 @@
 /** Reads `--cluster-key-file`, and warns about a peer port that needs one. */
-import { shownPath } from "../../../runtime/errors.ts";
+import { shownPath } from "../../../runtime/command/errors.ts";
 import type { OpenHost } from "../../../runtime/real/host.ts";
 import { keysOf } from "../../../runtime/real/keyed/keys.ts";
-import { MIB, readTextFile } from "../../../runtime/text-file.ts";
+import { MIB, readTextFile } from "../../../runtime/files/text-file.ts";
 
 export type ClusterKeyArguments = { readonly clusterKeyFile?: string | undefined };
 

@@ -1,7 +1,7 @@
 /** Reads and checks the TLS flags of a server. */
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { shownPath, UsageError } from "../../../runtime/errors.ts";
-import { MIB, readTextFile } from "../../../runtime/text-file.ts";
+import { shownPath, UsageError } from "../../../runtime/command/errors.ts";
+import { MIB, readTextFile } from "../../../runtime/files/text-file.ts";
 
 export type TlsArguments = {
   readonly certFile: string | undefined;

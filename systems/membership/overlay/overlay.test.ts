@@ -4,7 +4,7 @@ import { DetectionMonitor } from "../../../checkers/membership/detection.ts";
 import { overlayFault } from "../../../checkers/membership/overlay.ts";
 import type { DownRecord, ViewRecord } from "../../../checkers/membership/record.ts";
 import { ViewMonitor } from "../../../checkers/membership/views.ts";
-import { withNodeEngine } from "../../../runtime/engine.ts";
+import { withNodeEngine } from "../../../runtime/engine/engine.ts";
 import { Control } from "../../../sim/control.ts";
 import type { Program } from "../../../sim/host.ts";
 import { makeFolder, replaceFile } from "../../kit/files.ts";

@@ -1,5 +1,5 @@
 /** What the manager asks real servers about its accounts and its database. Each question has its own connection. */
-import { importPackage, requirePackages } from "../../../runtime/packages.ts";
+import { importPackage, requirePackages } from "../../../runtime/packages/packages.ts";
 import type { ServerError } from "../driver.ts";
 import { dialectOf } from "./dialect.ts";
 import type { MariadbOptions } from "./driver.ts";

@@ -1,6 +1,6 @@
 /** The manager's driver for real MariaDB and MySQL servers, on `mysql2`. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { importPackage, requirePackages } from "../../../runtime/packages.ts";
+import { importPackage, requirePackages } from "../../../runtime/packages/packages.ts";
 import { type Driver, ServerError, type Target } from "../driver.ts";
 import { checksumsOf } from "./checksum.ts";
 import { type Aside, dialectOf } from "./dialect.ts";

@@ -2,7 +2,7 @@
 import * as os from "node:os";
 import * as path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { EXIT, UsageError } from "../../../runtime/errors.ts";
+import { EXIT, UsageError } from "../../../runtime/command/errors.ts";
 import { StartError } from "../../../runtime/real/errors.ts";
 import { StorageError } from "../../storage/store.ts";
 import { NotebookError } from "../notebook.ts";

@@ -1,7 +1,7 @@
 /** Notes as a JSON document: a flat list in reading order, which keeps the times that Markdown lacks. */
-import { quoted, UsageError } from "../../../runtime/errors.ts";
-import { demandUniqueKeys, parseJson } from "../../../runtime/json-document.ts";
-import { escapeControls } from "../../../runtime/printable.ts";
+import { quoted, UsageError } from "../../../runtime/command/errors.ts";
+import { demandUniqueKeys, parseJson } from "../../../runtime/files/json-document.ts";
+import { escapeControls } from "../../../runtime/text/printable.ts";
 import type { NewNote } from "../notebook.ts";
 import type { Visit } from "../outline.ts";
 import { readDate } from "./days.ts";

@@ -1,7 +1,7 @@
 /** Reads the flags of sync, and runs it on the production host. */
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { UsageError } from "../../../runtime/errors.ts";
+import { UsageError } from "../../../runtime/command/errors.ts";
 import { openClientHost } from "../../../runtime/real/host.ts";
 import type { Address } from "../../../sim/host.ts";
 import { addressOf, destinationsOf } from "../../kit/node/addresses.ts";

@@ -1,5 +1,5 @@
 /** The query language of the search, of `list`, and of notes that begin with `query:` or `plot:`. All terms must match. */
-import { quoted } from "../../../runtime/errors.ts";
+import { quoted } from "../../../runtime/command/errors.ts";
 import { NotebookError } from "../notebook.ts";
 import type { Note } from "../outline.ts";
 import { DAY_NOTATION, readDay } from "./days.ts";

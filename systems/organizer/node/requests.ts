@@ -1,6 +1,6 @@
 /** What the commands for scripts do. A request is plain data, so that a process that has the directory open can run it. */
-import { quoted } from "../../../runtime/errors.ts";
-import { escapeControls } from "../../../runtime/printable.ts";
+import { quoted } from "../../../runtime/command/errors.ts";
+import { escapeControls } from "../../../runtime/text/printable.ts";
 import type { NoteId } from "../change.ts";
 import { type NewNote, type Notebook, NotebookError } from "../notebook.ts";
 import { type Outline, ROOT, TRASH, type Visit } from "../outline.ts";

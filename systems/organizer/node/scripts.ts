@@ -1,7 +1,7 @@
 /** The commands for scripts: each reads its arguments, and runs one request. */
 import * as fs from "node:fs";
-import { quoted, shownPath, UsageError } from "../../../runtime/errors.ts";
-import { extensionOf, MIB, readTextFile } from "../../../runtime/text-file.ts";
+import { quoted, shownPath, UsageError } from "../../../runtime/command/errors.ts";
+import { extensionOf, MIB, readTextFile } from "../../../runtime/files/text-file.ts";
 import { forward } from "./control.ts";
 import { dayOf } from "./days.ts";
 import { type DirectoryArguments, directoryOf, exitCodeOf, whenUnlocked } from "./directory.ts";

@@ -1,7 +1,7 @@
 /** The commands that keep a directory open: the full-screen program, and sync without a screen. */
 import { setFlagsFromString } from "node:v8";
-import { UsageError } from "../../../runtime/errors.ts";
-import { printable } from "../../../runtime/printable.ts";
+import { UsageError } from "../../../runtime/command/errors.ts";
+import { printable } from "../../../runtime/text/printable.ts";
 import { StartError } from "../../../runtime/real/errors.ts";
 import { addressText } from "../../kit/single-port.ts";
 import type { Sync } from "../sync.ts";

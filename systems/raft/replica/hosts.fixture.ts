@@ -1,5 +1,5 @@
 /** Hosts n1 to n5 that run a replicated counter with the options that a test gives them at each start. */
-import { withNodeEngine } from "../../../runtime/engine.ts";
+import { withNodeEngine } from "../../../runtime/engine/engine.ts";
 import { Control } from "../../../sim/control.ts";
 import type { Host } from "../../../sim/host.ts";
 import { type JoinOptions, type Replica, type ReplicaOptions, startReplica } from "../index.ts";

@@ -1,6 +1,6 @@
 /** Checks the flags of `seedbed serve ranges`, and starts the server. */
 import { integerOf, microsecondsOf } from "../../../runtime/command/values.ts";
-import { quoted, UsageError } from "../../../runtime/errors.ts";
+import { quoted, UsageError } from "../../../runtime/command/errors.ts";
 import { refuseWiped } from "../../../runtime/real/wipe.ts";
 import { type NodeArguments, nodesOf, serverOptions } from "../../kit/node/arguments.ts";
 import type { NodeDefaults } from "../../kit/node/flags.ts";

@@ -1,7 +1,7 @@
 /** Checks the flags of `seedbed serve sql`, and starts the server. */
 import { integerOf, microsecondsOf } from "../../../runtime/command/values.ts";
-import { shownPath, UsageError } from "../../../runtime/errors.ts";
-import { MIB, readTextFile } from "../../../runtime/text-file.ts";
+import { shownPath, UsageError } from "../../../runtime/command/errors.ts";
+import { MIB, readTextFile } from "../../../runtime/files/text-file.ts";
 import { addressOf, destinationsOf } from "../../kit/node/addresses.ts";
 import { type DataLossArguments, requireData, clusterOf } from "../../kit/node/arguments.ts";
 import { type ClusterKeyArguments, readClusterKey } from "../../kit/node/cluster-key.ts";

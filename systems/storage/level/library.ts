@@ -1,6 +1,6 @@
 /** The project's own abstract-level, whose version is checked when the entry point loads. */
 import { createRequire } from "node:module";
-import { requirePackages } from "../../../runtime/packages.ts";
+import { requirePackages } from "../../../runtime/packages/packages.ts";
 
 type Library = typeof import("abstract-level");
 

@@ -2,12 +2,12 @@
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { bounded, integerOf, readValue } from "../../../runtime/command/values.ts";
-import { parseDuration } from "../../../runtime/duration.ts";
-import { UsageError } from "../../../runtime/errors.ts";
-import { requirePackages } from "../../../runtime/packages.ts";
+import { parseDuration } from "../../../runtime/text/duration.ts";
+import { UsageError } from "../../../runtime/command/errors.ts";
+import { requirePackages } from "../../../runtime/packages/packages.ts";
 import { keyWarnings } from "../../../runtime/real/keyed/keys.ts";
 import { logLine } from "../../../runtime/real/log.ts";
-import { ownProgram } from "../../../runtime/spawn.ts";
+import { ownProgram } from "../../../runtime/processes/spawn.ts";
 import { addressOf } from "../../kit/node/addresses.ts";
 import { readClusterKey } from "../../kit/node/cluster-key.ts";
 import { allowedHostsOf } from "../../kit/node/web-pages.ts";

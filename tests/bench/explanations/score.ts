@@ -4,9 +4,9 @@ import * as path from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { integerOf } from "../../../runtime/command/values.ts";
-import { UsageError } from "../../../runtime/errors.ts";
-import { engineFlags } from "../../../runtime/spawn.ts";
-import { toolRoot } from "../../../runtime/version.ts";
+import { UsageError } from "../../../runtime/command/errors.ts";
+import { engineFlags } from "../../../runtime/processes/spawn.ts";
+import { toolRoot } from "../../../runtime/sources/version.ts";
 import { SYSTEMS, type System } from "./subjects.ts";
 import type { Trial } from "./trial.ts";
 

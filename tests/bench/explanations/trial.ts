@@ -44,7 +44,11 @@ const { execute } = await from("run/execute.ts");
 const { explainIn, failingIn } = await from("explain/explain-run.ts");
 const laboratory = (await from("campaign/shrink/local-laboratory.fixture.ts")).localLaboratory(execute, scenario);
 const as = { scenario: { name: scenario.name, file: null } };
-(await from("runtime/guards.ts")).installGuards();
+// The tree may be an older commit, which has this file directly in runtime/.
+const guards = ["runtime/guards/guards.ts", "runtime/guards.ts"].find((file) =>
+  fs.existsSync(path.resolve(tree, file)),
+);
+(await from(guards!)).installGuards();
 
 const found = await stored(`failures/${id}.json`, find);
 const shrunk = found.input && trial.until !== "find" && (await stored(`${label}/${id}.json`, shrinkFound));

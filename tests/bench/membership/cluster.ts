@@ -4,7 +4,7 @@
  */
 import type { ReachRecord } from "../../../checkers/membership/record.ts";
 import { ReachMonitor } from "../../../checkers/membership/routes.ts";
-import { withNodeEngine } from "../../../runtime/engine.ts";
+import { withNodeEngine } from "../../../runtime/engine/engine.ts";
 import { Control } from "../../../sim/control.ts";
 import type { Host } from "../../../sim/host.ts";
 import { PATIENCE_BY_SIZE, PATIENCE_ONE } from "../../../systems/membership/detector/patience.ts";

@@ -4,7 +4,7 @@
  */
 import { DetectionMonitor } from "../../../checkers/membership/detection.ts";
 import type { DownRecord, ViewRecord } from "../../../checkers/membership/record.ts";
-import { withNodeEngine } from "../../../runtime/engine.ts";
+import { withNodeEngine } from "../../../runtime/engine/engine.ts";
 import { Control } from "../../../sim/control.ts";
 import {
   DETECTOR_DEFAULTS,

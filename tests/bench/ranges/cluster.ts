@@ -1,5 +1,5 @@
 /** A simulated cluster of the range store without faults, for the benchmarks. */
-import { withNodeEngine } from "../../../runtime/engine.ts";
+import { withNodeEngine } from "../../../runtime/engine/engine.ts";
 import { Control, type ControlOptions } from "../../../sim/control.ts";
 import type { Host } from "../../../sim/host.ts";
 import {

@@ -4,7 +4,7 @@ import * as path from "node:path";
 import { z } from "zod";
 import { isKindOf, kindsOfLine } from "../../../campaign/failures/kinds.ts";
 import type { RunLine } from "../../../campaign/store/run-line.ts";
-import { UsageError } from "../../../runtime/errors.ts";
+import { UsageError } from "../../../runtime/command/errors.ts";
 
 export const SCENARIO = "report.scenario.mjs";
 const MANIFEST = "report.json";

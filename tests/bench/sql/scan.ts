@@ -1,7 +1,7 @@
 /** What a server's resident memory grows by while it sends a whole table. psql cannot read slowly, so this is the client. */
 import * as net from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { residentBytes } from "../../../runtime/spawn.ts";
+import { residentBytes } from "../../../runtime/processes/spawn.ts";
 import type { Server } from "./tpcb.ts";
 
 export type Scan = { readonly rows: number; readonly addedBytes: number; readonly seconds: number };

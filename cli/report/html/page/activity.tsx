@@ -1,7 +1,7 @@
 /** What a service did, as tables: the steps that led to its failure, and everything around the selected record. */
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { counted } from "../../../../runtime/numbers.ts";
+import { counted } from "../../../../runtime/text/numbers.ts";
 import type { PageActivity, PageService } from "../page-data.ts";
 import { milliseconds } from "./model.ts";
 

@@ -2,7 +2,7 @@
  * The page of a campaign: its verdict, what failed, a row for each scenario, and which faults made a difference where.
  */
 import type { JSX } from "preact";
-import { counted, grouped } from "../../../../runtime/numbers.ts";
+import { counted, grouped } from "../../../../runtime/text/numbers.ts";
 import type { CampaignPage, CampaignPageFinding, CampaignPageScenario } from "../page-data.ts";
 import { AccountView } from "./account-view.tsx";
 import { CostsView } from "./costs-view.tsx";

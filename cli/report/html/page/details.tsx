@@ -4,7 +4,7 @@
  */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { counted } from "../../../../runtime/numbers.ts";
+import { counted } from "../../../../runtime/text/numbers.ts";
 import type { HostState } from "../host-states.ts";
 import { milliseconds, type RunModel } from "./model.ts";
 import { wordsOf } from "./words.ts";

@@ -1,6 +1,6 @@
 /** The top of a run's page: the verdict, what is violated, why, and where a run that holds goes another way. */
 import type { ComponentChildren, JSX } from "preact";
-import { counted, grouped } from "../../../../runtime/numbers.ts";
+import { counted, grouped } from "../../../../runtime/text/numbers.ts";
 import type { PageComparison, PageExplanation, PageProperty } from "../page-data.ts";
 import { milliseconds, type RunModel } from "./model.ts";
 import { recordOf } from "./selection.ts";

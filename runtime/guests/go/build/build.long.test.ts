@@ -4,7 +4,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { afterAll, afterEach, describe, expect, test, vi } from "vitest";
-import { UsageError } from "../../../errors.ts";
+import { UsageError } from "../../../command/errors.ts";
 import { has } from "../../../../tests/setup/programs.ts";
 import { go } from "../go.ts";
 import { loadGo } from "../module.ts";

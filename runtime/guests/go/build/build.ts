@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { UsageError } from "../../../errors.ts";
+import { UsageError } from "../../../command/errors.ts";
 import type { Toolchain } from "../toolchain.ts";
 import { type GoCommand, GoFailure, runGo } from "./command.ts";
 import { type Context, explain, LINES_SHOWN_MAX, requireBodies } from "./failures.ts";

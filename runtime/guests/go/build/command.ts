@@ -1,7 +1,7 @@
 /** Runs the `go` command with a time limit. A scenario loads synchronously, so this blocks. */
 import { spawn, spawnSync } from "node:child_process";
 import * as fs from "node:fs";
-import { quoted, UsageError } from "../../../errors.ts";
+import { quoted, UsageError } from "../../../command/errors.ts";
 
 export type GoCommand = {
   readonly command: string;

@@ -4,7 +4,7 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { packageRoot } from "../../../version.ts";
+import { packageRoot } from "../../../sources/version.ts";
 
 /** Texts by file name. */
 export type Sources = Map<string, string>;

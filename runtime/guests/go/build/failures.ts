@@ -1,7 +1,7 @@
 /** The messages for a build that has failed. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { UsageError } from "../../../errors.ts";
+import { UsageError } from "../../../command/errors.ts";
 import { engine } from "../../wasm.ts";
 import type { Toolchain } from "../toolchain.ts";
 import type { GoFailure } from "./command.ts";

@@ -4,7 +4,7 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { UsageError } from "../../../errors.ts";
+import { UsageError } from "../../../command/errors.ts";
 import type { Toolchain } from "../toolchain.ts";
 import { edit, hasEdits, type Sources } from "./edits.ts";
 import { misfit } from "./failures.ts";

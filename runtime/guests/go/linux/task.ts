@@ -1,7 +1,7 @@
 /** What all system calls of one boot share: its memory, its descriptors, and the ways to wait and to give up. */
 import { DiskError, type Host } from "../../../../sim/host.ts";
 import { current } from "../../../guards/kit.ts";
-import { UNDECIDED, type Undecided } from "../../../undecided.ts";
+import { UNDECIDED, type Undecided } from "../../../engine/undecided.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { Spinning } from "../spinning.ts";
 import { ERRNO, OPEN } from "./abi.ts";

@@ -1,6 +1,6 @@
 /** Turns the arguments of `seedbed mysql` into requests to the manager. */
 import { integerOf } from "../../../../runtime/command/values.ts";
-import { quoted, UsageError } from "../../../../runtime/errors.ts";
+import { quoted, UsageError } from "../../../../runtime/command/errors.ts";
 import type { Child, Request } from "../../topology.ts";
 import { checkedServer, ROLES } from "./files.ts";
 

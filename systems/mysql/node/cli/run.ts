@@ -1,8 +1,8 @@
 /** Carries out `seedbed mysql`: runs the manager, and turns its results and errors into output and exit codes. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { EXIT, UsageError } from "../../../../runtime/errors.ts";
-import { escapeCommands, printable } from "../../../../runtime/printable.ts";
+import { EXIT, UsageError } from "../../../../runtime/command/errors.ts";
+import { escapeCommands, printable } from "../../../../runtime/text/printable.ts";
 import { StartError } from "../../../../runtime/real/errors.ts";
 import { type Driver, ServerError } from "../../driver.ts";
 import { ManagerError } from "../../errors.ts";

@@ -1,5 +1,5 @@
 /** Text as a terminal shows it: characters of one or two cells, and control characters as escapes. */
-import { escapeControls } from "../../../../runtime/printable.ts";
+import { escapeControls } from "../../../../runtime/text/printable.ts";
 
 /** A flag, or a character with its marks and the emoji that are joined to it. */
 const CLUSTER = /\p{RI}\p{RI}|[^\n](?:[\p{M}\p{Emoji_Modifier}]|\u200d\p{Extended_Pictographic})*|\n/gu;

@@ -1,0 +1,158 @@
+/** What a failure is about: the keys, values, hosts and calls of its violation. */
+import type { Operation } from "../../../checkers/history.ts";
+import type { Evidence } from "../../../checkers/verdict.ts";
+import type { TraceRecord } from "../../../sim/trace.ts";
+import { isOfClient, recordsOf, type Trace, typed } from "../../../sim/trace-records.ts";
+import { wordsIn } from "./carriers.ts";
+import { isNumber } from "../state/habits.ts";
+import { keyFieldIn, numberKeyOf } from "./key-field.ts";
+import { hasName } from "../lines/line.ts";
+
+export type Focus = {
+  /** Keys, values and the objects of sentences, the most exact first. */
+  readonly values: readonly string[];
+  /** Those of the `values` that are keys. */
+  readonly keys: readonly string[];
+  /** Those that a model expected in the wrong result, and the amount by which a number is wrong. */
+  readonly expected: readonly string[];
+  /** The keys of the other calls, if they have no digits by which to tell them. */
+  readonly otherKeys: readonly string[];
+  readonly hosts: ReadonlySet<string>;
+  /** Hosts that a value should name and does not, such as the members that a view lacks. */
+  readonly missing: readonly string[];
+  /** The hosts at which two values differ only in the order of their parts. */
+  readonly orderedAt: ReadonlySet<string>;
+  /** The call with the wrong result first, and then the latest others of the proof. */
+  readonly calls: readonly Call[];
+  /** The calls whose results are wrong. */
+  readonly wrong: readonly Call[];
+  /** Records from this index on came after the violation. */
+  readonly until: number;
+};
+
+/** `from` and `to` are the indexes of its invocation and its completion. */
+export type Call = { readonly host: string; readonly from: number; readonly to: number };
+
+const VALUES_MAX = 8;
+const CALLS_MAX = 3;
+/** A result with more values, such as a whole set, does not say which of them is wrong. */
+const RESULT_VALUES_MAX = 4;
+
+/** `end`: the record with which the run became wrong, if there is one. `objects`: those of the run's sentences. */
+export function focusOf(
+  evidence: Evidence,
+  trace: readonly TraceRecord[],
+  end: number | null,
+  objects: readonly string[] = [],
+): Focus {
+  const { about = [], differences = [], named, proof, timeUs } = evidence;
+  const names = new Set(trace.map(({ host }) => host));
+  const namesIn = (text: string): string[] => [
+    ...objects.filter((object) => !names.has(object) && hasName(text.toLowerCase(), object.toLowerCase())),
+    ...[...wordsIn(text)].filter((word) => !names.has(word) && (isName(word) || text.includes(`"${word}"`))),
+  ];
+  const actual = wordsIn(differences.map((each) => each.actual).join(" "));
+  const expected = wordsIn(differences.map((each) => each.expected).join(" "));
+  const differing = [...actual, ...expected].filter((word) => actual.has(word) !== expected.has(word));
+  const missing = differing.filter((word) => names.has(word) && expected.has(word));
+  const { key, operations, expectedValues } = proofOf(evidence, trace, end);
+  const ofProof = key === undefined ? operations.flatMap((each) => each.key ?? []) : [key];
+  const ownKeys = named?.keys.length ? named.keys : ofProof;
+  const stated = [
+    ...(named?.values ?? []),
+    ...namesIn([...about, ...differences.map(({ field }) => field)].join("\n")),
+    ...ownKeys,
+    ...namesIn(differing.join(" ")),
+    ...expectedValues,
+    ...operations.flatMap(valuesOf),
+  ].filter((value) => !names.has(value));
+  // A check may state too little. The names in its text then stand in, however that text is worded.
+  const text = evidence.lines
+    .slice(0, 2)
+    .filter((line) => !/^\s*at /.test(line))
+    .join("\n");
+  const isVague = stated.length === 0 || operations.slice(0, 1).some(({ output }) => isLarge(output));
+  const values = [...new Set([...(isVague ? namesIn(text) : []), ...stated])];
+  const hostsIn = (texts: readonly string[]): string[] =>
+    [...wordsIn(texts.join(" "))].filter((word) => names.has(word));
+  const statedHosts = hostsIn([...about, ...differences.flatMap(({ sides = [] }) => sides)]);
+  const hosts = new Set(statedHosts.length > 0 || proof.length > 0 ? statedHosts : hostsIn([text]));
+  const partsOf = (value: string): string => value.split(/\W+/).sort().join();
+  const after = timeUs === undefined ? -1 : trace.findIndex((record) => record.timeUs > timeUs);
+  const until = end ?? (after < 0 ? trace.length : after);
+  const keys = recordsOf(trace, "client.invoke").flatMap(({ data }) => keyOf(data.key, data.value) ?? []);
+  const calls = callsIn(typed(trace).slice(0, until + 1), operations, end);
+  return {
+    values: (values.length > 0 ? values : missing).slice(0, VALUES_MAX),
+    keys: ownKeys,
+    expected: expectedValues,
+    hosts,
+    missing,
+    orderedAt: differences.some((each) => partsOf(each.actual) === partsOf(each.expected)) ? hosts : new Set(),
+    calls,
+    wrong: calls.filter(({ to }) => to === end),
+    otherKeys: key === undefined ? [] : [...new Set(keys)].filter((each) => !isName(each) && !values.includes(each)),
+    until,
+  };
+}
+
+/** The operation that ended with `last` and its key, and then the others that share a key or value with it, the latest first. */
+function proofOf({ proof, details }: Evidence, trace: readonly TraceRecord[], end: number | null) {
+  const wrong = proof.findLast(({ returnUs }) => returnUs === trace[end ?? -1]?.timeUs);
+  const number = wrong?.key === undefined ? numberKeyOf(wrong?.input) : undefined;
+  const field = number === undefined ? undefined : keyFieldIn(trace);
+  const key = field ? `${field}:${number}` : wrong && keyOf(wrong.key, wrong.input);
+  const { expected = null } = Object(details) as { readonly expected?: unknown };
+  // A sum is often wrong by the amount of one call.
+  const gap = typeof expected === "number" && typeof wrong?.output === "number" ? Math.abs(expected - wrong.output) : 0;
+  const expectedValues = isLarge(expected) ? [] : wordsOfValue([expected, gap]);
+  const wanted = [field ? `${number}` : (key ?? []), expectedValues, wrong ? valuesOf(wrong) : []].flat();
+  const isRelated = (each: Operation): boolean =>
+    wanted.some((value) => hasName(JSON.stringify([each.key, each.input, each.output]), value));
+  const rest = proof.filter((each) => each !== wrong).reverse();
+  // Without a key, only an expected value distinguishes the lost operation from unrelated ones.
+  const isKnown = key !== undefined || (expectedValues.length > 0 && rest.some(isRelated));
+  const others = isKnown ? rest.filter(isRelated) : rest;
+  return { key, operations: wrong === undefined ? others : [wrong, ...others], expectedValues };
+}
+
+/** Without a key, the first argument usually names the object of a call. */
+function keyOf(key: string | undefined, input: unknown): string | undefined {
+  const first: unknown = [input].flat()[0];
+  return key ?? (typeof first === "string" && (Array.isArray(input) || !isName(first)) ? first : undefined);
+}
+
+/** An id such as "k1", as opposed to a word of the language, a number or a time. */
+function isName(word: string): boolean {
+  return /\d/.test(word) && !/^[\d.]+$/.test(word);
+}
+
+/** The texts in a value, and its numbers of several digits, without the names of its fields. */
+function wordsOfValue(value: unknown): string[] {
+  if (typeof value === "object") return Object.values(value ?? {}).flatMap(wordsOfValue);
+  return [...wordsIn(String(value))].filter((word) => isName(word) || (isNumber(word) && word.length > 1));
+}
+
+function isLarge(value: unknown): boolean {
+  return wordsOfValue(value).length > RESULT_VALUES_MAX;
+}
+
+function valuesOf({ input, output }: Operation): string[] {
+  return [input, output].flatMap((value) => (isLarge(value) ? [] : wordsOfValue(value)));
+}
+
+function callsIn(trace: Trace, proof: readonly Operation[], end: number | null): Call[] {
+  const calls: Call[] = [];
+  const open = new Map<number, Call & { to: number }>();
+  for (const [at, record] of trace.entries()) {
+    if (!isOfClient(record)) continue;
+    const { process } = record.data;
+    if (record.action === "client.invoke") {
+      open.set(process, { host: record.host, from: at, to: at });
+      if (proof.some((each) => each.process === process && each.callUs === record.timeUs))
+        calls.push(open.get(process)!);
+    } else if (open.has(process)) open.get(process)!.to = at;
+  }
+  const wrong = [...open.values()].filter(({ to }) => to === end);
+  return [...new Set([...wrong, ...calls.reverse()])].slice(0, CALLS_MAX);
+}

@@ -1,0 +1,82 @@
+/** Where a failure showed in a trace. */
+import type { Evidence } from "../../../checkers/verdict.ts";
+import type { RunOutcome } from "../../../run/result.ts";
+import { CRASH_LOOP_PROPERTY } from "../../../run/stuck/crash-loops.ts";
+import { endOfProof, type FirstWrong } from "../../../run/verdict/first-wrong.ts";
+import { recordsOf } from "../../../sim/trace-records.ts";
+import { describeRecord } from "../../trace/describe.ts";
+import { ms } from "../lines/words.ts";
+
+/** The first property that failed. */
+export function failedIn({ verdicts }: RunOutcome): { readonly name: string; readonly evidence: Evidence } {
+  for (const { name, verdict } of verdicts) if (verdict.kind === "invalid") return { name, evidence: verdict.evidence };
+  throw new RangeError("only a run that failed can be explained");
+}
+
+const OPERATIONS_MAX = 3;
+
+/**
+ * The operations below the heading: those that it names, or the call that a model rejects, and then the latest others.
+ * Those with the first argument of that call are preferred.
+ */
+export function shownProof({ proof, details, named }: Evidence): Evidence["proof"] {
+  const { failing } = Object(details) as { readonly failing?: number };
+  const [key = null] = [proof.find(({ id }) => id === failing)?.input].flat();
+  const rankOf = ({ id, call, input }: Evidence["proof"][number]): number =>
+    id === failing || named?.calls.includes(call) ? 2 : Number(key !== null && [input].flat().includes(key));
+  const best = proof.toSorted((x, y) => rankOf(x) - rankOf(y)).slice(-OPERATIONS_MAX);
+  return proof.filter((each) => best.includes(each));
+}
+
+/**
+ * The record with which the run became wrong: an answer to a client, a violation, or an uncaught error. Null
+ * where something should have happened and did not.
+ */
+export function wrongRecord(outcome: RunOutcome, wrong: FirstWrong | null): number | null {
+  const { evidence } = failedIn(outcome);
+  const named = evidence.entry ?? (wrong && evidence.sort !== "liveness" ? blamedIn(wrong) : undefined);
+  const reported = named === undefined ? violationIn(outcome) : undefined;
+  if (reported !== undefined) return reported;
+  const isOfProof = named === undefined && evidence.sort === "safety" && evidence.timeUs === undefined;
+  return recordOf(isOfProof ? endOfProof(outcome.history, evidence)?.entry : named, outcome);
+}
+
+/** The later end of a call with which the marked result became wrong, if there is one. */
+export function refutationIn(outcome: RunOutcome, wrong: FirstWrong | null): string | null {
+  const record = wrong && blamedIn(wrong) < wrong.entry && outcome.trace[recordOf(wrong.entry, outcome) ?? -1];
+  if (!record) return null;
+  const step = `${record.host} ${describeRecord(record)} at ${ms(record.timeUs)} (#${record.event})`;
+  return `Later, ${step}. Until then, that call could have explained the marked result.`;
+}
+
+function recordOf(index: number | undefined, { trace, history }: RunOutcome): number | null {
+  const entry = history.find((each) => each.index === index);
+  if (entry === undefined) return null;
+  // A process may complete several operations at one moment.
+  const { type, process, timeUs } = entry;
+  const alike = history.filter((each) => each.type === type && each.process === process && each.timeUs === timeUs);
+  const records = recordsOf(trace, `client.${type}`).filter(
+    (each) => each.timeUs === timeUs && each.data.process === process,
+  );
+  return records[alike.indexOf(entry)]?.at ?? null;
+}
+
+/** A result may be refuted only when another call ends, which until then could have explained it. */
+function blamedIn({ entry, evidence: { proof, details } }: FirstWrong): number {
+  return Math.min(entry, proof.find(({ id }) => id === Object(details).failing)?.return ?? entry);
+}
+
+/** An error that the scenario tolerates counts only where the system did not recover. */
+function violationIn({ trace, result, verdicts }: RunOutcome): number | undefined {
+  // A run goes on after a departure from the design, which may or may not be the failure that is explained.
+  const [rule] = verdicts.flatMap(({ verdict }) => (verdict.kind === "invalid" ? [verdict.evidence.designRule] : []));
+  const failed = result.properties.flatMap(({ name, verdict }) => (verdict === "invalid" ? name : []));
+  const records = recordsOf(trace, "host.kill", "property.violated").filter(({ action, data }) =>
+    action === "host.kill" ? data.reason.startsWith("uncaught") : data.designRule === rule,
+  );
+  const found = records.find(
+    ({ action, data }) => action !== "host.kill" || (failed.includes("no-uncaught-error") && !data.isRefusal),
+  );
+  const isStuck = failed.includes("liveness") || failed.includes(CRASH_LOOP_PROPERTY);
+  return (found ?? (isStuck ? records.find(({ action }) => action === "host.kill") : undefined))?.at;
+}

@@ -1,0 +1,78 @@
+/** The faults of a failure, as lines. */
+import type { RunOutcome } from "../../../run/result.ts";
+import { recordsOf, typed } from "../../../sim/trace-records.ts";
+import type { Suspect } from "../../reruns/without.ts";
+import { describeRecord } from "../../trace/describe.ts";
+import { ownType } from "../../trace/rpc-calls.ts";
+import { strikesOf, variantOf } from "../faults.ts";
+import type { Focus } from "../focus/focus.ts";
+import { hasName, type Line, lineAt } from "./line.ts";
+import { listed, ms } from "./words.ts";
+
+export type FaultLine = {
+  readonly line: Line;
+  /** The indexes of the records with which it begins and ends. */
+  readonly places: readonly number[];
+  /** The next change on the host of an action, whose name alone does not say what it did. */
+  readonly change: Line | undefined;
+  readonly isNeeded: boolean;
+};
+
+type Words = { readonly places: number[]; readonly text: string; readonly actors?: readonly string[] };
+
+const FAULTS_MAX = 5;
+
+/** The needed faults, and the `others` of the plan. Of many, those are kept that hit a message with the violation's values. */
+export function faultLinesOf(
+  outcome: RunOutcome,
+  suspects: readonly Suspect[],
+  others: readonly number[],
+  lines: readonly Line[],
+  { until, values }: Focus,
+): FaultLine[] {
+  const harmed = lines.filter(
+    ({ message, data }) => message?.fates.length && values.some((value) => hasName(data, value)),
+  );
+  const harm = ({ places: [from = 0, to = from] }: FaultLine): number =>
+    Number(harmed.some(({ at }) => at > from && at < to));
+  const spare = others.filter((index) => !suspects.flat().includes(index));
+  return [[spare], suspects].flatMap((some) =>
+    some
+      .flatMap((suspect) => strikesOf(suspect, outcome.trace))
+      .map((strike) => {
+        const { places, text, actors } = wordsOf(outcome, outcome.trace.indexOf(strike));
+        const line = lineAt(outcome.trace, places[0]!, "fault", text);
+        const change =
+          actors && lines.find(({ at, changes }) => at > line.at && at < until && actors.includes(changes!));
+        return { line, places, change, isNeeded: some === suspects };
+      })
+      .filter(({ line }) => line.at < until)
+      .sort((x, y) => harm(x) - harm(y))
+      .slice(-FAULTS_MAX)
+      .sort((x, y) => x.line.at - y.line.at),
+  );
+}
+
+function wordsOf({ trace, result }: RunOutcome, at: number): Words {
+  const record = typed(trace)[at]!;
+  if (record.action !== "nemesis.strike") {
+    const data = {
+      ...record.data,
+      type: record.action === "net.drop" || record.action === "net.late" ? ownType(record.data) : null,
+    };
+    return { places: [at], text: `${record.host} ${describeRecord({ ...record, data })}` };
+  }
+  const { fault, kind, hosts = [], links = [] } = record.data;
+  const [effect, heal] = (["nemesis.effect", "nemesis.heal"] as const).map((action) =>
+    recordsOf(trace, action).find(({ data }) => data.fault === fault),
+  );
+  const planned = result.input.plan!.faults[fault]!;
+  const { remarks, lasts } = variantOf(planned);
+  const where = listed([...hosts, ...links], 6);
+  if (planned.kind === "action")
+    return { places: [at], text: `the action ${planned.name} begins on ${where}`, actors: hosts };
+  const text = `${kind}${where === "" ? "" : ` of ${where}`}`;
+  if (lasts === "span" && heal !== undefined)
+    return { places: [at, heal.at], text: `${text} until ${ms(heal.timeUs)}${remarks}` };
+  return { places: [lasts === "instant" ? (effect?.at ?? at) : at], text: text + remarks };
+}

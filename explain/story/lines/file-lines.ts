@@ -1,0 +1,118 @@
+/** What hosts did to their files, as lines. Text is shown itself, and other data by its size and the values in it. */
+import { messageText, plainText } from "../../../runtime/text/message-text.ts";
+import { counted } from "../../../runtime/text/numbers.ts";
+import { type RecordOf, recordsOf } from "../../../sim/trace-records.ts";
+import type { FileCall, FileChange } from "../../reruns/file-changes.ts";
+import { kindsIn, type Recording } from "../../reruns/recording.ts";
+import { brief, latestOf } from "./brief.ts";
+import { outsideJournals } from "./journal-lines.ts";
+import { hasName, type Line, placeOf, shapeOf } from "./line.ts";
+import { isDatabaseServer } from "../selection/lost-data.ts";
+import { cut, listed, TEXT_MAX, WHOLE_MAX } from "./words.ts";
+
+/** A system with more kinds of observation is better explained by those than by its traffic and its files. */
+export const KINDS_MAX = 3;
+const OPERATIONS_MAX = 10_000;
+const BYTES_MAX = 65_536;
+
+/** The hosts whose file operations may become steps. Each operation costs a stack trace. */
+export function storingHosts(outcome: Recording["outcome"]): (string | null)[] {
+  const { trace } = outcome;
+  const isFollowed = (count: number): boolean => count <= OPERATIONS_MAX && kindsIn(outcome).size <= KINDS_MAX;
+  const ofDisks = trace.filter(({ action }) => action.startsWith("disk."));
+  const records = [...recordsOf(trace, "host.kill", "host.power-loss"), ...(isFollowed(ofDisks.length) ? ofDisks : [])];
+  return [...new Set(records.map(({ host }) => host))].filter((host) => !isDatabaseServer(trace, host));
+}
+
+/** Each read and change, and the beginning of each asynchronous call. */
+export function fileLines(recording: Recording, values: readonly string[]): Line[] {
+  const { outcome, fileChanges = [], fileCalls = [] } = recording;
+  const isOwn = outsideJournals(recording);
+  const changes = withPresentNames(fileChanges.filter(isOwn));
+  const unsynced = new Set(recordsOf(outcome.trace, "disk.power-loss").flatMap((loss) => unsyncedOf(changes, loss)));
+  return [
+    ...changes.map((file) => ({ ...changeLine(file, values), file, isUnsynced: unsynced.has(file) })),
+    ...fileCalls
+      .filter(isOwn)
+      .map((call) => ({ ...fileLine(call, `begins to ${call.name} ${call.path}`), doneAt: call.doneAt })),
+  ];
+}
+
+function fileLine(step: FileChange | FileCall, text: string, data = text): Line {
+  const { host, source, stack = [] } = step;
+  const words = (): string => `${host} ${text}`;
+  return { ...placeOf(step), peers: [], sort: "file", words, data, shape: shapeOf(text), source, stack };
+}
+
+function changeLine(change: FileChange & { readonly opened?: string }, values: readonly string[]): Line {
+  if (!("bytes" in change)) return fileLine(change, textOf(change), change.path);
+  const { host, verb, path, bytes, opened = path } = change;
+  if (bytes === null) return { ...fileLine(change, `finds no file ${path}`), sort: "stored" };
+  const where = `${verb === "write" ? "to" : "from"} ${path}`;
+  const text = plainText(bytes.subarray(0, BYTES_MAX))?.replace(/\s+/g, " ").trim();
+  if (text !== undefined) {
+    const contents = text || (bytes.length > 0 ? "white space" : "nothing");
+    const shortened = verb === "read" && bytes.length <= BYTES_MAX ? latestOf : brief;
+    const words = (length = TEXT_MAX): string => `${host} ${verb}s ${shortened(contents, length, values)} ${where}`;
+    const changes = verb === "write" ? host : undefined;
+    return { ...fileLine(change, `${verb}s ${contents} ${where}`), sort: "stored", words, changes };
+  }
+  const raw = Buffer.from(bytes).toString();
+  const carried = values.filter((value) => hasValue(raw, value) && !values.some((each) => value === `"${each}"`));
+  const summary = cut(messageText(bytes), TEXT_MAX / 4);
+  const isComplete = carried.every((value) => summary.includes(value));
+  const what = isComplete ? summary : `${counted(bytes.length, "byte")} with ${listed(carried)}`;
+  const name = opened === path ? "" : ` (opened as ${opened})`;
+  const offset = verb === "write" ? ` at offset ${change.offset}` : "";
+  const line = fileLine(change, `${verb}s ${what} ${where}${name}${offset}`, [...carried, path].join(" "));
+  const words = (length?: number): string =>
+    length === WHOLE_MAX ? `${host} ${verb}s ${messageText(bytes)} ${where}${name}${offset}` : line.words();
+  return { ...line, words, shape: shapeOf(`${verb} ${path}`) };
+}
+
+/** Binary formats need no separators, so a value such as "v12" may have any neighbours but a further digit. */
+function hasValue(raw: string, value: string): boolean {
+  return /^[a-z][\w-]*\d$/i.test(value) ? new RegExp(`${value}(?!\\d)`).test(raw) : hasName(raw, value);
+}
+
+function textOf(change: FileChange): string {
+  const { verb, path } = change;
+  if (verb === "rename") return `renames ${path} to ${change.to}`;
+  if (verb === "truncate") return `truncates ${path} to ${counted(change.length, "byte")}`;
+  const rest = "flush" in change || "later" in change ? ", but not what has changed since that sync began" : "";
+  const deed = verb.startsWith("sync") ? "syncs" : verb === "create" || verb === "mkdir" ? "creates" : "removes";
+  return `${deed} ${/dir$/i.test(verb) ? "the directory " : ""}${path}${rest}`;
+}
+
+/** Those of the boot that the power loss ended. */
+function unsyncedOf(
+  all: readonly FileChange[],
+  { host, event, data: fate }: RecordOf<"disk.power-loss">,
+): FileChange[] {
+  const own = all.filter((each) => each.host === host && each.event <= event && each.verb !== "read");
+  const changes = own.filter(({ boot }) => boot === own.at(-1)!.boot);
+  const lastSyncs = new Map<string | number, number>();
+  for (const [i, change] of changes.entries())
+    if (change.verb === "sync") lastSyncs.set(change.node, i);
+    else if (change.verb === "syncDir") lastSyncs.set(change.path, i);
+  return changes.filter((change, i) => {
+    const folder = ("to" in change ? change.to : change.path).replace(/\/[^/]*$/, "") || "/";
+    const losses = "node" in change ? fate.sectorsLost + fate.sectorsTorn + fate.lengthsLost : fate.namesLost;
+    const isSynced = (lastSyncs.get("node" in change ? change.node : folder) ?? -1) >= i;
+    return !isSynced && change.verb !== "syncDir" && losses > 0;
+  });
+}
+
+/** The disk knows an open file by the name under which it was opened, also after a rename. */
+function withPresentNames(changes: readonly FileChange[]): FileChange[] {
+  const names = new Map<string, string>();
+  return changes.map((change) => {
+    if (change.verb === "rename")
+      for (const [file, name] of names)
+        if (name === change.path && file.startsWith(`${change.host} `)) names.set(file, change.to);
+    if (!("node" in change)) return change;
+    const file = `${change.host} ${change.boot} ${change.node} ${change.path}`;
+    if (!names.has(file)) names.set(file, change.path);
+    return { ...change, path: names.get(file)!, opened: change.path };
+  });
+}

@@ -1,0 +1,203 @@
+/** The messages of a run as lines. A request shares its line with its reply, and a message with its copies for other hosts. */
+import { shownOf } from "../../../servers/decoders.ts";
+import { mayWrite } from "../../../servers/kit/statement.ts";
+import type { TraceRecord } from "../../../sim/trace.ts";
+import { isRecord } from "../../../sim/trace-records.ts";
+import type { Recording } from "../../reruns/recording.ts";
+import { lossReasons, overtakenAmong } from "../../trace/breaks.ts";
+import { type Message, messagesOf } from "../../trace/messages.ts";
+import { RPC_HELLO, withRpcCalls } from "../../trace/rpc-calls.ts";
+import { brief } from "./brief.ts";
+import { changesNothing } from "../requests/exchanges.ts";
+import type { Focus } from "../focus/focus.ts";
+import { groupedBy } from "../state/habits.ts";
+import { type Line, lineAt, shapeOf } from "./line.ts";
+import { listed, ms, TEXT_MAX, WHOLE_MAX } from "./words.ts";
+
+/** What became of the messages of a run. */
+type Fates = {
+  readonly of: (message: Message) => "lost" | "late" | null;
+  /** " (never arrives: partition)", or "" for a message that was on time, unless the line has the length WHOLE_MAX. */
+  readonly text: (message: Message, length: number, subject?: string) => string;
+  readonly isLate: (message: Message, arrival: number) => boolean;
+};
+
+/** Cuts a text where it is like the last one of its kind. */
+type Briefly = (text: string, kind: string) => (length: number) => string;
+
+const HEAD_MAX = 60;
+const REPLY_MAX = 110;
+/** A message is late if it took this much longer than twice the fastest one between its hosts. */
+const LATE_US = 100_000;
+
+export function messageLines(
+  { outcome: { trace }, contents }: Recording,
+  { values, orderedAt }: Pick<Focus, "values"> & Partial<Focus>,
+): Line[] {
+  const sent = messagesOf(trace).flatMap((message) => {
+    // A `Host` program's datagram is an object, of which the trace has at most the beginning.
+    const { action, data } = message.record;
+    const text =
+      message.text ?? (action === "net.send" ? (contents?.get(message.at) ?? data.content ?? data.type) : null);
+    return typeof text === "string" ? { ...message, text } : [];
+  });
+  const fates = fatesOf(trace, sent);
+  const shown = withRpcCalls(sent).filter(
+    (message) => !message.isReply && !isCeremony(message, fates.of(message) === null),
+  );
+  let requests = 0;
+  const copies = groupedBy(withTransactions(shown), ({ record, from, text, isRequest }) =>
+    isRequest ? `${requests++}` : `${record.timeUs} ${from} ${text}`,
+  );
+  const latest = new Map<string, string>();
+  const briefly: Briefly = (text, kind) => {
+    const earlier = latest.get(kind);
+    latest.set(kind, text);
+    return (length) => brief(text, length, values, earlier);
+  };
+  // A late datagram acts long after the line of its sending. If the violation is one of order, every arrival matters.
+  const receipts = shown.flatMap((message) =>
+    message.arrivals.flatMap((at, i): Line | [] => {
+      const { from, to, text, record } = message;
+      const isTrouble = record.action === "net.send" && (i > 0 || fates.isLate(message, at));
+      if (!isTrouble && !orderedAt?.has(to)) return [];
+      const words = (length = TEXT_MAX): string =>
+        `${to} receives ${brief(text!, length, values)}${i > 0 ? " again" : ""}, which ${from} sent at ${ms(record.timeUs)}`;
+      const facts = {
+        peers: [from],
+        data: text!,
+        shape: `late ${shapeOf(text!)}`,
+        changes: orderedAt?.has(to) ? to : undefined,
+      };
+      return { ...lineAt(trace, at, "receipt", ""), ...facts, words, isTrouble };
+    }),
+  );
+  return [...[...copies.values()].map((group) => sendingLine(trace, group, fates, briefly)), ...receipts];
+}
+
+function fatesOf(trace: readonly TraceRecord[], sent: readonly Message[]): Fates {
+  const linkOf = ({ from, to }: Message): string => [from, to].sort().join();
+  // A fault may delay most messages of one direction, which their median would hide.
+  const fastestUs = new Map<string, number>();
+  for (const [link, own] of groupedBy(sent, linkOf)) {
+    const timesUs = own.flatMap(({ arrivals, record }) => arrivals.map((at) => trace[at]!.timeUs - record.timeUs));
+    fastestUs.set(link, timesUs.sort((x, y) => x - y)[0] ?? 0);
+  }
+  const isLate = (message: Message, arrival: number): boolean =>
+    trace[arrival]!.timeUs - message.record.timeUs > LATE_US + 2 * fastestUs.get(linkOf(message))!;
+  const of: Fates["of"] = (message) => {
+    const [first, second] = message.arrivals;
+    // At the end of the run, it may only be on its way.
+    if (first === undefined) return isLate(message, trace.length - 1) ? "lost" : null;
+    return second !== undefined || isLate(message, first) ? "late" : null;
+  };
+  const whyLost = lossReasons(trace);
+  const overtaken = overtakenAmong(sent);
+  const text: Fates["text"] = (message, length, subject = "") => {
+    const times = listed(message.arrivals.map((each) => ms(trace[each]!.timeUs)));
+    if (of(message) !== null) return ` (${subject}${times === "" ? whyLost(message) : `arrives at ${times}`})`;
+    if (length === WHOLE_MAX && times !== "") return ` (${subject}arrives at ${times})`;
+    // Without a library's protocol, the program itself has to cope with chunks and with reordering.
+    if (message.isRequest || message.isReply || times === "") return "";
+    return message.isBegun
+      ? " (arrives in parts)"
+      : overtaken.has(message.at)
+        ? ` (is overtaken, and arrives at ${times})`
+        : "";
+  };
+  return { of, text, isLate };
+}
+
+/** `group`: a message and its copies. */
+function sendingLine(
+  trace: readonly TraceRecord[],
+  group: readonly Message[],
+  fatesOfRun: Fates,
+  briefly: Briefly,
+): Line {
+  const first = group[0]!;
+  const { at, from, to, isRequest, reply, record } = first;
+  const text = first.text!;
+  const { code } = record.data;
+  const callers = record.action === "net.send" && record.data.content !== undefined ? code?.split(" < ") : undefined;
+  const all = reply === null ? group : [...group, reply];
+  const fates = all.flatMap((each) => fatesOfRun.of(each) ?? []);
+  const kind = shapeOf(text.slice(0, HEAD_MAX / 2));
+  const said = briefly(text, kind);
+  const answer = reply?.text?.replace(/^\S+ reply /, "");
+  const answered = briefly(answer ?? "", `${kind} ->`);
+  const replyText = (length: number): string => {
+    if (reply === null)
+      return fates.length === 0 && trace.at(-1)!.timeUs - record.timeUs > LATE_US ? " -> no reply" : "";
+    const waitedUs = reply.record.timeUs - trace[first.arrivals[0] ?? at]!.timeUs;
+    const isSlow = waitedUs > (record.action === "net.send" && record.data.type === RPC_HELLO ? LATE_US / 10 : LATE_US);
+    const sent = isSlow ? ` (the reply is sent at ${ms(reply.record.timeUs)})` : "";
+    return ` -> ${answered(length === WHOLE_MAX ? length : REPLY_MAX)}${sent}${fatesOfRun.text(reply, length, "the reply ")}`;
+  };
+  const words = (length = TEXT_MAX): string => {
+    if (isRequest) return `${from} to ${to}: ${said(length)}${fatesOfRun.text(first, length)}${replyText(length)}`;
+    const receivers = group.map((each) => each.to + fatesOfRun.text(each, length));
+    return `${from} sends ${said(length)} to ${listed(receivers, length === WHOLE_MAX ? Infinity : undefined)}`;
+  };
+  const shape = shapeOf(text);
+  // Scripts and commands report success and failure as 1 and 0.
+  const outcome = isRequest ? ` -> ${answer === "0" || answer === undefined ? answer : shapeOf(answer)}` : "";
+  // For bytes that are sent as a list of numbers, only the size distinguishes an empty message from a full one.
+  const sizes = text.match(/\[(?:\d+,)+/g)?.map((list) => Math.round(Math.log2(list.split(",").length))) ?? "";
+  const protocol = protocolOf(first);
+  const isWrite = isRequest && protocol !== undefined && mayWrite(shownOf(protocol).statement(text));
+  const deliveries = all.flatMap((each) => {
+    const arrivals = each.arrivals.length === 0 && fatesOfRun.of(each) === null ? [Infinity] : each.arrivals;
+    return arrivals.map((at) => ({ from: each.from, to: each.to, text: each.text ?? "", sentAt: each.at, at }));
+  });
+  return {
+    // A decoded request names its sender's line if that is known. Other lines of its event sent other things.
+    ...lineAt(trace, at, "message", "", callers || (!isRequest && code === undefined) ? { callers } : undefined),
+    source: callers ? undefined : code,
+    peers: group.map((each) => each.to),
+    words,
+    data: `${text} ${answer ?? ""}`,
+    shape: `${shape}${sizes}${outcome} ${[...new Set(fates)]}`,
+    changes: isWrite && first.arrivals.length > 0 && !changesNothing(protocol, answer ?? "") ? to : undefined,
+    isTrouble:
+      (fates.length > 0 && group.every((each) => each.arrivals.length < 2)) ||
+      (isRequest ? isError(answer ?? "") : /\berror\b/i.test(text)),
+    message: { head: () => brief(text, HEAD_MAX, []), shape, deliveries, fates, isRequest, repliedAt: reply?.at },
+  };
+}
+
+function protocolOf({ record }: Message): string | undefined {
+  return isRecord(record, "net.write") ? record.data.protocol : undefined;
+}
+
+/** The commands that Redis queues from MULTI to EXEC are one request, with the reply to EXEC. */
+function withTransactions(messages: readonly Message[]): Message[] {
+  const joined: Message[] = [];
+  let open: Message | null = null;
+  const writeOf = ({ from, record }: Message): string => `${record.event} ${from}:${record.data.port}`;
+  for (const message of messages) {
+    if (open !== null && writeOf(open) === writeOf(message))
+      Object.assign(open, message, { at: open.at, text: `${open.text}; ${message.text}` });
+    else {
+      joined.push({ ...message });
+      open = protocolOf(message) === "redis" && message.text === "MULTI" ? joined.at(-1)! : null;
+    }
+    if (message.text === "EXEC" || message.text === "DISCARD") open = null;
+  }
+  return joined;
+}
+
+/** An HTTP status, or an error's code with its sentence. The tag of an SQL command, such as "DELETE 0", is neither. */
+function isError(reply: string): boolean {
+  return /^(?:[45]\d\d\b|ERROR\b|[A-Z]{3,}:? [A-Za-z].*[a-z])|\b[Ee]rror\b/.test(reply);
+}
+
+/** What a driver sends on each new connection, if it was answered. */
+function isCeremony(message: Message, isOnTime: boolean): boolean {
+  const { text, isRequest, reply } = message;
+  const protocol = protocolOf(message);
+  if (/^\(pushed\) \[\w*subscribe,/.test(text!)) return true;
+  if (!isRequest || protocol === undefined || !isOnTime) return false;
+  if (reply?.text === "101") return true;
+  return shownOf(protocol).statement(text!).role === "housekeeping" && reply !== null;
+}

@@ -1,0 +1,100 @@
+/** Short texts, and a step in words within a given length. */
+import { type Detail, detailText, type Fact, isHash } from "../state/facts.ts";
+import { hasName } from "./line.ts";
+import type { Step } from "../state/steps.ts";
+
+/** The mark of the step at which the share of failing reruns rises. */
+export const DECISIVE = "timing decides";
+
+/** The steps that a reader gets, unless more than these must be shown. */
+export const STEPS_MAX = 25;
+
+export const TEXT_MAX = 220;
+/** The same for a message, a reply or a record in the story of the whole run. */
+export const WHOLE_MAX = 4000;
+
+const DETAIL_MAX = 48;
+const FACTS_MAX = 40;
+const HOSTS_MAX = 4;
+
+export function cut(text: string, length: number): string {
+  return text.length > length ? `${text.slice(0, length - 1)}…` : text;
+}
+
+export function ms(us: number): string {
+  return `${(us / 1000).toFixed(3)} ms`;
+}
+
+/** "n1, n2, n3, n4 and 5 more" */
+export function listed(names: readonly string[], max: number = HOSTS_MAX): string {
+  const distinct = [...new Set(names)];
+  return `${distinct.slice(0, max).join(", ")}${distinct.length > max ? ` and ${distinct.length - max} more` : ""}`;
+}
+
+/** "n1 gets append from n2: receive-append (lastIndex 5→4)". Details with the `values` are the last to be left out. */
+export function stepText({ host, received, isAfterRestart, facts }: Step, values: readonly string[]): string {
+  const gets = received && `gets ${received.type}${received.isCopy ? " again" : ""} from ${received.from}`;
+  const cause = gets ?? (isAfterRestart ? "after its restart" : null);
+  const lead = cause === null ? host : `${host} ${cause}`;
+  const text = factsText(facts, TEXT_MAX - lead.length - 2, values);
+  return text === "" ? lead : `${lead}${cause === null && facts[0]!.record !== undefined ? "" : ":"} ${text}`;
+}
+
+type Shown = { readonly fact: Fact; readonly details: Detail[] };
+
+function factsText(all: readonly Fact[], lengthMax: number, values: readonly string[]): string {
+  const own = all.filter(({ isInput }) => !isInput);
+  let shown = distinct(
+    (own.length === 0 ? all : own).slice(-FACTS_MAX).map((fact) => ({
+      fact,
+      details: fact.details.filter(({ name }) => !isHash(name) || fact.details.length === 1),
+    })),
+  );
+  const textOf = ({ fact, details }: Shown, i: number): string => {
+    const text = details.map((detail) => cut(detailText(detail), DETAIL_MAX)).join(", ");
+    // After a step's name, its changes of state need no name of their own.
+    if (!fact.isNamed && shown.slice(0, i).some((each) => each.fact.isStep)) return text;
+    return text === "" ? fact.head : `${fact.head} (${text})`;
+  };
+  const isNamed = ({ name, value }: Detail): boolean => values.some((each) => hasName(`${name} ${value}`, each));
+  const spare = shown
+    .flatMap(({ details }) => details)
+    .sort((x, y) => Number(isNamed(y)) - Number(isNamed(x)) || rankOf(y) - rankOf(x));
+  while (shown.map(textOf).join("; ").length > lengthMax && spare.length > 1) {
+    const least = spare.pop();
+    shown = withoutBare(
+      shown.map(({ fact, details }) => ({ fact, details: details.filter((each) => each !== least) })),
+    );
+  }
+  return shown.map(textOf).join("; ");
+}
+
+/** A change of state says more than the argument of an event, and that more than what only accompanies it. */
+function rankOf({ before, isMinor, isUsual }: Detail): number {
+  return before !== null ? 2 : isMinor || isUsual ? 0 : 1;
+}
+
+/** A head without details stays only if it says something, and only once. */
+function withoutBare(shown: readonly Shown[]): Shown[] {
+  const heads = new Set(shown.flatMap(({ fact, details }) => (details.length > 0 ? [fact.head] : [])));
+  return shown.filter(({ fact, details }) => {
+    const isKept = details.length > 0 || (fact.isNamed && !heads.has(fact.head));
+    heads.add(fact.head);
+    return isKept;
+  });
+}
+
+/** Two observations of one step often report the same change, and a step is often taken once for each peer. */
+function distinct(all: readonly Shown[]): Shown[] {
+  const said = new Set<string>();
+  const keyOf = ({ name, value, before }: Detail): string => `${name.split(".").at(-1)} ${before} ${value}`;
+  const shown: Shown[] = [];
+  for (const { fact, details: own } of all) {
+    const details = own.filter((detail) => fact.sort === "event" || !said.has(keyOf(detail)));
+    for (const detail of details) said.add(keyOf(detail));
+    const isAgain = shown.some((other) => other.fact.head === fact.head);
+    const isEmpty = details.length === 0 && (isAgain || !fact.isNamed);
+    if (!isEmpty && !(isAgain && fact.sort === "step")) shown.push({ fact, details });
+  }
+  return shown;
+}

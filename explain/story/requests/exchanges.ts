@@ -1,0 +1,138 @@
+/** The decoded requests of a trace, each with its response. */
+import { mayWrite, type Statement } from "../../../servers/kit/statement.ts";
+import { CONNECT } from "../../../servers/postgres/decoder.ts";
+import { PUSHED } from "../../../servers/redis/decoder.ts";
+import { SQLITE } from "../../../runtime/engine/undecided.ts";
+import { shownOf } from "../../../servers/decoders.ts";
+import type { TraceRecord } from "../../../sim/trace.ts";
+import { type Decoded, typed } from "../../../sim/trace-records.ts";
+import { STILL_OPEN } from "../../trace/messages.ts";
+import { cut } from "../lines/words.ts";
+
+export type Exchange = {
+  /** The `net.write` of the request, and its index in the trace. */
+  readonly record: Pick<TraceRecord, "event" | "timeUs"> & { readonly host: string; readonly data: Decoded };
+  readonly at: number;
+  readonly protocol: string;
+  readonly request: string;
+  readonly statement: Statement;
+  /** Null if the server never sent one. */
+  response: string | null;
+  /** Infinite if the server never responded. */
+  respondedUs: number;
+  /** The requests from its BEGIN to its COMMIT or ROLLBACK; empty outside of a transaction. */
+  readonly transaction: readonly Exchange[];
+  /** It belongs to a transaction for which no COMMIT was sent. */
+  isUncommitted: boolean;
+};
+
+/** Without those that only set up a connection or a transaction. */
+export function exchangesOf(trace: readonly TraceRecord[]): Exchange[] {
+  return allExchangesOf(trace).filter(({ request, response, statement: { role, reads, writes } }) => {
+    const isCeremony = role !== "data" && role !== "rollback" && reads.length + writes.length === 0;
+    const isFailed = /^ERROR|^ROLLBACK/.test(response ?? "");
+    return request !== CONNECT && response !== "101" && (isFailed || !isCeremony);
+  });
+}
+
+export function allExchangesOf(trace: readonly TraceRecord[]): Exchange[] {
+  const exchanges: Exchange[] = [];
+  const waiting = new Map<unknown, Exchange[]>();
+  const transactions = new Map<unknown, Exchange[]>();
+  for (const [at, each] of typed(trace).entries()) {
+    const isTraffic = each.action === "net.write" || (each.action === "host.log" && each.data["protocol"] === SQLITE);
+    if (!isTraffic) continue;
+    const record = each as Exchange["record"];
+    const { protocol, connection, requests = [], responses = [], status } = record.data;
+    if (protocol === undefined) continue;
+    const queue = waiting.get(connection) ?? [];
+    waiting.set(connection, queue);
+    for (const request of requests) {
+      const statement = shownOf(protocol).statement(request);
+      const own = shownOf(protocol).session?.(request);
+      const key = own?.id ?? connection;
+      const open = transactions.get(key);
+      const isBegin = own?.step === "starts" || statement.role === "begin";
+      const transaction = isBegin ? [] : open;
+      const exchange = {
+        ...{ record, at, protocol, request, statement, response: null, respondedUs: Number.POSITIVE_INFINITY },
+        ...{ transaction: transaction ?? [], isUncommitted: open !== undefined || own !== undefined },
+      };
+      for (const list of [exchanges, transaction]) list?.push(exchange);
+      if (shownOf(protocol).oneWay?.test(request))
+        Object.assign(exchange, { response: "sent", respondedUs: record.timeUs });
+      else queue.push(exchange);
+      const isCommit = statement.role === "commit";
+      if (isCommit) for (const each of transaction ?? []) each.isUncommitted = false;
+      if (isCommit || statement.role === "rollback") transactions.delete(key);
+      else if (isBegin) transactions.set(key, exchange.transaction);
+    }
+    if (status !== undefined && queue.length > 0) queue[0]!.response = `${status} ${STILL_OPEN}`;
+    for (const response of responses)
+      if (!response.startsWith(PUSHED) && queue.length > 0)
+        Object.assign(queue.shift()!, { response, respondedUs: record.timeUs });
+  }
+  return exchanges;
+}
+
+export function isWrite({ statement }: Exchange): boolean {
+  return mayWrite(statement);
+}
+
+/** Whether it changed data, or may have. */
+export function hasEffect(exchange: Exchange): boolean {
+  return isWrite(exchange) && !exchange.isUncommitted && !changesNothing(exchange.protocol, exchange.response ?? "");
+}
+
+export function changesNothing(protocol: string, response: string): boolean {
+  const isIdle = /^(?:ERR|ROLLBACK|(?:UPDATE|DELETE|INSERT(?: 0)?) 0$|nil$)/.test(response);
+  return isIdle || shownOf(protocol).unchanged?.test(response) === true;
+}
+
+/** The default client gives each request a word such as w12w. */
+export function idOf({ request }: Exchange): string | undefined {
+  return /\bw\d+w\b/.exec(request)?.[0];
+}
+
+/** A long text is cut so that the `values` in it stay visible. */
+export function exchangeText({ record, request, response }: Exchange, values: readonly string[] = []): string {
+  const { to, code } = record.data;
+  const reply = response === null ? "no response" : cutAround(response, 90, values);
+  return `${record.host} to ${to}: ${cutAround(request, 190, values)} -> ${reply}${code === undefined ? "" : `  at ${code}`}`;
+}
+
+export function cutAround(text: string, length: number, values: readonly string[]): string {
+  if (text.length <= length) return text;
+  const places = values.flatMap((value) => {
+    const at = text.search(new RegExp(`(?<![^\\W_])${value.replace(/\W/g, "\\$&")}(?![^\\W_])`));
+    return at < 0 ? [] : { from: at, to: at + value.length };
+  });
+  if (places.every(({ to }) => to < length)) return cut(text, length);
+  // The beginning says what the text is. The margins around it and the values shrink until all fit.
+  for (let margin = length >> 1; ; margin -= 2) {
+    let [kept, end] = [text.slice(0, length >> 2), length >> 2];
+    for (const { from, to } of places.sort((x, y) => x.to - y.to)) {
+      kept += (from - margin > end ? "…" : "") + text.slice(Math.max(end, from - margin), to + margin);
+      end = Math.max(end, to + margin);
+    }
+    if (kept.length < length || margin < 2) return cut(end < text.length ? `${kept}…` : kept, length);
+  }
+}
+
+/** The request without its values. */
+export function shapeOf({ record, protocol, request }: Exchange): string {
+  const { values } = shownOf(protocol);
+  const text = values === undefined ? request.split(" ", 2).join(" ") : request.replace(values, "");
+  return `${record.host} ${record.data.to} ${text.replace(/\w*\d\w*/g, "")}`;
+}
+
+/** A driver that queues or resends a request loses its source line. Others of its shape have it, if they all agree. */
+export function withCode(exchange: Exchange, all: readonly Exchange[]): Exchange {
+  const { record } = exchange;
+  if (record.data.code !== undefined || /^EVAL/.test(exchange.request)) return exchange;
+  const shape = shapeOf(exchange);
+  const codes = new Set(all.flatMap((each) => (shapeOf(each) === shape ? (each.record.data.code ?? []) : [])));
+  return codes.size === 1
+    ? { ...exchange, record: { ...record, data: { ...record.data, code: [...codes][0] } } }
+    : exchange;
+}

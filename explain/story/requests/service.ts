@@ -1,0 +1,225 @@
+/**
+ * The requests that the failure of a service rests on, which are always among its steps. The values in the violation
+ * are followed back to the requests and writes that carry them, and from each write to what its host had asked just before.
+ * Where no write carries them, they are writes that a fault left unfinished.
+ */
+import type { Evidence } from "../../../checkers/verdict.ts";
+import type { TraceRecord } from "../../../sim/trace.ts";
+import { type RecordOf, recordsOf } from "../../../sim/trace-records.ts";
+import { describeRecord } from "../../trace/describe.ts";
+import {
+  bestOf,
+  carriersOf,
+  isTelling,
+  scoreOf,
+  staleIn,
+  valuesIn,
+  type Weights,
+  weightsOf,
+  wordsIn,
+} from "../focus/carriers.ts";
+import { type Exchange, exchangesOf, exchangeText, idOf, isWrite, withCode } from "./exchanges.ts";
+import { type Unfinished, unfinishedIn } from "./unfinished.ts";
+import { faultWindowsOf, lastCrash, nearestFault } from "./near-faults.ts";
+import { lockWaitMarks } from "./lock-waits.ts";
+import { type Finding, lastLossIn, lostDataLines, mayLoseData, NOT_SYNCED } from "../selection/lost-data.ts";
+import { cut } from "../lines/words.ts";
+
+export type ServiceFailure = {
+  readonly trace: readonly TraceRecord[];
+  readonly evidence: Evidence;
+  /** The record with which the run became wrong; null if something failed to happen. */
+  readonly end: number | null;
+  readonly clients: readonly string[];
+  /** The `nemesis.strike` records of the faults that the failure needs. */
+  readonly strikes: readonly RecordOf<"nemesis.strike">[];
+};
+
+export type Findings = {
+  /** They are always shown. */
+  readonly steps: readonly Finding[];
+  /** By their index in the plan, the faults that may have interrupted those steps. */
+  readonly faults: readonly number[];
+  readonly values: readonly string[];
+  /** The places of the requests that are never shown: the set-up, and the queries of invariants. */
+  readonly bystanders: ReadonlySet<number>;
+};
+
+/** The mark of the last write that carries a value of the violation. */
+export const LAST_WRITE = "last write of the value";
+/** The same, if its server never replied. */
+export const UNANSWERED = "last write of the value, possibly lost";
+/** Begins the mark of a write that lacks its usual second write. */
+export const UNFINISHED = "not followed by the usual";
+
+const EXCHANGES_MAX = 10;
+/** How many earlier requests of its host may have led to a write. */
+const LEAD_UP = 3;
+const UNFINISHED_MAX = 2;
+const LOG_LINES_MAX = 3;
+
+/** Null if the run has no decoded traffic. */
+export function serviceFindings(failure: ServiceFailure): Findings | null {
+  const { trace, evidence, end, clients } = failure;
+  const isOfClient = ({ record }: Exchange): boolean => clients.includes(record.host);
+  const isInTime = ({ at }: Exchange): boolean => at <= (end ?? trace.length);
+  const all = exchangesOf(trace);
+  if (!all.some(isInTime)) return null;
+  // An invariant's own query repeats the wrong value, and the violation's line shows it.
+  const told = all.filter((each) => !isOfClient(each) || each.protocol === "http");
+  // What comes before the first request is setup, which every run has.
+  // Without a program between the clients and their servers, the clients' own traffic is the story.
+  if (told.length === 0) return null;
+  // A client may also begin with a write to a server, such as a job for a queue.
+  const firstRequest = told.find(isOfClient);
+  const opening = firstRequest && all.find((each) => each === firstRequest || (isOfClient(each) && isWrite(each)));
+  const served = told.filter(({ at }) => at >= (opening?.at ?? 0));
+  const exchanges = (served.some(isInTime) ? served : told).filter(isInTime);
+  const weights = weightsOf(valuesIn(evidence), exchanges);
+  const carriers = carriersOf(exchanges, weights);
+  const writes = carriers.filter((each) => isWrite(each) && !isOfClient(each));
+  const isTraced = writes.some((each) => scoreOf(each, tellingOf(weights)) > 0);
+  const windows = faultWindowsOf(trace);
+  const faultNear = (each: Exchange): ReturnType<typeof nearestFault> => nearestFault(windows, each);
+  // The requests after the faults also show what is usual.
+  const unfinished = unfinishedIn(
+    served.filter((each) => !isOfClient(each)),
+    (each) => faultNear(each) !== undefined,
+  ).filter(({ first }) => isInTime(first) && (!isTraced || writes.includes(first)));
+  const rankOf = ({ first }: Unfinished): number =>
+    first.response !== null ? 0 : faultNear(first)!.timeUs >= first.record.timeUs ? 1 : 2;
+  const best = Math.min(...unfinished.map(rankOf));
+  const broken = unfinished.filter((each) => rankOf(each) === best).slice(0, UNFINISHED_MAX);
+  const stale = staleIn(evidence);
+  const carries = (text: string | null): boolean => stale.some((value) => wordsIn(text ?? "").has(value));
+  // The write that brought a stale value back, and the read from which its host had that value.
+  const revival = exchanges.findLast((each) => isWrite(each) && !isOfClient(each) && carries(each.request));
+  const source = exchanges.findLast(
+    ({ at, record, response }) => record.host === revival?.record.host && at < revival.at && carries(response),
+  );
+  const revived = source === undefined ? [] : [source, revival!];
+  const wrong = revived[1] ?? writes.findLast((each) => scoreOf(each, weights) >= bestOf(writes, weights));
+  const marks = new Map(broken.map((each) => [each.first, unfinishedMark(each)]));
+  const isByValue = isTraced || broken.length === 0;
+  if (wrong !== undefined && isByValue && !marks.has(wrong))
+    marks.set(wrong, wrong.response === null ? UNANSWERED : LAST_WRITE);
+  const chosen = isByValue
+    ? [...new Set([...withLeadUp(exchanges, carriers, writes, isOfClient), ...revived])]
+    : [...new Set(broken.flatMap(({ first }) => [...requestOf(first, exchanges.filter(isOfClient)), first]))];
+  const unanswered = chosen.filter((each) => each.response === null && !isOfClient(each));
+  // A fault just after the first of two equal writes is the usual reason for the second.
+  const repeated = chosen.filter((each) => each.request === wrong?.request && !isOfClient(each));
+  const suspects = [...marks.keys(), ...unanswered, ...repeated];
+  const near = suspects.flatMap((each) => faultNear(each) ?? (each.response === null ? lastCrash(windows, each) : []));
+  const values = [...tellingOf(weights).keys()];
+  const waits = lockWaitMarks(trace, chosen, end ?? trace.length);
+  const requests = [...new Set([...chosen, ...all.filter(({ at }) => waits.has(at))])].map((each) => ({
+    at: each.at,
+    text: exchangeText(withCode(each, all), values),
+    mark: [marks.get(each), waits.get(each.at)].filter(Boolean).join("; "),
+  }));
+  const eligible = new Set(exchanges);
+  const losses = lastLossIn(trace.slice(0, end ?? trace.length));
+  return {
+    steps: [...requests, ...lossLines(failure, losses), ...logLines(failure, weights, chosen)].sort(
+      (x, y) => x.at - y.at,
+    ),
+    faults: [...new Set([...losses, ...near].map(({ data }) => data.fault))],
+    values,
+    bystanders: new Set(all.flatMap((each) => (eligible.has(each) ? [] : each.at))),
+  };
+}
+
+function tellingOf(weights: Weights): Weights {
+  return new Map([...weights].filter(([value]) => isTelling(value)));
+}
+
+function unfinishedMark({ usual }: Unfinished): string {
+  const { code } = usual.record.data;
+  return `${UNFINISHED} ${usual.request.split(" ")[0]!.toUpperCase()}${code === undefined ? "" : ` (${code})`}`;
+}
+
+/** The last request to the host of a write that did not succeed. */
+function requestOf(write: Exchange, requests: readonly Exchange[]): Exchange[] {
+  const isOpen = (each: Exchange): boolean => isWrite(each) && !/^[23]/.test(each.response ?? "");
+  const earlier = requests.filter(({ at, record }) => at < write.at && record.data.to === write.record.host);
+  return earlier.filter((each) => isOpen(each) && !isOfOtherRequest(each, write)).slice(-1);
+}
+
+/** The carriers, the deletion that a SET undid, and what the host of each write had asked just before. */
+function withLeadUp(
+  exchanges: readonly Exchange[],
+  carriers: readonly Exchange[],
+  writes: readonly Exchange[],
+  isOfClient: (each: Exchange) => boolean,
+): Exchange[] {
+  if (carriers.length === 0) return exchanges.slice(-LEAD_UP);
+  const chosen = new Set(carriers);
+  // Nothing before the request that brought the value can belong to it.
+  const first = isOfClient(carriers[0]!) ? carriers[0]!.at : -1;
+  for (const write of writes) {
+    const key = /^SET\w* (\S+)/.exec(write.protocol === "redis" ? write.request : "")?.[1];
+    const isRemoval = ({ request }: Exchange): boolean =>
+      /^(?:DEL|UNLINK) /.test(request) && request.split(" ").includes(key!);
+    const removal = exchanges.findLast((each) => each.at > first && each.at < write.at && isRemoval(each));
+    if (removal !== undefined) chosen.add(removal);
+  }
+  for (let back = 1; back <= LEAD_UP; back++)
+    for (const write of writes) {
+      const own = exchanges.filter(
+        ({ record, at }) => record.host === write.record.host && at > first && at < write.at,
+      );
+      const earlier = own.at(-back);
+      if (earlier !== undefined && chosen.size < EXCHANGES_MAX && !isOfOtherRequest(earlier, write))
+        chosen.add(earlier);
+    }
+  return [...chosen];
+}
+
+/** Schema changes belong to the startup, and an update of no rows is a poll. */
+function isOfOtherRequest(earlier: Exchange, write: Exchange): boolean {
+  const isOther = idOf(earlier) !== undefined && idOf(write) !== undefined && idOf(earlier) !== idOf(write);
+  return (
+    isOther ||
+    /^(?:CREATE|createIndexes|ALTER|DROP)\b/i.test(earlier.request) ||
+    /^(?:UPDATE|DELETE) 0$/.test(earlier.response ?? "")
+  );
+}
+
+/** What a power loss could take from the hosts of these faults. */
+function lossLines({ trace, strikes, end }: ServiceFailure, losses: ServiceFailure["strikes"]): Finding[] {
+  const struck = new Set([...strikes, ...losses].flatMap(({ data }) => data.hosts ?? []));
+  return recordsOf(trace.slice(0, end ?? trace.length), "disk.power-loss", "disk.interrupted").flatMap((record) => {
+    const { at, action, host, data } = record;
+    if (!struck.has(host)) return [];
+    if (action === "disk.power-loss") return lostDataLines(trace, at);
+    const isCut = /^(?:write|append|sync)$/.test(data.operation);
+    return isCut && mayLoseData([data]) ? [{ at, text: `${host} ${describeRecord(record)}`, mark: NOT_SYNCED }] : [];
+  });
+}
+
+/** Log lines with a value of the violation, those of Redis with a key of the chosen requests, and the last error messages. */
+function logLines({ trace, end }: ServiceFailure, weights: Weights, chosen: readonly Exchange[]): Finding[] {
+  if (chosen.length === 0) return [];
+  const from = Math.min(...chosen.map(({ at }) => at));
+  const last = chosen.reduce((x, y) => (y.at > x.at ? y : x), chosen[0]!);
+  const until = weights.size === 0 ? (end ?? trace.length) : last.at;
+  const prints = recordsOf(trace.slice(0, end ?? trace.length), "host.print").filter(({ at }) => at >= from);
+  // How the program took it that its last request failed.
+  const complaint = last.response === null && prints.find(({ at, host }) => at > last.at && host === last.record.host);
+  const keys = chosen.flatMap(({ protocol, record, request }) =>
+    protocol === "redis" ? `${record.data.to} ${request.split(" ")[1]}` : [],
+  );
+  const telling = [...tellingOf(weights).keys()];
+  const lines = prints.flatMap((record): Finding[] => {
+    const { at, host } = record;
+    const { text, stream } = record.data;
+    const words = wordsIn(text);
+    const isOfKey = at <= until && text.split(" ").some((word) => keys.includes(`${host} ${word}`));
+    const isError = (at <= until || record === complaint) && stream === "stderr" && !/^\s|\] LOG: /.test(text);
+    return isOfKey || isError || telling.some((value) => words.has(value))
+      ? [{ at, text: cut(`${record.host} ${describeRecord(record)}`, 160), mark: "", origin: {} }]
+      : [];
+  });
+  return lines.slice(-LOG_LINES_MAX);
+}

@@ -1,0 +1,43 @@
+/**
+ * Writes that lack their usual second write. A wrong sum or count appears in no request, so no value leads to its cause;
+ * but the run itself shows which writes belong together.
+ */
+import { type Exchange, hasEffect, idOf, shapeOf } from "./exchanges.ts";
+import { groupedBy } from "../state/habits.ts";
+
+/** `usual` is one of the writes that followed `first` at other times. */
+export type Unfinished = { readonly first: Exchange; readonly usual: Exchange };
+
+/** Two writes of one piece of work are usually closer than this. */
+const CLOSE_US = 1_000_000;
+const SHAPES_MAX = 30;
+
+/** `isDisturbed` returns whether a fault was near a write. Without one, a missing second write is the program's choice. */
+export function unfinishedIn(exchanges: readonly Exchange[], isDisturbed: (each: Exchange) => boolean): Unfinished[] {
+  const shapes = [...groupedBy(exchanges.filter(hasEffect), shapeOf).values()].slice(0, SHAPES_MAX);
+  const found = shapes.flatMap((firsts) =>
+    shapes
+      .filter((seconds) => seconds !== firsts && seconds[0]!.record.host === firsts[0]!.record.host)
+      .flatMap((seconds) => {
+        const answered = seconds.filter(({ response }) => response !== null);
+        const left = unpaired(firsts, answered) ?? [];
+        const disturbed = left.filter(isDisturbed);
+        return disturbed.length * 2 > left.length ? disturbed.map((first) => ({ first, usual: answered[0]! })) : [];
+      }),
+  );
+  return found.filter(({ first }, i) => found.findIndex((other) => other.first === first) === i);
+}
+
+/** The first writes that no second one follows. Null unless every second write has its own first, mostly just before it. */
+function unpaired(firsts: readonly Exchange[], seconds: readonly Exchange[]): Exchange[] | null {
+  const left = [...firsts];
+  let close = 0;
+  for (const second of seconds) {
+    const fits = ({ at, response }: Exchange): boolean => at < second.at && response !== null;
+    const same = left.findLastIndex((first) => fits(first) && idOf(first) === idOf(second));
+    const index = same >= 0 ? same : left.findLastIndex(fits);
+    if (index < 0) return null;
+    if (second.record.timeUs - left.splice(index, 1)[0]!.record.timeUs < CLOSE_US) close++;
+  }
+  return close * 2 > seconds.length ? left : null;
+}

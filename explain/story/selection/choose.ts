@@ -1,0 +1,178 @@
+/** Chooses the lines that are shown besides the required ones. ARCHITECTURE.md states these rules in a paragraph. */
+import type { CausalTrace } from "../../trace/causes.ts";
+import { type Causes, causesAmong } from "./causes.ts";
+import type { Focus } from "../focus/focus.ts";
+import { groupedBy } from "../state/habits.ts";
+import type { Line } from "../lines/line.ts";
+import { type Relevance, relevanceOf } from "../focus/relevance.ts";
+
+export type Choice = {
+  readonly focus: Focus;
+  readonly causal: CausalTrace;
+  /** The hosts that gave the results of the proof, beginning with the one that gave the wrong result. */
+  readonly answerers: ReadonlySet<string>;
+  readonly required: readonly Line[];
+  /** How many more lines may be chosen. */
+  readonly room: number;
+  /** The required lines have the changes and their causes already, as the findings of a service do. */
+  readonly isAnalysed: boolean;
+};
+
+/** `lines` returns those that the rule wants, the best first. */
+type Rule = { readonly lines: () => readonly Line[]; readonly max: number };
+
+/** The lines of a run, with what the rules ask about them. */
+type Run = Choice &
+  Relevance & {
+    readonly lines: readonly Line[];
+    readonly changes: ReadonlyMap<string, readonly Line[]>;
+    readonly causes: Causes;
+  };
+
+/** About four lines of one kind from one host are enough. */
+const LIKENESS_MAX = 8;
+/** Bounds the time: only so many lines are asked for their causes. */
+const NEAREST_MAX = 100;
+/** A key's older changes have been overwritten. */
+const RECENT_MAX = 6;
+
+/** The result includes the required lines. */
+export function choose(lines: readonly Line[], choice: Choice): ReadonlySet<Line> {
+  const run = runOf(lines, choice);
+  const chosen = new Set(choice.required);
+  const size = chosen.size + choice.room;
+  for (const rules of stagesOf(run, chosen)) {
+    const left = rules.map(({ max }) => max);
+    // The rules of a stage take turns, so that each has a share of little room.
+    while (chosen.size < size && left.some((count) => count > 0))
+      for (const [i, rule] of rules.entries()) {
+        if (left[i] === 0 || chosen.size === size) continue;
+        const line = leastLike(rule.lines(), chosen, run);
+        left[i] = line === undefined ? 0 : left[i]! - 1;
+        if (line !== undefined) chosen.add(line);
+      }
+  }
+  return chosen;
+}
+
+function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
+  const { lines, changes, answerers, causal, valuesIn, isNamed, isOfOtherKey } = run;
+  const started = startOf(run);
+  // All lists have the latest line first. The messages of a client stand for its operations.
+  const senders = new Set(lines.flatMap(({ host, message }) => (message ? host : [])));
+  const relevant = lines
+    .filter((line) => isNamed(line) || (!isOfOtherKey(line) && (line.at > started || line.isTrouble)))
+    .filter(({ sort, host }) => sort !== "operation" || !senders.has(host))
+    .reverse();
+  const own = [...answerers].map((host) => changes.get(host) ?? []);
+  const ofKey = own.flatMap((each) => each.filter(isNamed).slice(-RECENT_MAX));
+  const ofAnswerers = latestFirst(own.flat());
+  const ofNoKey = ofAnswerers.filter((line) => !isNamed(line) && !isOfOtherKey(line) && line.at > started);
+  const general = ofNoKey.length > 0 || ofAnswerers.some(isNamed) ? ofNoKey : ofAnswerers;
+  const changed = new Set([...changes.values()].flat());
+  const hasSeveral = (line: Line): number => Number(valuesIn(line).length > 1);
+  const named = relevant.filter(isNamed).sort((x, y) => hasSeveral(y) - hasSeveral(x));
+  const isRead = (line: Line): boolean =>
+    !changed.has(line) && line.sort !== "sentence" && (causal.clients.has(line.host) || !hasSeveral(line));
+  const elsewhere = named.filter((line) => !isRead(line)).slice(0, 3 * RECENT_MAX);
+  const rare = rarestFirst(relevant, changed);
+  const losses = relevant.filter(({ loses }) => loses);
+  const others = relevant.filter(({ sort, isTrouble }) => sort !== "connection" || isTrouble);
+
+  const causesOf = (line: Line): Line[] => run.causes(line).filter((cause) => !isOfOtherKey(cause));
+  // Two steps lead from a change to the message that caused it, and on to the change that its sender had made.
+  const causesAcross = (roots: readonly Line[]): Line[] =>
+    [...chosen]
+      .filter((line) => roots.includes(line))
+      .flatMap((root) =>
+        causesOf(root).flatMap((cause) => [cause, ...causesOf(cause).filter(({ host }) => host !== root.host)]),
+      );
+  // A host that ignores a message changes nothing itself, so no other rule finds that step.
+  const acting = new Set([...changed].map(({ event }) => event));
+  const idle = others.filter(({ host, event }) => answerers.has(host) && !acting.has(event));
+  const isEffect = (line: Line): boolean =>
+    causesOf(line).some((cause) => chosen.has(cause) && cause.host !== line.host);
+  const nearby = (): Line[] => nearestFirst(others, chosen);
+  if (run.isAnalysed) return [[{ max: 3, lines: nearby }], [{ max: Infinity, lines: () => named }]];
+  return [
+    [
+      { max: 4, lines: () => causesAcross(ofKey) },
+      { max: 3, lines: () => general },
+      { max: 4, lines: () => causesAcross(general) },
+      { max: 4, lines: () => elsewhere },
+      { max: 3, lines: () => losses.flatMap((line) => [line, ...causesOf(line)]) },
+    ],
+    [
+      { max: 3, lines: () => latestFirst(nearestFirst(idle, chosen).slice(0, NEAREST_MAX).filter(isEffect)) },
+      { max: Infinity, lines: () => named },
+      { max: 2, lines: () => rare },
+      { max: Infinity, lines: () => [...chosen].flatMap(causesOf) },
+    ],
+    [{ max: Infinity, lines: nearby }],
+  ];
+}
+
+function rarestFirst(lines: readonly Line[], changed: ReadonlySet<Line>): Line[] {
+  const shapes = groupedBy([...changed], ({ shape }) => shape);
+  return lines
+    .filter((line) => changed.has(line))
+    .sort((x, y) => shapes.get(x.shape)!.length - shapes.get(y.shape)!.length);
+}
+
+function latestFirst(lines: readonly Line[]): Line[] {
+  return [...new Set(lines)].sort((x, y) => y.at - x.at);
+}
+
+/** The first of the lines that least repeat the chosen ones, since variety shows more of a mechanism. */
+function leastLike(lines: readonly Line[], chosen: ReadonlySet<Line>, { valuesIn }: Run): Line | undefined {
+  const kindOf = (line: Line): string => `${line.shape} ${valuesIn(line)}`;
+  const kinds = groupedBy([...chosen], kindOf);
+  let best: Line | undefined;
+  let least = LIKENESS_MAX;
+  for (const line of lines) {
+    const alike = kinds.get(kindOf(line)) ?? [];
+    const likeness = alike.length + alike.filter(({ host }) => host === line.host).length;
+    if (chosen.has(line) || likeness >= least) continue;
+    if (likeness === 0) return line;
+    best = line;
+    least = likeness;
+  }
+  return best;
+}
+
+function nearestFirst(lines: readonly Line[], chosen: ReadonlySet<Line>): Line[] {
+  const places = [...chosen].map(({ at }) => at);
+  return lines
+    .map((line) => ({ line, distance: Math.min(...places.map((at) => Math.abs(at - line.at))) }))
+    .sort((x, y) => x.distance - y.distance)
+    .map(({ line }) => line);
+}
+
+/** The programs only start until the first operation or fault. If the violation came first, that is the whole story. */
+function startOf({ causal, focus }: Choice): number {
+  const at = causal.trace.findIndex(({ action }) => action === "client.invoke" || action === "nemesis.strike");
+  return at < focus.until ? at - 1 : -1;
+}
+
+function runOf(lines: readonly Line[], choice: Choice): Run {
+  const { focus, causal } = choice;
+  const relevance = relevanceOf(lines, focus);
+  // Servers that neither store nor report anything change only by the messages that they get.
+  const isSilent = lines.every(({ changes }) => changes === undefined || causal.clients.has(changes));
+  const changedBy = (line: Line): readonly string[] =>
+    line.changes !== undefined
+      ? [line.changes, ...(line.echoes ?? []).map(({ host }) => host)]
+      : isSilent && line.sort === "message"
+        ? line.peers
+        : [];
+  const changes = new Map<string, Line[]>();
+  for (const line of lines)
+    for (const host of changedBy(line)) {
+      if (!changes.has(host)) changes.set(host, []);
+      changes.get(host)!.push(line);
+    }
+  const causes = causesAmong(lines, causal, (host) =>
+    (changes.get(host) ?? []).filter((each) => !relevance.isOfOtherKey(each)),
+  );
+  return { ...choice, ...relevance, lines, changes, causes };
+}

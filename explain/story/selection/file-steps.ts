@@ -1,0 +1,115 @@
+/** The file operations that show where data was lost: after a write, around a crash, and in a named folder. */
+import type { TraceRecord } from "../../../sim/trace.ts";
+import { isOfFile, isRecord, recordsOf, type Trace } from "../../../sim/trace-records.ts";
+import type { FileChange } from "../../reruns/file-changes.ts";
+import { describeRecord } from "../../trace/describe.ts";
+import { strikesOf } from "../faults.ts";
+import type { Focus } from "../focus/focus.ts";
+import { type Line, lineAt } from "../lines/line.ts";
+import { lastLossIn } from "./lost-data.ts";
+import type { Failure } from "./pipeline.ts";
+
+type FileLine = Line & { readonly file: FileChange };
+
+/** Enough for a write, its sync and a rename. */
+const LATEST_MAX = 3;
+const RECOVERY_MAX = 2;
+const CRASHES_MAX = 2;
+const FILE_CHANGES_MAX = 9;
+const FILE_CHANGE = /^disk\.(open|write|append|sync|syncDir|truncate|rename|unlink)$/;
+
+function changesAt(host: string | null, lines: readonly Line[]): FileLine[] {
+  return lines.filter((line): line is FileLine => line.host === host && (line.file?.verb ?? "read") !== "read");
+}
+
+/** A write with its sync and the renames of its file, up to the step that discards its bytes, or else the `loss`. */
+export function fateOf(write: Line, lines: readonly Line[], loss: Line | undefined): Line[] {
+  const steps = [write];
+  if (write.file?.verb !== "write") return steps;
+  const start = write.file.offset;
+  const end = start + write.file.bytes.length;
+  let { path } = write.file;
+  for (const line of changesAt(write.host, lines.slice(lines.indexOf(write) + 1))) {
+    const { file } = line;
+    if (file.verb === "rename" && file.to === path) return [...steps, line];
+    if (file.path !== path) continue;
+    const overwrites = file.verb === "write" && file.offset < end && start < file.offset + file.bytes.length;
+    if (overwrites || file.verb === "unlink" || (file.verb === "truncate" && file.length < end))
+      return [...steps, line];
+    // A sync that began before the write does not cover it, but the next one does.
+    const isSynced = steps.length > 2 || (steps.length === 2 && !("flush" in steps[1]!.file!));
+    if (file.verb === "rename" || (file.verb === "sync" && !isSynced)) steps.push(line);
+    if (file.verb === "rename") path = file.to;
+  }
+  return loss ? steps.filter(({ at }) => at < loss.at) : [];
+}
+
+/** Around the last crashes that the failure needs, or else the last one that destroyed data. */
+export function crashLines(
+  files: readonly Line[],
+  { recording, suspects, findings }: Failure,
+  { until }: Focus,
+  isNarrated: boolean,
+): (Line | undefined)[] {
+  const trace = recording.outcome.trace.slice(0, until);
+  const strikes = suspects.flatMap((each) => strikesOf(each, trace));
+  const losses = lastLossIn(trace);
+  // Sentences say what a host stored and loaded, but not what a power loss took from it.
+  if (findings || (isNarrated && !losses.some((each) => strikes.includes(each)))) return [];
+  const faults = recordsOf(strikes.length > 0 ? strikes : losses, "nemesis.strike").map(({ data }) => data.fault);
+  const effects = recordsOf(trace, "nemesis.strike", "nemesis.effect").filter(({ data }) =>
+    faults.includes(data.fault),
+  );
+  return recordsOf(trace, "host.kill", "host.power-loss")
+    .filter(({ event }) => effects.some((each) => each.event === event))
+    .map(({ at }) => aroundCrash(at, files, trace))
+    .filter((steps) => steps.some(Boolean))
+    .slice(-CRASHES_MAX)
+    .flat();
+}
+
+/** What the crash at this index found unfinished, and what recovery then discarded. */
+function aroundCrash(crash: number, lines: readonly Line[], trace: readonly TraceRecord[]): (Line | undefined)[] {
+  const { host, event } = trace[crash]!;
+  const boots = recordsOf(trace, "host.boot").flatMap((each) => (each.host === host ? each.at : []));
+  const boot = boots.findLast((at) => at < crash) ?? 0;
+  const [restart, next = trace.length] = boots.filter((at) => at > crash);
+  const changes = changesAt(host, lines);
+  // The files of a host that stays down cannot matter.
+  if (restart === undefined || changes.length === 0) return [];
+  const before = changes.filter(({ at }) => at > boot && at < restart);
+  const discards = ({ file }: FileLine): boolean => ["rename", "unlink", "truncate"].includes(file.verb);
+  // An interrupted operation that took effect is among the changes.
+  const interrupted = recordsOf(trace, "disk.interrupted")
+    .filter((each) => each.host === host && each.event === event && !/read|size|list|close/.test(each.data.operation))
+    .filter(({ at }) => !before.some(({ file }) => file.at === at + 1));
+  return [
+    before.findLast(discards),
+    before.find(({ file, isUnsynced }) => isUnsynced && file.verb === "write"),
+    before.findLast(({ file, isUnsynced }) => isUnsynced && !("node" in file)),
+    ...(before.at(-1)?.file.verb.startsWith("sync") ? [] : before.slice(-LATEST_MAX)),
+    ...interrupted.map((record) => lineAt(trace, record.at, "file", `${host} ${describeRecord(record)}`)),
+    ...changes.filter((line) => line.at > restart && line.at < next && discards(line)).slice(0, RECOVERY_MAX),
+  ];
+}
+
+/** The last changes in these folders, and those before the host last stopped, which its recovery would push out. */
+export function folderLines(
+  trace: Trace,
+  host: string | null | undefined,
+  folders: readonly string[],
+  files: readonly Line[],
+): Line[] {
+  const stop = trace.findLastIndex(
+    (record) => record.host === host && isRecord(record, "host.kill", "host.power-loss"),
+  );
+  const lines = trace.flatMap((record, at) => {
+    if (record.host !== host || !isOfFile(record) || !FILE_CHANGE.test(record.action)) return [];
+    const isWithin = folders.some((each) => `${record.data.path}/`.startsWith(each));
+    if (!isWithin) return [];
+    return files.find(({ file }) => file?.at === at) ?? lineAt(trace, at, "file", `${host} ${describeRecord(record)}`);
+  });
+  return [lines.filter(({ at }) => at < stop), lines.filter(({ at }) => at > stop)].flatMap((some) =>
+    some.slice(-FILE_CHANGES_MAX),
+  );
+}

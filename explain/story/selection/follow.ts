@@ -1,0 +1,89 @@
+/** Follows a value, a key or an operation through a run. Nothing is ranked. */
+import type { Evidence } from "../../../checkers/verdict.ts";
+import type { Links, NamedCall } from "../lines/calls.ts";
+import { hasName, type Line } from "../lines/line.ts";
+
+/** The steps of a lost element that an explanation has at most. The first third and the last two thirds are kept. */
+const LOSS_STEPS_MAX = 36;
+/** Besides the call that wrote a lost element, so many calls on its key are followed. */
+const OTHER_CALLS_MAX = 2;
+
+/**
+ * Every step of the operation with this name, or else every step that has the word. For the value of an operation, those
+ * are followed by what is stored under its key, and by what its hosts lose and load. `textOf` is the whole text of a line.
+ */
+export function following(word: string, lines: readonly Line[], links: Links, textOf: (line: Line) => string): Line[] {
+  const call = links.calls.find(({ name }) => name === word);
+  if (call !== undefined) return lines.filter((line) => links.callOf(line) === call);
+  const carriers = new Set(lines.filter((line) => hasName(textOf(line), word)));
+  const keys = links.calls.flatMap(({ input }) => keysOf(word, input));
+  const replacing = replacingLines([...carriers], keys, lines);
+  return lines.filter((line) => carriers.has(line) || replacing.has(line));
+}
+
+/** The steps of the calls that wrote and missed a lost element, and what happened to its key between them. */
+export function lossLines({ named, proof }: Evidence, lines: readonly Line[], links: Links): Line[] {
+  if (named?.isLost !== true) return [];
+  const { values, keys } = named;
+  const callsAt = (entries: readonly number[]): NamedCall[] =>
+    entries.flatMap((entry) => links.calls.find((call) => call.entries.includes(entry)) ?? []);
+  const [writer, ...readers] = callsAt(named.calls);
+  if (writer === undefined) return [];
+  const has = (text: string, words: readonly string[]): boolean => words.some((word) => hasName(text, word));
+  const others = callsAt(proof.map(({ call }) => call)).filter(
+    (call) => call !== writer && call.to > writer.from && has(JSON.stringify(call.input), keys),
+  );
+  const followed = [...new Set([...others, ...readers])].slice(0, OTHER_CALLS_MAX);
+  const until = Math.max(writer.to, followed[0]?.to ?? 0);
+  const carriers = lines.filter(({ data }) => has(data, values));
+  // Nothing can replace a value before it is stored.
+  const firstStore = carriers.findIndex(({ changes }) => changes !== undefined);
+  const replacing = replacingLines(carriers.slice(Math.max(0, firstStore)), keys, lines);
+  const stores = new Map(carriers.toReversed().map((line) => [`${line.host} ${line.changes} ${line.sort}`, line]));
+  const firsts = new Set([...stores.values()].filter(({ changes }) => changes !== undefined));
+  const steps = lines.filter((line) => {
+    const call = links.callOf(line);
+    if (line.sort === "file" || line.sort === "connection") return false;
+    if (call === writer) return line.at <= writer.to || has(line.data, [...values, ...keys]);
+    if (call !== undefined && call === followed[0]) return line.at <= call.to;
+    if (call !== undefined && followed.includes(call) && has(line.data, keys)) return line.at <= call.to;
+    return firsts.has(line) || (replacing.has(line) && line.at <= until);
+  });
+  // A change that another call has made comes with its request, which may have been sent long before.
+  const foreign = steps.filter(
+    (line) => line.changes && ![writer, ...followed].some((call) => call === links.callOf(line)),
+  );
+  const isRequest = ({ message, peers, data }: Line, { event, host }: Line): boolean =>
+    peers.includes(host) &&
+    has(data, keys) &&
+    message?.deliveries.some(({ at }) => links.eventAt(at) === event) === true;
+  const own = new Set(steps);
+  const found = lines.filter((line) => own.has(line) || foreign.some((change) => isRequest(line, change)));
+  const head = LOSS_STEPS_MAX / 3;
+  return found.length <= LOSS_STEPS_MAX ? found : [...found.slice(0, head), ...found.slice(head - LOSS_STEPS_MAX)];
+}
+
+/** After the first of the `carriers`: each change under one of the keys, and what a host with the value loses or loads. */
+function replacingLines(carriers: readonly Line[], keys: readonly string[], lines: readonly Line[]): Set<Line> {
+  const holders = new Set(carriers.flatMap(({ sort, host, changes }) => changes ?? (sort === "stored" ? host : [])));
+  const restarted = new Set<string>();
+  const isWanted = ({ host, changes, data, loses, sort }: Line): boolean => {
+    if (loses === "memory") restarted.add(host);
+    const isLoad = sort === "stored" && restarted.delete(host);
+    if (holders.has(host) && (loses === "memory" || loses === "data" || isLoad)) return true;
+    return changes !== undefined && keys.some((key) => hasName(data, key));
+  };
+  return new Set(lines.filter((line) => line.at >= (carriers[0]?.at ?? Infinity) && isWanted(line)));
+}
+
+/** The key under which a call writes the value: its own, or else the last text before the value in the same list or object. */
+function keysOf(value: string, [key, argument]: NamedCall["input"]): string[] {
+  if (!hasName(JSON.stringify(argument ?? null), value)) return [];
+  const within = (part: unknown): string[] => {
+    const items = typeof part === "object" ? Object.values(part ?? {}) : [];
+    const at = items.findIndex((item) => String(item) === value && typeof item !== "object");
+    const before = items.slice(0, Math.max(0, at)).findLast((item) => typeof item === "string");
+    return at < 0 ? items.flatMap(within) : before === undefined ? [] : [before];
+  };
+  return typeof key === "string" ? [key] : within(argument);
+}

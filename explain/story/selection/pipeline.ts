@@ -1,0 +1,175 @@
+/**
+ * The steps of a failure. All that the hosts did becomes lines (lines.ts), of which some are required (required.ts).
+ * Alike lines are merged (merge.ts), and choose.ts fills the remaining room.
+ */
+import type { Evidence } from "../../../checkers/verdict.ts";
+import { counted } from "../../../runtime/text/numbers.ts";
+import { isRecord, recordsOf } from "../../../sim/trace-records.ts";
+import type { StoryLine } from "../../reruns/explain.ts";
+import type { Recording } from "../../reruns/recording.ts";
+import type { Suspect } from "../../reruns/without.ts";
+import { answersBefore, type CausalTrace, causalTrace } from "../../trace/causes.ts";
+import { choose } from "./choose.ts";
+import { latenessOf } from "./deciding.ts";
+import { faultLinesOf } from "../lines/fault-lines.ts";
+import { KINDS_MAX } from "../lines/file-lines.ts";
+import { type Focus, focusOf } from "../focus/focus.ts";
+import { hasName, involves, type Line } from "../lines/line.ts";
+import { linesOf } from "../lines/lines.ts";
+import { NOT_SYNCED } from "./lost-data.ts";
+import { membersOf, withEchoes, withRepeats } from "../lines/merge.ts";
+import { withoutIdling } from "../focus/relevance.ts";
+import { layerOf, rejectedIn, requiredIn } from "./required.ts";
+import type { Findings } from "../requests/service.ts";
+import { silenceLines } from "../stalls/silence.ts";
+import type { TracedLine } from "../lines/sources.ts";
+import { finalLines } from "./values.ts";
+import { listed, ms, STEPS_MAX } from "../lines/words.ts";
+
+export type Failure = {
+  readonly recording: Recording;
+  readonly evidence: Evidence;
+  /** The record with which the run became wrong; null if something failed to happen. */
+  readonly end: number | null;
+  /** The faults that the failure needs. */
+  readonly suspects: readonly Suspect[];
+  /** The hosts of the workload. Their reports may say only what they achieved, and not how. */
+  readonly clients?: readonly string[];
+  /** The events that reruns or a stall single out. */
+  readonly marks?: readonly Mark[];
+  /** The evidence of the whole history, if `evidence` ends with an earlier result. */
+  readonly heading?: Evidence;
+  /** For a service. */
+  readonly findings?: Findings | undefined;
+  readonly hasAllSteps?: boolean;
+};
+
+export type Mark = { readonly event: number; readonly host?: string; readonly text: string };
+
+/** So many lines are chosen besides the required ones, as long as the total allows it. */
+const ROOM_MIN = 14;
+const TOTAL_MAX = 35;
+const ANSWERERS_MAX = 4;
+const SCRIPTS_MAX = 3;
+
+/** The steps, the lines about the end of the run, and the notes on them. */
+export function stepsTo(given: Failure): readonly TracedLine[] {
+  const failure = withFittingSentences(given);
+  const { recording, evidence, end, suspects, findings, hasAllSteps = false } = failure;
+  const { outcome, reports } = recording;
+  const objects = new Set(reports.flatMap(({ sentences }) => sentences.flatMap(({ about }) => about)));
+  const stated = {
+    ...focusOf(evidence, outcome.trace, end, [...objects]),
+    ...(findings && { values: findings.values }),
+  };
+  const isNarrated = !hasAllSteps && isNarratedIn(failure);
+  const all = linesOf(recording, stated, isNarrated);
+  const faults = faultLinesOf(outcome, suspects, findings?.faults ?? [], all, stated);
+  const causal = causalTrace(outcome.trace);
+  const { lines, required, endings, focus, isEnough } = requiredIn(all, faults, stated, failure, causal, isNarrated);
+  const marked = (line: Line): TracedLine => {
+    const marks = [line.isUnsynced && NOT_SYNCED, required.get(line), latenessOf(line, focus, causal)];
+    return stepOf(line, marks.filter(Boolean).join(", "));
+  };
+  if (hasAllSteps) return lines.map(marked);
+
+  const answerers = answerersOf(causal, focus, end, lines);
+  const breaks = faults.flatMap(({ places }) => places);
+  const isApart = (line: Line): boolean =>
+    required.has(line) ||
+    focus.calls.some(({ host, from, to }) => line.at >= from && line.at <= to && involves(line, host));
+  const staysAlone = (line: Line): boolean => isApart(line) || answerers.has(line.host);
+  const hasValue = ({ data }: Line): boolean => focus.values.some((each) => hasName(data, each));
+  const candidates = lines.filter((line) => line.sort !== "file" || required.has(line) || hasValue(line));
+  const merged =
+    candidates.length <= STEPS_MAX
+      ? candidates
+      : withRepeats(withEchoes(withoutIdling(candidates, focus, isApart), staysAlone), breaks, isApart);
+  const room = isEnough ? 0 : Math.max(0, STEPS_MAX - required.size, Math.min(ROOM_MIN, TOTAL_MAX - required.size));
+  const isAnalysed = findings !== undefined;
+  const isWhole = merged.length - required.size <= room && !isAnalysed;
+  const chosen = isWhole
+    ? new Set(merged)
+    : choose(merged, { focus, causal, answerers, required: [...required.keys()], room, isAnalysed });
+  const shown = merged.filter((line) => chosen.has(line));
+  const ends = isEnough ? [] : [...finalLines(outcome.trace, all, focus, evidence, answerers)];
+  if (evidence.sort !== "safety" && !reportsState(failure))
+    ends.push(...silenceLines(recording, lines, shown, focus, faults));
+  const notes = notesOn(recording, shown, lines.length - shown.flatMap(membersOf).length, isNarrated);
+  return [
+    ...shown.map(marked),
+    ...ends.map((text): StoryLine => ({ part: "end", text, step: null })),
+    ...[...endings, ...notes].map((text): StoryLine => ({ part: "note", text, step: null })),
+  ];
+}
+
+/** If a monitor rejects a record of a layer without sentences, all layers are shown alike, by their fields. */
+function withFittingSentences(failure: Failure): Failure {
+  const { recording, hasAllSteps } = failure;
+  if (hasAllSteps || rejectedIn(failure)?.sentences.length !== 0 || isNarratedIn(failure)) return failure;
+  const reports = recording.reports.map((each) => (each.sentences.length === 0 ? each : { ...each, sentences: [] }));
+  return { ...failure, recording: { ...recording, reports } };
+}
+
+/** The nodes observe their own state. A few observations say less than decoded traffic does. */
+export function reportsState({ recording, clients = [] }: Pick<Failure, "recording" | "clients">): boolean {
+  const observed = recording.reports.filter(({ fields, sentences }) => fields !== null || sentences.length > 0);
+  if (observed.every(({ host }) => clients.includes(host))) return false;
+  const isDecoded = recording.outcome.trace.some(
+    (record) => isRecord(record, "net.send", "net.write") && ("messages" in record.data || "requests" in record.data),
+  );
+  return !isDecoded || new Set(observed.map(({ kind }) => kind)).size > KINDS_MAX;
+}
+
+/** The nodes have sentences, also for the layer whose record a monitor has rejected. */
+export function isNarratedIn(failure: Pick<Failure, "recording" | "clients" | "evidence" | "end">): boolean {
+  const { recording, clients = [] } = failure;
+  const rejected = rejectedIn(failure);
+  const worded = recording.reports.filter(({ host, sentences }) => sentences.length > 0 && !clients.includes(host));
+  return worded.some((each) => rejected === null || layerOf(each) === layerOf(rejected)) && reportsState(failure);
+}
+
+/**
+ * The nodes that the results of the proof came from, the wrong one first, or else the host of the violation. Those that
+ * it names follow. Without any, all hosts count.
+ */
+function answerersOf(
+  causal: CausalTrace,
+  { calls, hosts }: Focus,
+  end: number | null,
+  lines: readonly Line[],
+): Set<string> {
+  const { trace } = causal;
+  const found = calls.flatMap(({ to }) => answersBefore(causal, to).map((at) => trace[at]!.host!));
+  const own = end === null || (found.length > 0 && calls[0]!.to === end) ? [] : (trace[end]!.host ?? []);
+  const all = [...new Set([own, found, ...hosts].flat())].slice(0, ANSWERERS_MAX);
+  return new Set(all.length > 0 ? all : lines.flatMap(({ changes }) => changes ?? []));
+}
+
+export function stepOf(line: Line, mark: string, length?: number): TracedLine {
+  const { at, event, timeUs, origin, source, stack, echoes = [], repeats = [] } = line;
+  const likewise = echoes.length === 0 ? "" : ` (likewise ${listed(echoes.map(({ host }) => host))})`;
+  const lastUs = repeats.at(-1)?.timeUs ?? timeUs;
+  const again =
+    repeats.length === 0
+      ? ""
+      : ` (and ${repeats.length} more like it${lastUs === timeUs ? "" : ` until ${ms(lastUs)}`})`;
+  const step = { event, timeUs, mark, ...(source && { source }) };
+  return { part: "step", text: line.words(length) + likewise + again, step, origin, at, ...(stack && { stack }) };
+}
+
+/** The legends of the sentences, the code of the short scripts that the steps call, and what is left out. */
+function notesOn({ outcome }: Recording, shown: readonly Line[], left: number, isNarrated: boolean): string[] {
+  const scripts = recordsOf(outcome.trace, "net.write")
+    .flatMap(({ data }) => Object.entries(data.scripts ?? {}))
+    .filter(([label]) => label !== "<script>" && shown.some(({ data }) => data.includes(label)));
+  const omitted = [
+    left > 0 && counted(left, "other step"),
+    isNarrated && "the messages and observations without a sentence",
+  ].filter(Boolean);
+  return [
+    ...new Set(shown.flatMap(({ sentence }) => sentence?.legend ?? [])),
+    ...scripts.slice(-SCRIPTS_MAX).map(([label, code]) => `${label} is: ${code}`),
+    ...(omitted.length === 0 ? [] : [`Left out: ${omitted.join(", and ")}.`]),
+  ];
+}

@@ -1,0 +1,131 @@
+/** Follows the values of a violation, as far as messages and stored records show them. */
+import { answersBefore, type CausalTrace, recordsBefore } from "../../trace/causes.ts";
+import { fateOf } from "./file-steps.ts";
+import type { Focus } from "../focus/focus.ts";
+import { isNumber } from "../state/habits.ts";
+import { type Delivery, hasName, type Line } from "../lines/line.ts";
+import { relevanceOf } from "../focus/relevance.ts";
+
+/** `ending` says where the trace stops showing the value. */
+export type Trail = { readonly steps: readonly (Line | undefined)[]; readonly ending?: string | undefined };
+
+type Hop = Delivery & { readonly line: Line };
+
+/** Of the wrong values, and of the lost ones. */
+const VALUES_MAX = 2;
+/** A crash often loses a value on its way from one file to another. */
+const FILES_MAX = 2;
+
+/** A value in the violating record is wrong, unless it is only a call's argument. Any other is lost. */
+export function trailsOf(all: readonly Line[], focus: Focus, causal: CausalTrace): Trail[] {
+  const { isNamed, isOfOtherKey } = relevanceOf(all, focus);
+  const lines = all.filter((line) => line.file || line.loses || !isOfOtherKey(line));
+  const record = causal.trace[focus.until]?.data;
+  // A call that found nothing has lost what it asked for.
+  const data = record?.["result"] === null ? undefined : record;
+  const isIn = (part: unknown, value: string): boolean =>
+    hasName(JSON.stringify(part ?? "").replaceAll("\\", ""), value);
+  const values = focus.values.filter((value) => /\d/.test(value) && !focus.keys.includes(value));
+  const wrong = values.filter((value) => isIn(data?.["result"] ?? data, value));
+  // Other numbers only went into the calculation of the result.
+  const isOperand = (value: string): boolean =>
+    isNumber(value) && focus.expected.length > 0 && !focus.expected.includes(value);
+  const lost = values.filter((value) => !isIn(data, value) && !isOperand(value));
+  return [
+    ...wrong.slice(0, VALUES_MAX).map((value) => wayOf(value, lines, focus, causal)),
+    ...lost.slice(0, VALUES_MAX).map((value) => lossOf(value, lines, focus, causal, isNamed)),
+  ];
+}
+
+function storeOf({ changes, file, host }: Line): string | undefined {
+  return file?.verb === "write" ? host : changes;
+}
+
+/** In the order of their arrivals. */
+function hopsOf(value: string, lines: readonly Line[], until: number): Hop[] {
+  return lines
+    .flatMap((line) => line.message?.deliveries.map((each) => ({ ...each, line })) ?? [])
+    .filter(({ at, text, from, to }) => at < until && from !== to && hasName(text, value))
+    .sort((x, y) => x.at - y.at);
+}
+
+/** From the violation backwards: how the value first and last reached each host before that host passed it on. */
+function wayOf(value: string, lines: readonly Line[], { until }: Focus, causal: CausalTrace): Trail {
+  const hops = hopsOf(value, lines, until);
+  const answer = new Set(recordsBefore(causal, until));
+  const steps: (Line | undefined)[] = [];
+  let ending: string | undefined;
+  const senders = new Set([{ from: causal.trace[until]!.host!, sentAt: until }]);
+  for (const { from: host, sentAt } of senders) {
+    const entries = hops.filter(({ to, at }) => to === host && at < sentAt);
+    const own = lines.filter((line) => line.host === host && line.at <= sentAt && hasName(line.data, value));
+    const stores = own.filter((line) => storeOf(line) === host);
+    const first = sentAt === until ? entries.at(-1) : entries[0];
+    // A value that is stored again may replace a newer one. A later copy of its message had no effect.
+    const last = entries.findLast(({ at }) => at < (stores.at(-1)?.at ?? sentAt));
+    // A host that once forwarded the value may have fetched it for this answer.
+    const fetched = entries.findLast(({ at }) => answer.has(at));
+    steps.push(first?.line, stores[0], last?.line, stores.at(-1), fetched?.line);
+    for (const hop of [first, fetched]) if (hop) senders.add(hop);
+    const isArgument = causal.trace.some(
+      (each, at) =>
+        at < sentAt &&
+        each.host === host &&
+        each.action === "client.invoke" &&
+        hasName(JSON.stringify(each.data), value),
+    );
+    if (first !== undefined || isArgument || hops.length === 0 || (sentAt < until && causal.clients.has(host)))
+      continue;
+    steps.push(own[0]);
+    ending ??= `The trace first shows ${value} at ${host}: no earlier message brings it there.`;
+  }
+  return { steps, ending };
+}
+
+/**
+ * The last step that stored the value, or else delivered it, and the next ones in which that host lost, loaded or
+ * replaced data. The hosts that the wrong result came from count before the others.
+ */
+function lossOf(
+  value: string,
+  lines: readonly Line[],
+  focus: Focus,
+  causal: CausalTrace,
+  isNamed: (line: Line) => boolean,
+): Trail {
+  const { trace, clients } = causal;
+  const stores = lines.flatMap((line) => {
+    const { data, sort, at, file } = line;
+    const to = storeOf(line);
+    return to && (file || sort === "stored" || !clients.has(to)) && hasName(data, value) ? { line, to, at } : [];
+  });
+  const places = [...hopsOf(value, lines, focus.until).filter(({ to }) => !clients.has(to)), ...stores];
+  const answerers = focus.until < trace.length ? answersBefore(causal, focus.until).map((at) => trace[at]!.host) : [];
+  const [answerer] = answerers;
+  const place =
+    stores.findLast(({ to }) => to === answerer) ??
+    stores.findLast(({ to }) => answerers.includes(to)) ??
+    places.findLast(({ to }) => (answerer ? to === answerer : focus.hosts.has(to))) ??
+    places.at(-1);
+  if (place === undefined) return { steps: [] };
+  const later = lines.filter(({ at, host, changes }) => at > place.at && (changes ?? host) === place.to);
+  const loss = later.find(({ loses }) => loses === "data" || loses === "memory");
+  const loads = later.filter(
+    ({ at, sort, file }) => loss && at > loss.at && (file ? file.verb === "read" : sort === "stored"),
+  );
+  const load =
+    loads.find(({ data }) => hasName(data, value)) ??
+    loads.find(({ file }) => file?.path === place.line.file?.path) ??
+    loads[0];
+  const change = later.find((line) => line.changes && isNamed(line));
+  const writes = stores.flatMap(({ to, line }) => (to === place.to && line.file ? line : []));
+  const copies = [...new Map(writes.map((line) => [line.file!.path, line])).values()].slice(loss ? -FILES_MAX : -1);
+  const fates = copies.flatMap((line) => fateOf(line, lines, loss));
+  const steps = [place.line, loss, load, change, ...fates];
+  const last = places.reduce((x, y) => (y.to === x.to && y.at > x.at ? y : x), place);
+  const seen = `The trace last shows ${value} at ${last.to} (#${last.line.event})`;
+  // The value may have passed a host that the call only asked for the way, as a controller or a proxy.
+  if (answerer && !answerers.includes(place.to) && places.every(({ to }) => to !== answerer))
+    return { steps, ending: `${seen}, and never at ${answerer}, which answered.` };
+  return loss || change || fates.length > 0 || !answerer ? { steps } : { steps, ending: `${seen}.` };
+}

@@ -1,0 +1,70 @@
+/** The values that sentences have given to the objects of a violation by the end of the run. */
+import type { Evidence } from "../../../checkers/verdict.ts";
+import type { TraceRecord } from "../../../sim/trace.ts";
+import { recordsOf } from "../../../sim/trace-records.ts";
+import type { Focus } from "../focus/focus.ts";
+import { groupedBy } from "../state/habits.ts";
+import type { Line } from "../lines/line.ts";
+import { cut, listed, ms } from "../lines/words.ts";
+
+/** `isStale`: the host has stopped since it got this value. */
+type Held = {
+  readonly object: string;
+  readonly host: string;
+  readonly value: string;
+  readonly timeUs: number;
+  readonly isStale: boolean;
+};
+
+const OBJECTS_MAX = 6;
+const GROUPS_MAX = 5;
+const LINES_MAX = 12;
+const VALUE_MAX = 260;
+
+/** "log at n1, n2: entries 1-5 (since 12.000 ms)". Hosts with the same value share a line. */
+export function finalLines(
+  trace: readonly TraceRecord[],
+  lines: readonly Line[],
+  { values, hosts, until }: Focus,
+  { about, proof }: Evidence,
+  answerers: ReadonlySet<string>,
+): readonly string[] {
+  const isStalled = until === trace.length;
+  const all = heldAfter(trace.slice(0, until), lines).filter(
+    ({ host }) => isStalled || answerers.has(host) || hosts.has(host),
+  );
+  const objects = [...new Set(all.map(({ object }) => object))];
+  // "breaker of b1" belongs to "b1".
+  const named = [...(about ?? []), ...values].flatMap((name) =>
+    objects.filter((object) => object === name || object.endsWith(` of ${name}`)),
+  );
+  // A host has only one of each object without a number or a quoted name, so that may be meant too.
+  const isComplete = about !== undefined && proof.length === 0 && named.length > 0;
+  const chosen = new Set([...named, ...(isComplete ? [] : objects.filter((object) => !/[\d"]/.test(object)))]);
+  return [...chosen]
+    .slice(0, OBJECTS_MAX)
+    .flatMap((name) => {
+      const groups = groupedBy(
+        all.filter(({ object }) => object === name),
+        ({ isStale, value }) => `${isStale} ${value}`,
+      );
+      return [...groups.values()].slice(0, GROUPS_MAX).map((same) => {
+        const since = `since ${ms(Math.max(...same.map(({ timeUs }) => timeUs)))}${same[0]!.isStale ? ", until it stopped" : ""}`;
+        return `${name} at ${listed(same.map(({ host }) => host))}: ${cut(same[0]!.value, VALUE_MAX)} (${since})`;
+      });
+    })
+    .slice(0, LINES_MAX);
+}
+
+function heldAfter(trace: readonly TraceRecord[], lines: readonly Line[]): Held[] {
+  const stops = recordsOf(trace, "host.kill", "host.power-loss");
+  const held = new Map<string, Held>();
+  for (const { at, host, timeUs, sentence } of lines.filter((line) => line.at < trace.length))
+    for (const [object, value] of Object.entries(sentence?.values ?? {})) {
+      const before = held.get(`${host} ${object}`);
+      const isStale = stops.some((stop) => stop.host === host && stop.at > at);
+      if (before?.value !== value || before.isStale !== isStale)
+        held.set(`${host} ${object}`, { object, host, value, timeUs, isStale });
+    }
+  return [...held.values()];
+}

@@ -1,0 +1,90 @@
+/** What the hosts of a failure wait for at the end of the run, and what they have not tried again. */
+import type { Waiting } from "../../../runtime/guest-bridge/library-calls.ts";
+import { counted } from "../../../runtime/text/numbers.ts";
+import type { TraceRecord } from "../../../sim/trace.ts";
+import { recordsOf } from "../../../sim/trace-records.ts";
+import type { Recording } from "../../reruns/recording.ts";
+import { type Message, messagesOf } from "../../trace/messages.ts";
+import { groupedBy } from "../state/habits.ts";
+import { cut, listed, ms } from "../lines/words.ts";
+
+const HOSTS_MAX = 2;
+const STACKS_MAX = 8;
+const REQUEST_MAX = 60;
+/** What began this shortly before the end may still be under way, or be waiting for its back-off. */
+const RECENT_SHARE = 1 / 3;
+/** The states in which a goroutine usually waits for work. The others come first. */
+const IDLE = /^(?:select|IO wait|sleep|chan receive)$/;
+
+export function stuckLines(
+  { outcome: { trace }, waiting = new Map() }: Recording,
+  named: ReadonlySet<string>,
+): string[] {
+  const messages = messagesOf(trace);
+  return [
+    ...[...named].slice(0, HOSTS_MAX).flatMap((host) => connectionTexts(host, trace, messages)),
+    ...goroutineTexts(waiting, named),
+  ];
+}
+
+function connectionTexts(host: string, trace: readonly TraceRecord[], messages: readonly Message[]): string[] {
+  const booted = trace.findLastIndex((record) => record.host === host && record.action === "host.boot");
+  const oldUs = trace.at(-1)!.timeUs * (1 - RECENT_SHARE);
+  const records = recordsOf(
+    trace.slice(Math.max(0, booted)),
+    "net.refused",
+    "net.open",
+    "net.end",
+    "net.close",
+    "net.segment",
+    "net.drop",
+  );
+  const dialed = records
+    .filter((each) => each.action === "net.refused" || each.action === "net.open")
+    .filter((each) => each.host === host && !(each.action === "net.open" && each.data.isAccepted));
+  // The trace has a host's own close only as the segment that it sends.
+  const closings = records.flatMap((record) => {
+    const { action, data } = record;
+    if (action === "net.end" || action === "net.close") return record.host === host ? { record, port: data.port } : [];
+    if (action !== "net.segment" && action !== "net.drop") return [];
+    const isOwn = (action === "net.segment" ? data.from : record.host) === host;
+    return isOwn && (data.segment === "fin" || data.segment === "rst") ? { record, port: data.fromPort } : [];
+  });
+  const endOf = (port: unknown, sinceUs: number): TraceRecord | undefined =>
+    closings.find((each) => each.port === port && each.record.timeUs >= sinceUs)?.record;
+  const lost = [...groupedBy(dialed, ({ data }) => data.peer)].flatMap(([peer, all]) => {
+    const ends = all.map((each) => (each.action === "net.refused" ? each : endOf(each.data.port, each.timeUs)));
+    const ended = ends.filter((each) => each !== undefined).sort((x, y) => x.timeUs - y.timeUs);
+    const last = ended.at(-1);
+    if (last === undefined || last.timeUs > oldUs || last.timeUs < all.at(-1)!.timeUs) return [];
+    const what =
+      last.action === "net.refused" ? `failed to connect to ${peer}` : `lost or closed a connection to ${peer}`;
+    const open = ends.length === ended.length ? "" : ` (${counted(ends.length - ended.length, "other")} still open)`;
+    return `${host} ${what} at ${ms(last.timeUs)} (#${last.event}), and has not tried to connect again${open}`;
+  });
+  const unanswered = messages.findLast(({ at, record, from, isRequest, reply }) => {
+    if (from !== host || at < booted || !isRequest || (reply?.arrivals.length ?? 0) > 0) return false;
+    return record.timeUs <= oldUs && endOf(record.data.port, record.timeUs) === undefined;
+  });
+  if (unanswered === undefined) return lost;
+  const { record, to, text } = unanswered;
+  const since = `${ms(record.timeUs)} (#${record.event})`;
+  return [...lost, `${host} has waited since ${since} for the reply of ${to} to ${cut(text!, REQUEST_MAX)}`];
+}
+
+/** A place at which few hosts wait says more than one at which the healthy ones wait too. */
+function goroutineTexts(waiting: ReadonlyMap<string, readonly Waiting[]>, named: ReadonlySet<string>): string[] {
+  const all = [...waiting].flatMap(([host, own]) => own.map((each) => ({ ...each, host })));
+  const rankOf = (same: readonly (typeof all)[number][]): number =>
+    (IDLE.test(same[0]!.state) ? waiting.size : 0) + same.length - (same.some(({ host }) => named.has(host)) ? 0.5 : 0);
+  const places = [...groupedBy(all, ({ state, calls }) => `${state}: ${calls.join(" < ")}`)];
+  const texts = places
+    .sort(([, x], [, y]) => rankOf(x) - rankOf(y))
+    .map(([place, same]) => {
+      const who = `${listed(same.map(({ host }) => host))} ${same.length > 1 ? "have" : "has"}`;
+      const total = same.reduce((sum, { count }) => sum + count, 0);
+      return `${who} ${counted(total, "goroutine")} in ${place}`;
+    });
+  const rest = texts.splice(STACKS_MAX).length;
+  return rest === 0 ? texts : [...texts, `Goroutines wait at ${counted(rest, "more place")}`];
+}

@@ -1,0 +1,56 @@
+/** The one reader of users' text files: plans, repros, histories, specifications and configurations. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { shownPath, UsageError } from "../command/errors.ts";
+import { type DecodeOptions, decodeText, EncodingError } from "./text-decoder.ts";
+
+export type TextFileOptions = DecodeOptions & {
+  /** A larger file is refused before it is read; a pipe, as soon as it has delivered more. */
+  readonly bytesMax: number;
+};
+
+export const MIB: number = 1 << 20;
+
+const CHUNK_BYTES = MIB;
+
+/** The whole text, as `decodeText` gives it. Throws UsageError. */
+export function readTextFile(file: string, options: TextFileOptions): string {
+  return [...readTextChunks(file, options)].join("");
+}
+
+/** The text in chunks, for files that may not fit in one string. Throws UsageError. */
+export function* readTextChunks(file: string, options: TextFileOptions): Generator<string> {
+  try {
+    yield* decodeText(readChunks(file, options.bytesMax), options);
+  } catch (error) {
+    if (error instanceof EncodingError)
+      throw new UsageError(`${shownPath(file)}: ${error.message}. Save the file as UTF-8.`);
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === "EISDIR") throw new UsageError(`${shownPath(file)} is a folder; a file is expected.`);
+    if (code === undefined) throw error;
+    throw new UsageError(`${shownPath(file)} cannot be read: ${code}.`);
+  }
+}
+
+/** The extension in lower case, with its dot: editors on Windows and macOS save `PLAN.JSON` too. */
+export function extensionOf(file: string): string {
+  return path.extname(file).toLowerCase();
+}
+
+function* readChunks(file: string, bytesMax: number): Generator<Uint8Array> {
+  const descriptor = fs.openSync(file, "r");
+  try {
+    const { size } = fs.fstatSync(descriptor);
+    const buffer = Buffer.allocUnsafe(CHUNK_BYTES); // decodeText copies each chunk before it takes the next
+    for (let total = 0; ; ) {
+      if (Math.max(size, total) > bytesMax)
+        throw new UsageError(`${shownPath(file)} is larger than the limit of ${bytesMax / MIB} MiB for such a file.`);
+      const length = fs.readSync(descriptor, buffer, 0, CHUNK_BYTES, null);
+      if (length === 0) return;
+      total += length;
+      yield buffer.subarray(0, length);
+    }
+  } finally {
+    fs.closeSync(descriptor);
+  }
+}

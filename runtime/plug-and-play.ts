@@ -1,9 +1,0 @@
-/** Yarn's Plug'n'Play keeps packages in archives, but guests and optional packages are read from real folders. */
-import { UsageError } from "./errors.ts";
-
-export function refusePlugAndPlay(): void {
-  if (process.versions["pnp"] !== undefined)
-    throw new UsageError(
-      "Yarn's Plug'n'Play is not supported, because Seedbed reads packages from node_modules. Add \"nodeLinker: node-modules\" to .yarnrc.yml, then run: yarn install",
-    );
-}

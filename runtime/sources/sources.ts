@@ -1,0 +1,118 @@
+/**
+ * What the code was: a SHA-256 for each layer and each file of a user's scenario, the version of the tool, the commit
+ * where there is one.
+ */
+import { execFileSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { importsOf } from "../user-code/imports.ts";
+import { LAYERS, type Layer, runLayerOf } from "./layers.ts";
+import { toolRoot } from "./version.ts";
+import { isSameHash, standingFor, withLineFeeds } from "./line-endings.ts";
+
+export type Sources = { readonly [layerOrFile: string]: string };
+
+/** What an entry says of an import that nobody could follow, instead of a hash. */
+const NOT_HASHED = "not hashed";
+
+/** Where `npm run build` stores the hashes of the files that it has bundled, relative to dist/. */
+export const BUILT_HASHES = "bundle/hashes.json";
+
+let hashed: Sources | null = null;
+
+/**
+ * A hash for each layer of the tool: tests and documents do not count. Made once, since a process runs the code that it
+ * began with.
+ */
+export function hashSources(): Sources {
+  const built = path.join(toolRoot(), BUILT_HASHES);
+  hashed ??= fs.existsSync(built) ? (JSON.parse(fs.readFileSync(built, "utf8")) as Sources) : hashLayers(toolRoot());
+  return hashed;
+}
+
+/** Reads all code below `root`. */
+export function hashLayers(root: string): Sources {
+  const sources: Record<string, string> = {};
+  for (const layer of LAYERS.filter(({ changesRuns }) => changesRuns))
+    sources[layer.name] = hashFiles(codeOf(layer, root, layer.path), path.join(root, layer.path));
+  return sources;
+}
+
+/**
+ * Hashes a file of a user and all that it imports (imports.ts). Names are relative to `base`, with slashes: a project
+ * that is moved or copied as a whole has the same names and hashes.
+ */
+export function hashUserFile(file: string, base: string = path.dirname(file)): Sources {
+  const { files, packages, unknown } = importsOf(file);
+  const sources: Record<string, string> = {};
+  for (const each of files) sources[portable(path.relative(base, each))] = hashFiles([each], path.dirname(each));
+  for (const [name, manifest] of packages) sources[`package ${name}`] = hashFiles([manifest], path.dirname(manifest));
+  for (const name of unknown) sources[`import ${JSON.stringify(name)}`] = NOT_HASHED;
+  return sources;
+}
+
+/** A path as it is written into files, the same on every system. */
+export function portable(file: string): string {
+  return file.split(path.sep).join("/");
+}
+
+/** The code of a layer below `folder`, which is relative to `root`. The package has no folder for unused code. */
+function codeOf(layer: Layer, root: string, folder: string): string[] {
+  if (!fs.existsSync(path.join(root, folder))) return [];
+  return fs.readdirSync(path.join(root, folder), { withFileTypes: true }).flatMap((entry) => {
+    const name = `${folder}/${entry.name}`;
+    if (runLayerOf(name) !== layer) return [];
+    if (entry.isDirectory()) return codeOf(layer, root, name);
+    return entry.isFile() && isCode(entry.name) ? [path.join(root, name)] : [];
+  });
+}
+
+/** Specifications are code: runs are checked against them. */
+function isCode(name: string): boolean {
+  return /(?<!\.d)\.[cm]?[jt]s$/.test(name) || name.endsWith(".tla");
+}
+
+function hashFiles(files: readonly string[], base: string): string {
+  const names = files.map((file) => portable(path.relative(base, file))).sort();
+  return hashCode(
+    Buffer.concat(
+      names.flatMap((name) => [Buffer.from(`${name}\0`), fs.readFileSync(path.join(base, name)), Buffer.of(0)]),
+    ),
+  );
+}
+
+/** Compare the result with `isSameHash`. */
+export function hashCode(bytes: Buffer): string {
+  const sha256 = (text: string): string => createHash("sha256").update(text, "latin1").digest("hex");
+  const text = bytes.toString("latin1");
+  return text.includes("\r\n") ? standingFor(sha256(withLineFeeds(text)), sha256(text)) : sha256(text);
+}
+
+/** Names what differs between two sets of hashes, in order. */
+export function changedSources(then: Sources, now: Sources): string[] {
+  const names = new Set([...Object.keys(then), ...Object.keys(now)]);
+  // An unresolved import that is gone is not a change by itself: if it was removed, its file has another hash.
+  const isGone = (name: string): boolean => then[name] === NOT_HASHED && now[name] === undefined;
+  return [...names].filter((name) => !isSameHash(then[name], now[name]) && !isGone(name)).sort();
+}
+
+/** Names what has no hash: of these parts nobody can say whether they are the same. */
+export function unhashed(sources: Sources): string[] {
+  return Object.keys(sources)
+    .filter((name) => sources[name] === NOT_HASHED)
+    .sort();
+}
+
+export type Commit = { readonly id: string; readonly isDirty: boolean };
+
+/** The commit of a folder; null outside a git checkout or without git. */
+export function gitCommit(cwd: string = "."): Commit | null {
+  try {
+    const git = (...args: string[]): string =>
+      execFileSync("git", args, { cwd, encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] }).trim();
+    return { id: git("rev-parse", "HEAD"), isDirty: git("status", "--porcelain", "--untracked-files=no") !== "" };
+  } catch {
+    return null;
+  }
+}

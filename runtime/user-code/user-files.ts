@@ -1,0 +1,109 @@
+/**
+ * Prepares this process for importing files of users: TypeScript goes through tsx, and "seedbed" is the tool that is
+ * running.
+ *
+ * The tool itself runs compiled, from the package or from its own build (build.mjs), and registers tsx only at the first
+ * file that may need it: that takes a third of a worker's start.
+ */
+import { readFileSync } from "node:fs";
+import Module from "node:module";
+import * as path from "node:path";
+import { fileURLToPath } from "node:url";
+import { builtUrl, bundleUrl, isBuilt } from "../loader/build.mjs";
+import { installGuards } from "../guards/guards.ts";
+import { entryPointsOfPlain, importsOf, specifiersIn } from "./imports.ts";
+import { registerHooks } from "../loader/hooks.mjs";
+import { overlayFolder } from "../loader/overlay.mjs";
+import { IS_NOTING, noteLookup, noteRead } from "../loader/read-files.mjs";
+import { noteRealReads } from "../loader/real-reads.mjs";
+import { isInPackages } from "../files/paths.ts";
+import { ENTRY_POINTS } from "../sources/layers.ts";
+import { registerTypeScript } from "../loader/typescript.mjs";
+import { testFile } from "./vitest-worker.ts";
+
+const IS_COMPILED = !import.meta.url.endsWith(".ts");
+const OWN_URL = bundleUrl ?? new URL("../..", import.meta.url).href;
+
+if (IS_NOTING) noteRealReads(OWN_URL);
+
+let readyForPlain: Promise<void> | null = null;
+let readyForAll: Promise<void> | null = null;
+
+/** Prepares for `file`, or without one for any file. Later calls wait for work that is already under way. */
+export async function prepareForUserFiles(file?: string): Promise<void> {
+  const mayPreload = readyForAll === null && file !== undefined && bundleUrl !== null && overlayFolder() === null;
+  const entryPoints = mayPreload ? entryPointsOfPlain(file) : null;
+  if (entryPoints !== null) readyForPlain ??= prepareForPlain(entryPoints);
+  else readyForAll ??= prepareForAll(mayPreload ? specifiersIn(file) : []);
+  await (readyForAll ?? readyForPlain);
+}
+
+/** `require` cannot load the tool's TypeScript. Without a bundle, this imports what `file` and its imports will require. */
+export async function preloadRequired(file: string): Promise<void> {
+  if (!isBuilt() || bundleUrl !== null) return;
+  const text = importsOf(file).files.map((each) => readFileSync(each, "utf8"));
+  for (const [, name] of text.join().matchAll(/require\(\s*["'`](seedbed[\w/-]*)/g)) {
+    if (!Object.hasOwn(ENTRY_POINTS, name!)) continue;
+    const require = Module.createRequire(file);
+    require.cache[require.resolve(name!)] = { exports: await import(name!), loaded: true } as NodeJS.Module;
+  }
+}
+
+async function prepareForAll(specifiers: readonly string[]): Promise<void> {
+  // Before the first of them is loaded, and for good: what a module takes at its top, such as `const later =
+  // setTimeout`, is then guarded in runs, and passes through outside of them.
+  installGuards();
+  await readyForPlain;
+  await preload(specifiers);
+  if (readyForPlain === null) await registerRealReads();
+  if (IS_COMPILED || isBuilt()) await registerTypeScript();
+  // The last hook is asked first, so this one follows tsx even if it is already registered.
+  await registerSelf();
+}
+
+async function prepareForPlain(entryPoints: readonly string[]): Promise<void> {
+  installGuards();
+  await preload(entryPoints);
+  // tsx does this too, and a stack trace must not depend on whether it is there.
+  process.setSourceMapsEnabled(true);
+  await registerRealReads();
+  await registerSelf();
+}
+
+/** Once there is a hook, each import of the bundle costs a message to the loader's thread. */
+async function preload(specifiers: readonly string[]): Promise<void> {
+  // The hook replaces seedbed/vitest. An entry point that cannot be loaded throws again when the user's file imports it.
+  const urls = Object.entries(entryUrls()).filter(([name]) => specifiers.includes(name) && name !== "seedbed/vitest");
+  for (const [, url] of urls) await import(url).catch(() => {});
+}
+
+function entryUrls(): Record<string, string> {
+  const urlOf = (folder: string): string =>
+    builtUrl(new URL(`../../${folder}/index.${IS_COMPILED ? "js" : "ts"}`, import.meta.url).href);
+  return Object.fromEntries(Object.entries(ENTRY_POINTS).map(([specifier, folder]) => [specifier, urlOf(folder)]));
+}
+
+async function registerRealReads(): Promise<void> {
+  if (IS_NOTING) await registerHooks(new URL("../loader/real-reads.mjs", import.meta.url), OWN_URL);
+}
+
+async function registerSelf(): Promise<void> {
+  const faces = entryUrls();
+  const given = { faces, bundle: bundleUrl, skipsTests: testFile() === undefined };
+  await registerHooks(new URL("../loader/self.mjs", import.meta.url), given);
+  if (isBuilt()) redirectRequire(faces);
+}
+
+/** `require` passes no hook in the loader's thread, and would load a second, unbundled copy of the tool. */
+function redirectRequire(faces: Record<string, string>): void {
+  const loader = Module as unknown as { _resolveFilename(request: string, ...rest: unknown[]): string };
+  const resolve = loader._resolveFilename.bind(loader);
+  loader._resolveFilename = (request, ...rest) => {
+    if (Object.hasOwn(faces, request)) return fileURLToPath(faces[request]!);
+    const importer = (rest[0] as NodeJS.Module | undefined)?.filename;
+    if (importer) noteLookup(request, importer, true);
+    const file = resolve(request, ...rest);
+    if (path.isAbsolute(file)) noteRead(file, isInPackages(file) ? "kept" : "commonjs");
+    return file;
+  };
+}
