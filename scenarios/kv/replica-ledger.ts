@@ -62,6 +62,10 @@ export class Ledger {
   readonly #votingIds: Map<string, number> = new Map();
   #discardedId = 0;
   #newcomer: string | undefined;
+  /** The leader that is stopping in the phase "handover", and whether another member has died meanwhile. */
+  #handover = { host: "", isDisturbed: false };
+  /** The latest call that a leader's operator has made in the phase "repair". */
+  #repairCall: Request | null = null;
 
   constructor(control: Control, { nodes, settings }: KvContext) {
     const count = foundersOf(settings as KvFeatures, nodes.length);
@@ -86,6 +90,7 @@ export class Ledger {
       },
       "host.down": (host) => {
         for (const it of this.attempts) if (it.host === host) it.versionMax = Math.min(it.versionMax, this.version);
+        if (this.phase === "handover") this.#noteDeathInHandover(host);
       },
     };
     listenTo(control, listeners, nodes);
@@ -172,5 +177,40 @@ export class Ledger {
     const name = (this.#newcomer ??= this.nodes.find(isWaiting));
     const isDue = name !== undefined && !this.voters.includes(name) && this.statusOf(name) !== undefined;
     return isDue ? { kind: "add", name } : null;
+  }
+
+  noteRepairCall(request: Request): void {
+    this.#repairCall = request;
+  }
+
+  beginHandover(host: string): void {
+    this.phase = "handover";
+    this.#handover = { host, isDisturbed: false };
+  }
+
+  /** Returns false if a member has died meanwhile. It may have been the successor, so the handover is repeated. */
+  endHandover(): boolean {
+    this.phase = this.#handover.isDisturbed ? "repair" : "done";
+    return this.phase === "done";
+  }
+
+  /** Describes the step of the repair or the handover that is still missing. Returns null after the last one. */
+  missingStep(): string | null {
+    if (this.phase === "done") return null;
+    const request = this.repair();
+    if (this.phase === "handover") return `the leader ${this.#handover.host} has not stopped and started again`;
+    if (request === null) return "the group has no leader that could hand over";
+    const step = `${request.kind} ${request.name}`;
+    const isMade = this.#repairCall?.kind === request.kind && this.#repairCall.name === request.name;
+    return isMade ? `the call to ${step} fails` : `the group has no leader that could ${step}`;
+  }
+
+  /** A host can die without a fault, for example when it reads a sector that an earlier fault has damaged. */
+  #noteDeathInHandover(host: string): void {
+    // The host's operator has died too, so the next leader's operator has to take over.
+    if (host === this.#handover.host) this.phase = "repair";
+    // A damaged host that exits at each boot never takes part, and must not prevent every handover.
+    else if (this.running.get(host)?.incarnation === this.#control.host(host).incarnationNumber)
+      this.#handover.isDisturbed = true;
   }
 }

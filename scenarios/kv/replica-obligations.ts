@@ -25,9 +25,7 @@ export function withObligations(watch: Watch, control: Control, ledger: Ledger, 
   const repair = (): string | null => {
     // This is first asked after the silence, in which the operators must not help.
     if (ledger.phase === "faults") ledger.phase = "repair";
-    if (ledger.phase === "done") return null;
-    const request = ledger.repair();
-    return request === null ? "the leader has not stopped" : `the call to ${request.kind} ${request.name} fails`;
+    return ledger.missingStep();
   };
   return {
     ...watch,

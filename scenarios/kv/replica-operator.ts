@@ -134,16 +134,19 @@ class Operator<State, Command, Result> {
     if (role === "waiting" && this.#hasList) return this.#restart(false);
     if (role !== "leader" || ledger.phase !== "repair") return;
     const request = ledger.repair();
-    if (request !== null) return this.#change(request);
-    ledger.phase = "handover";
+    if (request !== null) {
+      ledger.noteRepairCall(request);
+      return this.#change(request);
+    }
+    ledger.beginHandover(this.#host.name);
     const { replica } = this;
     const { term } = replica.status();
     const hasHeir = ledger.voters.some((name) => ledger.statusOf(name)?.role === "follower" && ledger.isSound(name));
     await this.#restart(false);
+    if (!ledger.endHandover()) return;
     const details = (): string =>
       `${this.#host.name} stopped in calm as the leader of term ${term}, without an election`;
     this.#host.always(!hasHeir || replica.status().term > term, "replica-hands-over", details);
-    ledger.phase = "done";
   }
 
   #choose(): Request | null {
