@@ -1,10 +1,12 @@
 /**
  * The record of old behaviour. A correction that changes a run must stay off in the repros of earlier releases, so a
- * repro stores settings that say which corrections it has. This file alone names those settings. Other code asks the
- * record for one behaviour by its name.
+ * repro stores settings that say which corrections it has. This file lists those settings. Other code asks the record
+ * for one behaviour by its name.
  *
- * To add a behaviour, list it under the newest setting. It imports nothing, because production servers load it too.
+ * To add a behaviour, list it under the newest setting. Only what a user's scenario or a lesson can reach needs one: a
+ * stored repro of a built-in system runs with today's system, scenario and monitors.
  */
+import { CARRIED } from "./library-behaviours.ts";
 
 /**
  * Each setting, oldest first, with the release that introduced it and the behaviours that it switches on. Every
@@ -75,13 +77,12 @@ const CORRECTIONS = {
       keepsPartContexts: "Each part of a composition has one context for the whole run.",
       scriptsGetExports: "In a script, the exports of a guest or participant are its handle.",
       scriptsMayRace: "A step of a script may lose a `Promise.race`, and may be awaited through a chain.",
-      // The libraries that systems use.
+      // The libraries for users' programs, which read these through library-behaviours.ts.
       sealsJournals: "`openJournal` writes the format that distinguishes damage from a crash.",
       guardsJournalCallbacks: "`openJournal` checks what `apply` and `snapshot` return.",
       limitsJsonDepth: "`rpc` and journals refuse values with more than 1,000 levels of nesting.",
       separatesRpcClients: "`rpc` distinguishes the successive owners of a port.",
       backsOffRpc: "The pauses between the retries of an `rpc` call grow.",
-      skipsUsedRequests: "A client of the KV store does not repeat the request numbers of a closed one.",
       // Built-in scenarios.
       hasAwkwardCallbacks: "The scenarios of the core have callbacks that throw or call back in.",
       // Workloads.
@@ -168,10 +169,8 @@ const CORRECTIONS = {
       endsWithLoss: "Some runs of the core end with each kind of loss, after all other faults have ended.",
       losesLeaders: "In some runs, the leader of a changing Raft group stops for good.",
       // Raft groups.
-      recordsFounders: "A member of `startReplica` stores its list of members, and refuses another.",
       operatesReplicas: "The store on `startReplica` is observed and stopped, and in some runs its group changes.",
       // Membership.
-      expiresDeadNames: "Nodes exchange the ages of dead records, and send a node its own trimmed record.",
       hasTurnover: "In some runs of membership and the balancer, nodes leave, are forgotten and have tags.",
       // CRDT documents.
       editsBoards: "Each node of `crdt-document` also edits a board, with moves, patches, cursors and undo.",
@@ -239,8 +238,6 @@ export function isCorrectionName(name: string, isDeclaredAlike: boolean): boolea
   return Object.hasOwn(CORRECTIONS, name) && (isDeclaredAlike || name !== "isStrict");
 }
 
-/** A registered symbol, because a program may load another copy of this module than the simulator's. */
-const CARRIED = Symbol.for("seedbed.behaviours");
 /** By the values of the settings. Some callers ask for each operation. */
 const derived = new Map<number, Behaviours>();
 const NEWEST = derive(() => true);

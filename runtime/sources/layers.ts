@@ -67,7 +67,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "systems",
     path: "systems",
-    imports: ["sim/host.ts", "sim/behaviours.ts", "checkers/*/record.ts"],
+    imports: ["sim/host.ts", "sim/library-behaviours.ts", "checkers/*/record.ts"],
     ...CONTENT,
   },
   { name: "nemesis", path: "nemesis", imports: ["sim"], ...SIMULATOR },

@@ -1,5 +1,5 @@
 /** A `Journal` for users' systems: its records are JSON, and their state changes only once a record is durable. */
-import { behavioursOn } from "../../sim/behaviours.ts";
+import { libraryBehavioursOn } from "../../sim/library-behaviours.ts";
 import { type Host, JOURNAL_STEP } from "../../sim/host.ts";
 import { ApplyTurns } from "./apply-turns.ts";
 import { discardPromise, mismatch, withFolders } from "./demands.ts";
@@ -74,7 +74,7 @@ export async function openJournal<Entry, Result>(
   if (!/^\/[^/]+$/.test(folder))
     throw new RangeError(`openJournal(): folder must be like "/journal", but is "${folder}".`);
   if (!(bytesMax >= 0)) throw new RangeError(`openJournal(): bytesMax must be at least 0, but is ${bytesMax}.`);
-  const { guardsJournalCallbacks, sealsJournals, awaitsJournalApply } = behavioursOn(host);
+  const { guardsJournalCallbacks, sealsJournals, awaitsJournalApply } = libraryBehavioursOn(host);
   const { apply, snapshot } = guardsJournalCallbacks ? guarded(options, folder, awaitsJournalApply) : options;
   const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
   let loaded: string[] = [];

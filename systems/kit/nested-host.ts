@@ -5,7 +5,7 @@
  * The clocks, the random stream, marks and properties are the parent's. An observation of the kind K is published as
  * "nested/K" with a label; "nested.life" reports the start and the end.
  */
-import { behavioursOn, carrying } from "../../sim/behaviours.ts";
+import { behavioursInheritedFrom } from "../../sim/library-behaviours.ts";
 import type { Boot, Channel, Host, Timer, Timers } from "../../sim/host.ts";
 import { NestedDisk } from "./nested-disk.ts";
 import { NestedLife, never } from "./nested-life.ts";
@@ -126,7 +126,7 @@ export function nestHost(parent: Host, options: NestOptions): NestedHost {
       if (life.isAlive) parent.reachable(property);
     },
     buggify: (site) => life.isAlive && parent.buggify(site),
-    ...carrying(behavioursOn(parent)),
+    ...behavioursInheritedFrom(parent),
   };
   report(true);
   return {

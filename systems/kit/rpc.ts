@@ -6,7 +6,7 @@
  * Random numbers name the boots of both sides, because addresses are reused and a new data directory counts its
  * incarnations from 1 again. Each side only echoes the other's numbers, so it also works with a peer of 0.6.0.
  */
-import { behavioursOn } from "../../sim/behaviours.ts";
+import { libraryBehavioursOn } from "../../sim/library-behaviours.ts";
 import { type Address, DATAGRAM_BYTES_MAX, type Host, type Timer } from "../../sim/host.ts";
 import { jsonCodec } from "./json-codec.ts";
 import { shown } from "./demands.ts";
@@ -128,7 +128,7 @@ function answerCalls(
     if (ticket === undefined) return socket.send(from, { type: "rpc-ticket", id, ticket: [boot, calls] });
     const reply = (result: Result): void => socket.send(from, { type: `${type}-reply`, ...result, id });
     // Clients of 0.6.0 repeat their ids, so only the ticket distinguishes the successive owners of a port.
-    const owner = behavioursOn(host).separatesRpcClients ? `${ticket[0]} ${ticket[1]}` : "";
+    const owner = libraryBehavioursOn(host).separatesRpcClients ? `${ticket[0]} ${ticket[1]}` : "";
     const key = `${from.host} ${from.port} ${id} ${owner}`;
     const known = results.get(key);
     if (known !== undefined) return known === null ? undefined : reply(known);
@@ -155,7 +155,7 @@ function openCaller(host: Host, timeoutUs: number): Call {
     onMessage: (reply) => waiting.get(reply.id)?.(reply),
   });
   const boot = nameBoot(host);
-  const backsOff = behavioursOn(host).backsOffRpc;
+  const backsOff = libraryBehavioursOn(host).backsOffRpc;
   let calls = 0;
   return (to, name, input) =>
     new Promise((resolve, reject) => {
@@ -211,7 +211,7 @@ function openCaller(host: Host, timeoutUs: number): Call {
 
 /** 53 random bits. */
 function nameBoot(host: Host): number {
-  if (!behavioursOn(host).separatesRpcClients) return host.boot.incarnation;
+  if (!libraryBehavioursOn(host).separatesRpcClients) return host.boot.incarnation;
   return (host.random.uint32() >>> 11) * 0x1_0000_0000 + host.random.uint32();
 }
 

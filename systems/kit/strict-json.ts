@@ -1,5 +1,5 @@
 /** JSON for values that must come back as they were. `JSON.stringify` silently turns a Map into {} and NaN into null. */
-import { behavioursOn } from "../../sim/behaviours.ts";
+import { libraryBehavioursOn } from "../../sim/library-behaviours.ts";
 import type { Host } from "../../sim/host.ts";
 
 /** Returns what to write for a value. `converted` has been through `toJSON`. */
@@ -7,7 +7,7 @@ export type Replacer = (given: unknown, converted: unknown, refuse: (found: stri
 
 /** For new values of `rpc` and journals. Far deeper ones overflow the stack, at a depth that varies between calls. */
 export function depthMaxOn(host: Host): number {
-  return behavioursOn(host).limitsJsonDepth ? 1_000 : Infinity;
+  return libraryBehavioursOn(host).limitsJsonDepth ? 1_000 : Infinity;
 }
 
 /**

@@ -5,7 +5,6 @@
  * attempt was ever sent: even a refused one may be duplicated by the network and reach a leader later. A read without
  * an answer is `fail`, since it has no effect. One operation at a time: a client is one of Jepsen's processes.
  */
-import { behavioursOn } from "../../sim/behaviours.ts";
 import type { Address, DatagramSocket, Host, HostRandom, Timer } from "../../sim/host.ts";
 import type { NodeId } from "../raft/message.ts";
 import type { Write } from "./command.ts";
@@ -92,8 +91,7 @@ class Client implements KvClient {
   close(): void {
     this.#socket.close();
     const host = this.#host;
-    if (behavioursOn(host).skipsUsedRequests)
-      Reflect.set(host.net, FIRST_UNUSED, Math.max(this.#nextRequest, firstUnusedOn(host)));
+    Reflect.set(host.net, FIRST_UNUSED, Math.max(this.#nextRequest, firstUnusedOn(host)));
   }
 
   async invoke(operation: KvOperation): Promise<Outcome> {

@@ -1,11 +1,13 @@
+import { build } from "esbuild";
 import { expect, test } from "vitest";
-import { readPage } from "../docs/pages.ts";
+import { readPage, repository } from "../docs/pages.ts";
 import { SOURCES } from "./sources.ts";
 import { behavioursOf, behavioursOn, carrying, COMMON_CORRECTIONS, settingFor } from "../../sim/behaviours.ts";
+import { behavioursInheritedFrom, libraryBehavioursOn } from "../../sim/library-behaviours.ts";
 
 const BEHAVIOURS = Object.keys(behavioursOf({}));
 const SETTINGS = [...new Set(BEHAVIOURS.flatMap((name) => Object.keys(settingFor(name))))];
-const OTHERS = [...SOURCES].filter(([file]) => file !== "sim/behaviours.ts");
+const OTHERS = [...SOURCES].filter(([file]) => !/^sim\/(library-)?behaviours\.ts$/.test(file));
 const ALL_ON = Object.fromEntries(SETTINGS.map((name) => [name, true]));
 
 test("each behaviour has one setting, and only that setting switches it off", () => {
@@ -28,6 +30,27 @@ test("a host without a record has every behaviour, unless its program sets the r
   expect(behavioursOn({})).toEqual(behavioursOf(ALL_ON));
   expect(behavioursOn({ hasFixes07: false })).toMatchObject({ sealsJournals: false, followsRedis: true });
 });
+
+test("the libraries and nested hosts read the same switches as the simulator", () => {
+  const names = Object.keys(libraryBehavioursOn({}));
+  const records = [{}, ...SETTINGS.map((name) => carrying(behavioursOf({ ...ALL_ON, [name]: false })))];
+  for (const host of records.flatMap((record) => [record, { ...record, hasFixes07: false }])) {
+    for (const name of names) expect(libraryBehavioursOn(host)[name], name).toBe(behavioursOn(host)[name]);
+    expect(behavioursOn(behavioursInheritedFrom(host))).toBe(behavioursOn(host));
+  }
+});
+
+test.each(["raft", "membership", "crdt"])(
+  "a production bundle of seedbed/%s has no table of releases",
+  async (name) => {
+    const options = { absWorkingDir: repository, bundle: true, platform: "node", format: "esm", write: false } as const;
+    const { metafile } = await build({ ...options, entryPoints: [`systems/${name}/index.ts`], metafile: true });
+    // The inputs include the files that tree shaking has emptied.
+    const files = Object.keys(metafile.inputs);
+    expect(files).toContain("sim/host.ts");
+    expect(files).not.toContain("sim/behaviours.ts");
+  },
+);
 
 test("no other source file reads a setting, and only deprecated members have the name of a release", () => {
   const reading = new RegExp(`settings\\??(\\.|\\[")(${SETTINGS.join("|")})\\b`);

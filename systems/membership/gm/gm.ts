@@ -10,7 +10,6 @@
  * own or newer, and which it has not made. Then its epoch was lost with its disk, and it goes above that one, or nobody
  * would ever listen to it again. It does the same if it was forgotten while it ran.
  */
-import { behavioursOn } from "../../../sim/behaviours.ts";
 import type { DatagramSocket, Host } from "../../../sim/host.ts";
 import { orExit } from "../../kit/files.ts";
 import type { GlobalMembership, MemberRecord, RecordChange, RecordVersion } from "../membership.ts";
@@ -45,8 +44,7 @@ class Members implements GlobalMembership {
   readonly #flood: Flood;
   readonly #parts: SyncParts;
   readonly #sync: Sync;
-  /** Null in a repro of 0.9.0 or earlier. */
-  readonly #ages: Ages | null;
+  readonly #ages: Ages;
   readonly #socket: DatagramSocket<GmMessage>;
   readonly #listeners: ((change: RecordChange) => void)[] = [];
   #epoch: number;
@@ -80,7 +78,7 @@ class Members implements GlobalMembership {
     const parts = { host, options, table: this.#table, neighbours, send };
     this.#parts = parts;
     this.#sync = new Sync(parts);
-    this.#ages = behavioursOn(host).expiresDeadNames ? new Ages(parts) : null;
+    this.#ages = new Ages(parts);
     this.#own = this.#tell();
     overlay.onChange(({ kind, peer }) => {
       if (kind === "up") this.#linkUp(peer);
@@ -113,7 +111,7 @@ class Members implements GlobalMembership {
   }
 
   setReachSource(isReachable: (node: string) => boolean): void {
-    if (this.#ages !== null) this.#ages.isReachable = isReachable;
+    this.#ages.isReachable = isReachable;
   }
 
   /** From now on, each record of this node says that it has left. */
@@ -131,7 +129,7 @@ class Members implements GlobalMembership {
 
   #linkUp(peer: string): void {
     this.#sync.linkUp(peer);
-    this.#ages?.linkUp(peer);
+    this.#ages.linkUp(peer);
   }
 
   // The own record
@@ -203,7 +201,7 @@ class Members implements GlobalMembership {
       for (let i = 0; i < records.length; i++) this.#hear(records[i]!, ttls[i]!, from);
       this.#farewell?.receive(records, from);
       this.#flood.flush();
-    } else if (message.type === "ages") this.#ages?.receive(message);
+    } else if (message.type === "ages") this.#ages.receive(message);
     else if (message.type === "tags") this.onTags(message.message, from);
     else this.#sync.receive(message, from);
   }
@@ -227,8 +225,8 @@ class Members implements GlobalMembership {
   #sendKnown(version: RecordVersion): void {
     const { node } = version;
     // A trimmed version also makes this node refuse older records, and no sync would show it to the sender.
-    const known = this.#table.get(node) ?? (this.#ages === null ? undefined : makeRecord(version, []));
-    if (known !== undefined) this.send(node, { type: "records", records: [known], ttls: [1] });
+    const known = this.#table.get(node) ?? makeRecord(version, []);
+    this.send(node, { type: "records", records: [known], ttls: [1] });
   }
 
   #announce(change: RecordChange): void {
@@ -267,7 +265,7 @@ class Members implements GlobalMembership {
         for (const record of this.#table.trim(this.self, { beforeUs: nowUs - trimAfterUs, nowUs })) {
           this.#announce({ before: record, after: null });
         }
-        this.#ages?.send(this.#overlay.activeView());
+        this.#ages.send(this.#overlay.activeView());
         this.#scheduleTrim();
       },
       { sync: true },

@@ -1,5 +1,4 @@
 /** The life of one member: it finds its identity or waits for one, runs a Raft node, and stops. */
-import { behavioursOn } from "../../../sim/behaviours.ts";
 import { DiskError, type Host } from "../../../sim/host.ts";
 import { releaseFolder } from "../../kit/demands.ts";
 import { type DiskHost, orExit } from "../../kit/files.ts";
@@ -91,8 +90,6 @@ export class Member<State, Command> implements GroupMember, Requester {
     const host = this.#host;
     const { members, folder, canChange } = this.#settings;
     const isFirst = host.boot.isClusterFirst && !this.calls.usage.hasStopped;
-    if (!canChange && members !== null && !behavioursOn(host).recordsFounders)
-      return this.#boot({ id: members.indexOf(host.name) + 1, founders: members, isRecorded: true, isNew: isFirst });
     let identity: Identity;
     try {
       identity = await orExit(host, () => identify(host, { name: host.name, folder, members, isFirst, canChange }));

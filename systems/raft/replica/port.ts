@@ -5,7 +5,6 @@
  * node 0, which they ignore. They do reply to a read with the context 0, which no real read has, and later versions
  * do not: that distinguishes an old member from one that is down.
  */
-import { behavioursOn } from "../../../sim/behaviours.ts";
 import type { Address, Host, Timer } from "../../../sim/host.ts";
 import { DecodeError } from "../../kit/decode-error.ts";
 import { U16, U32, U48 } from "../../kit/fixed-shapes.ts";
@@ -148,7 +147,7 @@ export class Port {
 
   /** A member that joined greets first. Any other unknown id is of a group that was founded with a longer list. */
   #isFromStranger({ from }: Message): boolean {
-    return this.#owner.nameOf(from) === undefined && behavioursOn(this.#host).recordsFounders;
+    return this.#owner.nameOf(from) === undefined;
   }
 
   #receiveNote(bytes: Uint8Array): void {
