@@ -33,7 +33,7 @@ export type Declaration = {
   };
   /** The optional packages that node/ loads with `requirePackages`, or that its guest imports. */
   readonly packages?: { readonly [name: string]: OptionalPackage };
-  /** The files whose formats the monitors in checkers/<name>/ decode. ARCHITECTURE.md gives the reasons. */
+  /** The files whose formats the monitors in checkers/<name>/ decode. checkers/README.md gives the reasons. */
   readonly monitorImports?: readonly string[];
   /** Describes scenarios/<name>/, if it runs guests. */
   readonly scenarios?: {

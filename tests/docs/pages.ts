@@ -5,6 +5,8 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { globSync } from "tinyglobby";
+import { SOURCE_FOLDERS } from "../../runtime/sources/layers.ts";
 
 export const repository: string = path.resolve(import.meta.dirname, "../..");
 
@@ -15,6 +17,12 @@ export type Block = { readonly info: string; readonly text: string; readonly lin
 
 export type Command = { readonly words: readonly string[]; readonly exitCode: number; readonly line: number };
 
+/** The README of each source folder that has one, relative to the repository. */
+export function folderPages(): string[] {
+  const patterns = SOURCE_FOLDERS.map((folder) => `${folder}/{,*/}README.md`);
+  return globSync(patterns, { cwd: repository }).sort();
+}
+
 /** The pages at the root (README.md, ARCHITECTURE.md, …) and in the folders below, relative to the repository. */
 export function pageNames(): string[] {
   const pagesIn = (folder: string): string[] =>
@@ -22,9 +30,10 @@ export function pageNames(): string[] {
       .readdirSync(path.join(repository, folder), { encoding: "utf8", recursive: folder === "docs" })
       .filter((name) => name.endsWith(".md"))
       .sort();
-  return [".", "docs", "examples", "scenarios", path.dirname(SKILL)].flatMap((folder) =>
+  const pages = [".", "docs", "examples", path.dirname(SKILL)].flatMap((folder) =>
     pagesIn(folder).map((name) => path.join(folder, name)),
   );
+  return [...pages, ...folderPages()];
 }
 
 /** The files of a project in examples/, by their path in it. */

@@ -85,7 +85,7 @@ test("only code that can change a run belongs to the layer of a run", () => {
 });
 
 test("the files on the way of a run in ARCHITECTURE.md exist", () => {
-  const [section] = /^## One run of .*?^## Three groups/ms.exec(read("ARCHITECTURE.md"));
+  const [section] = /^## One run of .*?^## The layers/ms.exec(read("ARCHITECTURE.md"));
   const files = [...section.matchAll(/`([\w/-]+\.ts)`/g)].map(([, file]) => file);
   const whole = files.filter((file) => SOURCE_FOLDERS.includes(file.split("/")[0]));
   expect(whole.length).toBeGreaterThan(20);

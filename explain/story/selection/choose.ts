@@ -1,4 +1,4 @@
-/** Chooses the lines that are shown besides the required ones. ARCHITECTURE.md states these rules in a paragraph. */
+/** Chooses the lines that are shown besides the required ones. explain/README.md states these rules. */
 import type { CausalTrace } from "../../trace/causes.ts";
 import { type Causes, causesAmong } from "./causes.ts";
 import type { Focus } from "../focus/focus.ts";
