@@ -2,27 +2,15 @@
  * Checks the imports of all files. Biome could too, but noImportCycles indexes the whole project first, and the layers
  * would need hundreds of overrides. Each of the two takes as long as all other rules together.
  */
-import * as fs from "node:fs";
 import * as path from "node:path";
-import { globSync } from "tinyglobby";
 import { expect, test } from "vitest";
-import { repository } from "../docs/pages.ts";
+import { IMPORTS, importsIn, reachedFrom } from "./imports.ts";
 import { importProblem } from "./rules.ts";
 
 /** Mutually recursive cases of a grammar, and indexes that load their scenarios lazily. */
 const MAY_CYCLE = /^tla\/(eval|syntax)\/|^scenarios\/[^/]+\/[^/]+\.ts$/;
-/** Static and dynamic imports. A group matches if only types are imported. */
-const IMPORT = /(?:^import |^(?:import|export) (type )?[^";=]* from |(typeof )?\bimport\(\s*)["']([^"']+)["']/gm;
 
-function importsIn(text: string) {
-  return [...text.matchAll(IMPORT)].map(([, type, query, specifier]) => ({ specifier, isType: !!(type ?? query) }));
-}
-
-const files = globSync("**/*.{ts,tsx,js,mjs,cjs}", {
-  cwd: repository,
-  ignore: ["**/{node_modules,dist}/**", "**/planted-*"],
-});
-const IMPORTS = new Map(files.map((file) => [file, importsIn(fs.readFileSync(path.join(repository, file), "utf8"))]));
+const files = [...IMPORTS.keys()];
 
 test("every form of import is read", () => {
   const text = `import "./a.ts";\nimport {\n  b,\n} from "./b.ts";\nexport * as c from "node:c";
@@ -36,23 +24,6 @@ import type { D } from "./d.ts";\nawait import(\n  "./e.ts"\n);\ntype F = typeof
     "type ./f.ts",
   ]);
 });
-
-/** The files that a file imports, directly or through others. */
-function reachedFrom(hasTypes: boolean) {
-  const loaded = new Map<string, string[]>();
-  for (const [file, imports] of IMPORTS) {
-    const own = imports.filter(({ specifier, isType }) => specifier.startsWith(".") && (hasTypes || !isType));
-    loaded.set(
-      file,
-      own.map(({ specifier }) => path.posix.join(file, "..", specifier)),
-    );
-  }
-  return (file: string) => {
-    const reached = new Set(loaded.get(file));
-    for (const each of reached) for (const next of loaded.get(each) ?? []) reached.add(next);
-    return reached;
-  };
-}
 
 test("campaign/ has no import cycle of more than ten files, types included", () => {
   const reach = reachedFrom(true);

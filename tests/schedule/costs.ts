@@ -1,7 +1,8 @@
 /** With SEEDBED_TEST_RECORD=1, this reporter writes the duration of each file that passed into the schedule. */
 import type { Reporter, TestModule, TestSpecification, Vitest } from "vitest/node";
 import { fullNameOf } from "./audit.ts";
-import { type Entry, isLong, readSchedule, writeSchedule } from "./schedule.ts";
+import { assignTurns, newEntry } from "./rotation.ts";
+import { type Entry, readSchedule, writeSchedule } from "./schedule.ts";
 
 export class CostRecorder implements Reporter {
   #files: readonly TestSpecification[] = [];
@@ -20,14 +21,13 @@ export class CostRecorder implements Reporter {
     for (const { testModule, testNamePattern } of this.#files) {
       if (testModule?.state() !== "passed") continue;
       const file = testModule.relativeModuleId;
-      const when = isLong(file) ? "turn" : "push";
-      const entry: Entry = entries.get(file) ?? { file, when, seconds: 0, needs: [], partSeconds: 0, names: [] };
+      const entry = entries.get(file) ?? newEntry(file);
       const { ranSeconds, partSeconds } = measure(testModule, entry);
       // If only the part ran, the whole file is known to cost at least as much.
       const seconds = testNamePattern ? Math.max(entry.seconds, ranSeconds) : ranSeconds;
       entries.set(file, { ...entry, seconds, partSeconds: entry.names.length > 0 ? partSeconds : 0 });
     }
-    writeSchedule([...entries.values()]);
+    writeSchedule(assignTurns([...entries.values()]));
   }
 }
 

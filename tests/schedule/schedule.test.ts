@@ -24,6 +24,8 @@ test("rows are read as they were written, also from a file that was saved on Win
 
 test.each([
   ["a.long.test.ts\tnever\t1", "expected push, turn or deferred"],
+  ["a.long.test.ts\tpush 3\t1", "expected push, turn or deferred"],
+  ["a.long.test.ts\tturn 11\t1", "expected a turn from 0 to 10"],
   ["a.long.test.ts\tpush", "expected a cost"],
   ["a.long.test.ts\tturn\t2\t\t\tname", "expected a cost"],
   ["a.long.test.ts\tturn\t2\t\t1", "has names"],

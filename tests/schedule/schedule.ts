@@ -2,10 +2,18 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 
+/**
+ * The number of turns in one round of the rotation. It is prime, so that pushes with a constant number of commits also
+ * reach every turn, unless that number is a multiple of it.
+ */
+export const TURN_COUNT = 11;
+
 export type Entry = {
   readonly file: string;
-  /** On every push, on the pushes that budget.ts chooses, or only with `--all`. */
+  /** On every push, on the pushes of its turn, or only with `--all`. */
   readonly when: "push" | "turn" | "deferred";
+  /** The turn of a rotating file, counted from 0. Null until one is assigned, and for all other files. */
+  readonly turn: number | null;
   /** The duration of the whole file. */
   readonly seconds: number;
   /** What a machine may lack, as SEEDBED_TEST_MAY_LACK names it. The file then skips tests. */
@@ -31,8 +39,12 @@ export function writeSchedule(entries: readonly Entry[]): void {
 export function parseSchedule(text: string): Entry[] {
   const rows = text.split(/[\r\n]+/).filter((row) => row.trim() !== "");
   return rows.slice(1).map((row) => {
-    const [file = "", when, seconds, needs = "", partSeconds, ...names] = row.trim().split("\t");
+    const [file = "", timing = "", seconds, needs = "", partSeconds, ...names] = row.trim().split("\t");
     const problem = (what: string): Error => new Error(`schedule.tsv: ${file}: ${what}.`);
+    const numbered = /^turn (\d+)$/.exec(timing);
+    const when = numbered === null ? timing : "turn";
+    const turn = numbered === null ? null : Number(numbered[1]);
+    if (turn !== null && turn >= TURN_COUNT) throw problem(`expected a turn from 0 to ${TURN_COUNT - 1}`);
     if (when !== "push" && when !== "turn" && when !== "deferred") throw problem("expected push, turn or deferred");
     const costs = names.length > 0 ? [seconds, partSeconds] : [seconds];
     if (!costs.every((cost) => Number(cost) > 0)) throw problem("expected a cost in seconds");
@@ -41,14 +53,15 @@ export function parseSchedule(text: string): Entry[] {
     if (Number(partSeconds) > Number(seconds)) throw problem("a part cannot cost more than its file");
     if ((when !== "push" || names.length > 0) && !isLong(file)) throw problem("quick tests run on each push");
     const numbers = { seconds: Number(seconds), partSeconds: Number(partSeconds ?? 0) };
-    return { file, when, ...numbers, needs: needs.split(" ").filter(Boolean), names };
+    return { file, when, turn, ...numbers, needs: needs.split(" ").filter(Boolean), names };
   });
 }
 
 export function formatSchedule(entries: readonly Entry[]): string {
-  const rows = entries.map(({ file, when, seconds, needs, partSeconds, names }) =>
-    [file, when, seconds, needs.join(" "), partSeconds || "", ...names].join("\t").trimEnd(),
-  );
+  const rows = entries.map(({ file, when, turn, seconds, needs, partSeconds, names }) => {
+    const timing = turn === null ? when : `turn ${turn}`;
+    return [file, timing, seconds, needs.join(" "), partSeconds || "", ...names].join("\t").trimEnd();
+  });
   return `${[HEADER, ...rows.sort()].join("\n")}\n`;
 }
 

@@ -4,7 +4,7 @@ import * as path from "node:path";
 import { expect, inject, test } from "vitest";
 import "../cli/compiled.ts";
 import { plainEnv } from "../package/pack.ts";
-import { currentTurn } from "../schedule/commits.ts";
+import { buildNumber } from "../schedule/rotation.ts";
 import { has } from "../setup/programs.ts";
 import { sweep } from "../sweep.ts";
 
@@ -12,7 +12,7 @@ const TIMEOUT_MS = sweep(1_200_000, 3_600_000);
 
 function expectRight(words: readonly string[], cells: number): void {
   const installed = path.resolve(inject("compiledMain")!, "../../..");
-  const sample = sweep(["--sample", `${cells}`, "--turn", `${currentTurn()}`], []);
+  const sample = sweep(["--sample", `${cells}`, "--turn", `${buildNumber()}`], []);
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
     [path.join(import.meta.dirname, "main.mjs"), installed, ...words, ...sample],

@@ -4,14 +4,14 @@ import * as path from "node:path";
 import { expect, inject, test } from "vitest";
 import "../cli/compiled.ts";
 import { plainEnv } from "../package/pack.ts";
-import { currentTurn } from "../schedule/commits.ts";
+import { buildNumber } from "../schedule/rotation.ts";
 import { sweep } from "../sweep.ts";
 
 const TIMEOUT_MS = sweep(1_200_000, 3_600_000);
 
 test("no way to run fails a correct system or loses a failure", { timeout: TIMEOUT_MS }, () => {
   const installed = path.resolve(inject("compiledMain")!, "../../..");
-  const sample = sweep(["--sample", "2", "--turn", `${currentTurn()}`], []);
+  const sample = sweep(["--sample", "2", "--turn", `${buildNumber()}`], []);
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
     [path.join(import.meta.dirname, "main.mjs"), installed, ...sample],
