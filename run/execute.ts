@@ -1,38 +1,31 @@
 /**
- * run(scenario, input): the pure function that everything else builds on. `simulate` has its steps: draw what the input
- * leaves open, set the run up, go through its phases, and judge it.
+ * run(scenario, input): the pure function that everything else builds on. `simulate` has its four steps: draw what the
+ * input leaves open (resolve.ts), set the run up (run.ts), go through its phases (phases.ts), and judge it (verdict/).
  */
 import { withNodeEngine } from "../runtime/engine/engine.ts";
 import { installGuards } from "../runtime/guards/guards.ts";
 import { noteSettings } from "../runtime/processes/progress.ts";
 import { hashText } from "../sim/hash.ts";
-import { confirmingDeclinedWrites } from "./calls/declined-writes.ts";
-import { ignoringUsualWaits } from "./calls/usual-waits.ts";
-import { guestUse } from "../runtime/guest-bridge/guest-use.ts";
-import { Traffic } from "./costs/traffic.ts";
+import { loadTraffic } from "./costs/traffic.ts";
 import { guarded } from "./definition/checked-scenario.ts";
 import { malformedOperations } from "./definition/malformed-operations.ts";
 import { underGuards } from "./definition/under-guards.ts";
 import { extensionsOf } from "./extensions.ts";
 import { withProfile } from "./fitted/learn.ts";
+import { learnedWarnings } from "./obstacles.ts";
 import { goThroughPhases } from "./phases.ts";
+import { type Simulation, withReruns } from "./reruns.ts";
 import { resolveParts, type WholeInput } from "./resolve.ts";
 import type { ResolvedInput, RunInput, RunOutcome, RunResult } from "./result.ts";
 import type { RunOptions, SimulationOptions } from "./run-options.ts";
 import { Run } from "./run.ts";
 import type { Scenario } from "./scenario.ts";
-import { batchedThenExact } from "./specification/batching.ts";
-import { demandSpecification, hasOwnSpecification } from "./specification/specification-files.ts";
-import { confirmingAtEvenPace } from "./stuck/even-pace.ts";
+import { loadValidation } from "./specification/load.ts";
+import { demandSpecification } from "./specification/specification-files.ts";
 import { watchForHangs } from "./stuck/hangs.ts";
-import { ignoreLoopsSeenWithoutFaults, type Simulated } from "./stuck/usual-loops.ts";
 import { outcomeWithout, takeOutcome } from "./verdict/outcome.ts";
 import { type RunError, runErrorOf } from "./verdict/run-error.ts";
-import { collectWarnings } from "./warnings.ts";
-import { learnedWarnings } from "./obstacles.ts";
-import { behavioursOf } from "../sim/behaviours.ts";
-
-/**
+import { collectWarnings } from "./warnings.ts"; /**
  * Runs a scenario once. Throws SettingError, PlanError or UsageError for invalid input. An error in the scenario's own
  * functions is not thrown: it fails the run with `scenario-error`.
  */
@@ -43,32 +36,27 @@ export async function run(scenario: Scenario, input: RunInput, options: RunOptio
 /** Like `run`, but also returns the history, the trace and the evidence. */
 export async function execute(scenario: Scenario, input: RunInput, options: RunOptions = {}): Promise<RunOutcome> {
   demandSpecification(scenario);
-  for (const extension of extensionsOf(scenario)) {
+  const extensions = extensionsOf(scenario);
+  for (const extension of extensions) {
     const outcome = extension.execute?.(input, options, execute);
     if (outcome) return outcome;
   }
-  // The guards are installed once for each run, because that takes milliseconds.
+  // The guards replace Node's clocks, timers and randomness. Installing them takes milliseconds, so reruns share them.
   const removeGuards = installGuards();
   try {
-    // This is one call of `simulate`, unless a violation of the specification, a loop or a stall has to be confirmed.
-    const confirmed = confirmingAtEvenPace(ignoringUsualWaits(confirmingDeclinedWrites(simulate)));
-    return await batchedThenExact(scenario, options, (mayBatch) =>
-      ignoreLoopsSeenWithoutFaults(confirmed, scenario, input, {
-        ...options,
-        mayBatch,
-      }),
-    );
+    // This calls `simulate` once, unless an extension asks for a rerun to confirm the verdict.
+    return (await withReruns(simulate, extensions)(scenario, input, options)).outcome;
   } finally {
     removeGuards();
   }
 }
 
-async function simulate(given: Scenario, input: RunInput, options: SimulationOptions): Promise<Simulated> {
+async function simulate(given: Scenario, input: RunInput, options: SimulationOptions): Promise<Simulation> {
   // The scenario's own functions get seeded randomness, and what they return or throw is checked.
   const scenario = guarded(underGuards(given, input.seed));
-  const unstarted = (drawn: ResolvedInput, error: RunError): Simulated => ({
+  const unstarted = (drawn: ResolvedInput, error: RunError): Simulation => ({
     outcome: outcomeWithout(scenario, drawn, error),
-    loops: [],
+    run: null,
   });
 
   // Draw the settings, the plan and the workload. A stored input has all three, and runs as it was recorded.
@@ -81,25 +69,20 @@ async function simulate(given: Scenario, input: RunInput, options: SimulationOpt
   const malformed = input.workload === undefined ? malformedOperations(given, parts) : null;
   if (malformed !== null) return unstarted(withoutWorkload, malformed);
 
-  // Only the runs that need it load the TLA+ engine.
-  const isValidating = (options.isValidating ?? hasOwnSpecification(scenario)) && scenario.specification !== undefined;
-  const validate = isValidating
-    ? (await import("./specification/validate.ts")).validateRun.bind(null, options.mayBatch ?? false)
-    : null;
-  // Only traces and the costs of guests need the decoders of protocols.
-  const decoders = options.isTracing || guestUse.isLoaded ? await import("../servers/traffic.ts") : null;
-  const describeWrite = options.isTracing ? decoders?.trafficDecoder() : undefined;
-  const traffic = new Traffic(behavioursOf(parts.settings), decoders);
-  const provided = { extensions: extensionsOf(scenario), validate, describeWrite, aim: input.aim, warnings };
+  const validate = await loadValidation(scenario, options);
+  const { traffic, describeWrite } = await loadTraffic(parts.settings, options.isTracing);
+  const provided = { extensions: extensionsOf(scenario), validate, traffic, describeWrite, aim: input.aim, warnings };
 
+  // Set the run up, go through its phases, and judge it.
   return withNodeEngine(engineOptionsOf(options), async (engine) => {
     let made: Run | undefined;
     const unwatch = collectWarnings(warnings);
     try {
-      made = new Run(scenario, parts as WholeInput, options, { ...provided, engine, traffic });
+      made = new Run(scenario, parts as WholeInput, options, { ...provided, engine });
       watchForHangs(made);
       await goThroughPhases(made);
     } catch (thrown) {
+      // An error of the scenario or the system fails the run. Any other error is for the caller.
       const error = runErrorOf(thrown);
       if (error === null) throw thrown;
       if (made === undefined) return unstarted(parts, error);
@@ -108,10 +91,11 @@ async function simulate(given: Scenario, input: RunInput, options: SimulationOpt
       watchForHangs(null);
       unwatch();
     }
-    return { outcome: takeOutcome(made), loops: made.stuck.loops.judged, calls: made.calls };
+    return { outcome: takeOutcome(made), run: made };
   });
 }
 
+/** Resolves the input, and adds to `warnings` the mistakes that the scenario makes while it draws. */
 function resolveWatched(scenario: Scenario, input: RunInput, warnings: Set<string>): ReturnType<typeof resolveParts> {
   const unwatch = collectWarnings(warnings);
   try {
@@ -139,7 +123,7 @@ export function learnTiming(scenario: Scenario): Promise<Scenario> {
   return withProfile(scenario, execute);
 }
 
-/** One run in a hundred is executed again, with deep checks: which ones is decided by scenario and seed alone. */
+/** Whether a campaign executes this run again, with deep checks. That is true for one seed in a hundred. */
 export function isSampled(scenario: string, seed: string): boolean {
   return hashText(`${scenario}/${seed}`).lo % 100 === 0;
 }

@@ -1,26 +1,49 @@
-/** The features that attach to a run through extension.ts. Each has a folder. */
+/** The optional features of a run. Each takes part through the hooks of extension.ts. */
 import { actions } from "./actions/actions.ts";
+import { declinedWrites } from "./calls/declined-writes.ts";
+import { loggedCalls } from "./calls/extension.ts";
+import { usualWaits } from "./calls/usual-waits.ts";
 import { episodes } from "./episodes/extension.ts";
 import type { Extension } from "./extension.ts";
 import { fittedTiming } from "./fitted/learn.ts";
+import { evenPace } from "./guests/even-pace.ts";
+import { guests } from "./guests/extension.ts";
 import { overtime } from "./overtime/extension.ts";
 import { realTime } from "./real-time/real-time.ts";
 import type { Scenario } from "./scenario.ts";
-import { upgrade } from "./upgrade/upgrade.ts";
 import { script } from "./script/extension.ts";
+import { batchedValidation } from "./specification/batching.ts";
+import { usualLoops } from "./stuck/usual-loops.ts";
+import { upgrade } from "./upgrade/upgrade.ts";
 
-/** Overtime comes before episodes, because it keeps the whole outcome of the deadline. */
+/**
+ * Hooks are called in this order. Where they wrap a step, the first is the outermost. Each function returns null for a
+ * scenario that cannot use its feature.
+ */
 const EXTENSIONS: readonly ((scenario: Scenario) => Extension | null)[] = [
+  // These replace the simulation, or prepare the scenario for it.
   realTime,
   fittedTiming,
+
+  // The confirming reruns (reruns.ts). Each hook sees the outcome that the hooks below it have already confirmed. Do not
+  // reorder them: the order decides which simulation is returned, and so the verdicts and digests of stored repros.
+  batchedValidation, // Its choice of batching must hold for every simulation that can be returned.
+  usualLoops, // It repeats only a run that still fails with a loop after the reruns below.
+  evenPace, // It repeats only a run that still does not hold after the two below, which can clear or fail a run.
+  usualWaits, // It needs the last writes, which a run reaches only after liveness has been decided.
+  declinedWrites, // It decides liveness. It also precedes overtime, which would treat that deadline as missed.
+
+  // Overtime keeps the whole outcome of the deadline, so it precedes every other `outcome` hook.
+  overtime,
   actions,
   upgrade,
-  overtime,
-  episodes,
   script,
+  episodes,
+  loggedCalls,
+  guests,
 ];
 
-/** New extensions for one run. */
+/** Returns new extensions for one simulation. */
 export function extensionsOf(scenario: Scenario): Extension[] {
   return EXTENSIONS.flatMap((make) => make(scenario) ?? []);
 }

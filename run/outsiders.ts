@@ -19,8 +19,18 @@ export const OUTSIDERS = "a minority stays down";
 const REFUSAL_POLL_US = 50_000;
 const CRASHES: readonly string[] = ["kill", "power-loss"];
 
+/** Ends all faults, but keeps the outsiders down. */
+export function healAllButOutsiders(run: Run): void {
+  const hosts = chooseOutsiders(run);
+  if (hosts.length > 0) run.keptDown = { kind: "kill", hosts, startUs: run.control.nowUs, isKeptDown: true };
+  run.nemesis.healAll({ keepDown: hosts });
+  const { replacesDownClients } = behavioursOf(run.context.settings);
+  for (const [place, host] of run.context.clients.entries())
+    if (hosts.includes(host) && replacesDownClients) run.workload.setClient(place, null);
+}
+
 /** The nodes that stay down after healing. The scenario must let each of them crash. */
-export function chooseOutsiders({ scenario, context, control: { world }, nemesis, watch }: Run): string[] {
+function chooseOutsiders({ scenario, context, control: { world }, nemesis, watch }: Run): string[] {
   const [{ settings }, nodes] = [context, watch.replicas ?? context.nodes];
   const { plan, upgrade, faults } = scenario;
   if (settings.healing !== "core" || plan !== undefined || upgrade !== undefined) return [];

@@ -1,237 +1,130 @@
-/** The phases of a simulated run, in their order. A run that has failed, or has reached a limit, skips the rest. */
-import { compare } from "../checkers/differences.ts";
-import type { Verdict } from "../checkers/verdict.ts";
+/**
+ * The phases of a simulated run. Clients first work under faults. Then the faults end, and the system must recover
+ * before several deadlines. A run that has failed, or has reached a limit, skips the remaining phases.
+ */
 import { noteWarm } from "../runtime/processes/progress.ts";
 import { behavioursOf } from "../sim/behaviours.ts";
 import { assertInvariant } from "../sim/invariant.ts";
-import { callsReturn } from "./calls/accounting.ts";
-import { declinedWrites } from "./calls/declined-writes.ts";
-import { writesAnswer } from "./calls/last-writes.ts";
-import { mayBeLost } from "./calls/lost-calls.ts";
-import { validVerdict, violatedVerdict } from "./checks.ts";
 import { remainingOperations, shortfallsOf } from "./clients/catch-up.ts";
 import { type Bound, completeAll, FINAL_US_MAX } from "./clients/completion.ts";
-import { around, type Wait } from "./extension.ts";
+import { awaitConditions, endOperations, missDeadline } from "./deadlines.ts";
+import { around, type Phase } from "./extension.ts";
 import { noLeak, resourceBounds } from "./leaks.ts";
-import { chooseOutsiders, runReplacingRefusers, withoutOutsiders } from "./outsiders.ts";
-import { chaosEndUs, scriptUs, WORKLOAD_START_US } from "./timeline.ts";
+import { healAllButOutsiders, runReplacingRefusers, withoutOutsiders } from "./outsiders.ts";
 import type { Run } from "./run.ts";
-import type { Eventually, PlannedOperation } from "./scenario.ts";
-import { checkHistoryNow } from "./verdict/outcome.ts";
+import type { PlannedOperation } from "./scenario.ts";
+import { chaosEndUs, scriptUs, WORKLOAD_START_US } from "./timeline.ts";
 
-/** How often conditions are polled after healing. */
-const POLL_US = 50_000;
-/** How often the catch-up phase compares the completed operations with the floor. */
+/** How often the catch-up phase counts the completed operations. */
 const CATCH_UP_STEP_US = 20_000;
 /** How long a scenario without liveness operations goes on after healing. */
 const SETTLE_US = 1_000_000;
-/** TCP waits at most 120 s between two retransmissions. */
-const RETRANSMISSION_US_MAX = 130_000_000;
 
 export async function goThroughPhases(run: Run): Promise<void> {
-  // The hosts boot.
-  if (!(await run.runUntil(WORKLOAD_START_US))) return;
-  // The runs that learn the timing are stopped early, so this one comes after them.
-  if (run.untilUs === Number.POSITIVE_INFINITY) noteWarm();
-  for (const { prelude } of run.extensions) await prelude?.(run);
+  await boot(run);
   if (!run.goesOn) return;
-  const scripted = run.workload.fates.map(({ operation }) => operation);
   const remaining = await chaos(run);
   if (run.goesOn) await heal(run);
-  if (run.goesOn) await openCalls(run);
-  const silenceStartUs = run.control.nowUs;
-  if (run.goesOn) await silence(run);
-  const silentUs = run.control.nowUs - silenceStartUs;
-  if (run.goesOn) await rest(run);
+  if (run.goesOn) await phase(run, "silence", silence);
   const silenceEndUs = run.control.nowUs;
-  if (run.goesOn) await liveness(run, silentUs);
-  if (run.goesOn) await awaitConditions(run, run.watch.eventually ?? [], silenceEndUs);
+  if (run.goesOn) await phase(run, "liveness", liveness);
+  if (run.goesOn) await awaitConditions(run, run.watch.eventually ?? [], { startUs: silenceEndUs });
   if (!run.goesOn) return;
-  const reads = withKeysOf(scripted, run.scenario.finalOperations?.(run.context) ?? []);
-  await catchUp(
-    run,
-    remaining,
-    reads.filter(({ f }) => !mayWait(run, f)),
-  );
-  await finalReads(run, reads);
-  if (run.goesOn) await awaitConditions(run, [callsReturn(run, "last")], run.control.nowUs);
-  if (run.goesOn) await awaitConditions(run, [writesAnswer(run, () => checkHistoryNow(run))], run.control.nowUs);
+  const reads = finalOperationsOf(run);
+  await catchUp(run, remaining, reads);
+  await phase(run, "finalReads", () => finalReads(run, reads));
   if (run.goesOn) await run.stuck.wait();
-  if (!run.goesOn || !run.scenario.checksLeaks) return;
-  const bounds = resourceBounds(run.scenario, run.context);
-  await awaitConditions(
-    run,
-    [noLeak(run.control, bounds, run.limits.livenessUsMax)],
-    run.control.nowUs,
-    "faults or new operations",
-  );
+  if (run.goesOn) await checkLeaks(run);
 }
 
-/** Clients work while the nemesis injects the plan's faults. Returns the operations that are left for the catch-up. */
+/** Carries out a phase inside the hooks that the run's extensions have for it. */
+function phase(run: Run, name: Phase, step: (run: Run) => Promise<void>): Promise<void> {
+  return around(run, ({ phases }) => phases?.[name], step.bind(null, run));
+}
+
+/** The hosts boot, and run alone until the clients begin. */
+async function boot(run: Run): Promise<void> {
+  const hasBooted = await run.runUntil(WORKLOAD_START_US);
+  // Reports that the worker has warmed up. A run with `untilUs` may only prepare the real one, so it does not count.
+  if (hasBooted && run.untilUs === Number.POSITIVE_INFINITY) noteWarm();
+}
+
+/**
+ * The clients and the nemesis start, and the clients work while the faults of the plan are injected. Returns the
+ * operations that the clients did not get to, which the catch-up phase may use.
+ */
 async function chaos(run: Run): Promise<readonly PlannedOperation[]> {
   const { scenario, input, context, workload, nemesis, aiming } = run;
-  const earlier = workload.history.length;
-  if (scenario.script !== undefined) {
-    run.input = { ...input, settings: { ...input.settings, scriptUs: run.control.nowUs - WORKLOAD_START_US } };
-    const isGiven = input.workload.length > 0 || input.plan.faults.some(({ step }) => step === undefined);
-    if (!scenario.script.search && !isGiven) return [];
-  }
-  const { settings } = run.input;
-  workload.assign(input.workload, { mustSucceed: false });
-  nemesis.start(aiming?.offer.bind(aiming), scriptUs(settings) - scriptUs(input.settings));
-  const wait = async (): Promise<void> => void (await run.runUntil(chaosEndUs(settings)));
-  await around(run, (extension) => extension.chaos, wait);
+  /** The index of the workload's first entry in the history. It stays undefined if an extension skips the start. */
+  let firstEntry: number | undefined;
+  await phase(run, "start", async () => {
+    firstEntry = workload.history.length;
+    workload.assign(input.workload, { mustSucceed: false });
+    // If an extension has delayed the start, the faults are delayed by as much.
+    const delayUs = scriptUs(run.input.settings) - scriptUs(input.settings);
+    nemesis.start(aiming?.offer.bind(aiming), delayUs);
+  });
+  if (firstEntry === undefined) return [];
+  await phase(run, "chaos", async () => void (await run.runUntil(chaosEndUs(run.input.settings))));
   if (scenario.floors?.catchUpUsMax === undefined) return [];
-  const planned = remainingOperations(input.workload, workload.history.slice(earlier), context.clients.length);
+  const planned = remainingOperations(input.workload, workload.history.slice(firstEntry), context.clients.length);
   return [...workload.backlog, ...planned];
 }
 
-/** A scenario's final reads know only the keys of its workload, and a script may have used others. */
-function withKeysOf(scripted: readonly PlannedOperation[], reads: readonly PlannedOperation[]): PlannedOperation[] {
-  const keys = new Set(scripted.flatMap(({ key }) => (reads.some((read) => read.key === key) ? [] : (key ?? []))));
-  const ofOneKey = reads.filter(({ key }) => key !== undefined && key === reads.at(-1)!.key);
-  return [...reads, ...[...keys].flatMap((key) => ofOneKey.map((read) => ({ ...read, key })))];
-}
-
-/** Whether a final read need not complete. A composition puts the name of a part before that of its function. */
-function mayWait({ calls, context }: Run, f: string): boolean {
-  const name = f.split("/").at(-1)!;
-  return behavioursOf(context.settings).excusesByFacts && calls.boots.some(({ rules }) => rules.mayWait.includes(name));
-}
-
-/** All faults end, and hosts that are down boot again. */
+/** All faults end, and the hosts that are down boot again. Some runs keep a minority down (outsiders.ts). */
 async function heal(run: Run): Promise<void> {
-  const endFaults = async (): Promise<void> => {
-    const hosts = chooseOutsiders(run);
-    if (hosts.length > 0) run.keptDown = { kind: "kill", hosts, startUs: run.control.nowUs, isKeptDown: true };
-    run.nemesis.healAll({ keepDown: hosts });
-    const { replacesDownClients } = behavioursOf(run.context.settings);
-    for (const [place, host] of run.context.clients.entries())
-      if (hosts.includes(host) && replacesDownClients) run.workload.setClient(place, null);
+  await phase(run, "heal", async () => {
+    healAllButOutsiders(run);
     run.stuck.healed();
-  };
-  await around(run, (extension) => extension.heal, endFaults);
+  });
   run.faultsEndUs = run.control.nowUs;
 }
 
-/** With `awaitsOpenCalls`, the open calls must end by themselves. A new call could repair what has stranded them. */
-async function openCalls(run: Run): Promise<void> {
-  const { calls, control } = run;
-  if (!calls.requires("awaitsOpenCalls")) return;
-  await endOperations(run);
-  // The back-off of TCP is not the system's, so the deadline begins after it.
-  const endUs = control.nowUs + RETRANSMISSION_US_MAX;
-  const condition = callsReturn(run, "healed");
-  while (run.goesOn && condition.pending() !== null && control.network.isRetransmitting && control.nowUs < endUs)
-    await run.runUntil(control.nowUs + POLL_US);
-  await awaitConditions(run, [condition], control.nowUs, "faults or new operations");
-}
-
-/** Without new operations, the `silently` conditions must come true. */
+/** The scenario's `silently` conditions must come true before any new operation, which could repair the damage. */
 async function silence(run: Run): Promise<void> {
   const conditions = run.watch.silently ?? [];
   if (conditions.length === 0) return;
+  const startUs = run.control.nowUs;
   await endOperations(run);
-  await awaitConditions(run, conditions, run.control.nowUs, "faults or new operations");
-}
-
-/** Outstanding operations end, and no new ones begin. */
-async function endOperations(run: Run): Promise<void> {
-  const { control, workload, limits } = run;
-  const endUs = control.nowUs + limits.livenessUsMax;
-  workload.assign([], { mustSucceed: false });
-  while (run.goesOn && !workload.isIdle && control.nowUs < endUs) await run.runUntil(control.nowUs + POLL_US);
-}
-
-/** If nothing is left to wait for, the participants must be at rest before the next operation too. */
-async function rest(run: Run): Promise<void> {
-  const { calls, control } = run;
-  if (calls.atRest.length === 0 || calls.open().length > 0) return;
-  // Only new traffic may reveal a dead connection.
-  const conditions = calls.atRest.map((each) => ({
-    ...each,
-    pending: () => (mayBeLost(control, Infinity) ? null : each.pending()),
-  }));
-  await awaitConditions(run, conditions, control.nowUs, "faults or new operations");
+  await awaitConditions(run, conditions, { isSilent: true });
+  run.silentUs = run.control.nowUs - startUs;
 }
 
 /** Every client must complete its liveness operations before a deadline. */
-async function liveness(run: Run, silentUs: number): Promise<void> {
-  const { scenario, context, control, workload, limits } = run;
+async function liveness(run: Run): Promise<void> {
+  const { scenario, context, control, workload, limits, silentUs } = run;
   const operations = context.clients.flatMap((_, process) => scenario.livenessOperations?.(process, context) ?? []);
   if (operations.length === 0) {
     workload.assign([], { mustSucceed: false });
     await run.runUntil(control.nowUs + SETTLE_US);
     return;
   }
-  // The silence shortens the deadline, by at most two thirds.
+  // The system has already had the silence to recover, so that shortens the deadline, by at most two thirds.
   const withinUs = Math.max(limits.livenessUsMax - silentUs, Math.ceil(limits.livenessUsMax / 3));
   const startUs = control.nowUs;
   await complete(run, operations, { name: "liveness", withinUs, silentUs });
   if (run.liveness?.kind !== "invalid") run.recoveryUs.set("liveness", control.nowUs - startUs);
 }
 
-/** The conditions must all be true at one time. Their deadlines count from `startUs`. */
-async function awaitConditions(
-  run: Run,
-  all: readonly Eventually[],
-  startUs: number,
-  absent = "faults",
-): Promise<void> {
-  const { control, eventually, hasMonitors } = run;
-  assertInvariant(run.nemesis.isOver, "a condition has a deadline only after the faults have ended");
-  const conditions = all.filter((condition) => condition.applies?.() !== false);
-  const firstUs = control.nowUs - startUs;
-  const patientUs = firstUs + (run.options.patienceUs ?? Infinity);
-  let pending: readonly (Eventually & { readonly reason: string; readonly dueUs: number })[] = [];
-  const poll = (): string | null => {
-    pending = conditions.flatMap((condition) => {
-      const reason = condition.pending();
-      if (reason === null) return [];
-      const before = pending.find(({ name }) => name === condition.name);
-      const { withinUs, withinUsMax = withinUs } = condition;
-      const renewedUs = Math.max(withinUs, Math.min(withinUsMax, control.nowUs - startUs + withinUs));
-      return [{ ...condition, reason, dueUs: before?.reason === reason ? before.dueUs : renewedUs }];
-    });
-    return pending[0]?.reason ?? null;
-  };
-  while (run.goesOn) {
-    if (poll() === null) {
-      if (hasMonitors) for (const { name } of conditions) eventually.set(name, validVerdict(name, 0));
-      return;
-    }
-    const sinceUs = control.nowUs - startUs;
-    // A condition that needs time to be measured gets at least that, even if this phase began late.
-    const late = pending.find(
-      ({ dueUs, measuredUs = 0 }) => sinceUs >= Math.max(Math.min(dueUs, patientUs), firstUs + measuredUs),
-    );
-    if (late !== undefined && !hasMonitors) return;
-    if (late !== undefined) {
-      const what = `After ${late.withinUs / 1000} ms without ${absent}, the property still does not hold: ${late.reason}`;
-      for (const { name } of conditions) eventually.delete(name);
-      const verdict = violatedVerdict(late.name, 0, late.reason, [what], compare(late.mismatch?.() ?? {}));
-      eventually.set(late.name, verdict);
-      const kinds = (): readonly string[] => pending.flatMap((condition) => condition.mismatch?.().kinds ?? []);
-      return missDeadline(run, verdict, { startUs, reason: late.lateReason?.() ?? late.reason, pending: poll, kinds });
-    }
-    for (const { name } of pending) run.recoveryUs.set(name, (run.recoveryUs.get(name) ?? 0) + POLL_US);
-    await run.runUntil(control.nowUs + POLL_US);
-  }
+function finalOperationsOf({ scenario, context, extensions }: Run): readonly PlannedOperation[] {
+  const own = scenario.finalOperations?.(context) ?? [];
+  return extensions.reduce((reads, extension) => extension.finalOperations?.(reads) ?? reads, own);
 }
 
 /**
- * If the faults have kept the run below its floor, the workload continues until it is reached. This comes after the
- * deadlines, so that it gives a system no extra time to recover.
+ * A pass needs a minimum of completed operations, the scenario's floor. If the faults have kept the run below it, the
+ * workload continues until it is reached. This comes after the deadlines, so that a system gets no extra time to recover.
  */
 async function catchUp(
   run: Run,
   remaining: readonly PlannedOperation[],
-  reads: readonly PlannedOperation[],
+  allReads: readonly PlannedOperation[],
 ): Promise<void> {
-  const { scenario, control, workload } = run;
+  const { scenario, control, workload, extensions } = run;
   const { operationsMin = 1, catchUpUsMax } = scenario.floors ?? {};
   if (catchUpUsMax === undefined) return;
-  // Final reads count towards the floor, and all of them complete in a run that holds.
+  // The final reads count towards the floor, because they complete in a run that holds.
+  const reads = allReads.filter((read) => !extensions.some(({ mayWait }) => mayWait?.(read)));
   const missing = (): number => {
     const shortfalls = shortfallsOf(scenario.floors, workload.history, reads);
     const total = operationsMin - reads.length - workload.counts.ok;
@@ -249,10 +142,10 @@ async function catchUp(
   // The final reads expect a quiet system: outstanding operations end, and what they changed settles.
   workload.assign([], { mustSucceed: false });
   await runWhile(() => true);
-  await awaitConditions(run, run.watch.eventually ?? [], control.nowUs);
+  await awaitConditions(run, run.watch.eventually ?? []);
 }
 
-/** The clients read the final state. Answers to operations that have timed out may arrive before and after that. */
+/** The clients read the final state. Before and after that, the run waits for late responses to timed-out calls. */
 async function finalReads(run: Run, reads: readonly PlannedOperation[]): Promise<void> {
   const { control, workload, limits } = run;
   const withinUs = limits.finalUsMax ?? FINAL_US_MAX;
@@ -263,7 +156,14 @@ async function finalReads(run: Run, reads: readonly PlannedOperation[]): Promise
   if (run.goesOn) await lateAnswers();
 }
 
-/** Repeats each operation until it succeeds, or until the deadline. */
+/** With `checksLeaks`, each host must release the files, sockets and timers that it no longer needs. */
+async function checkLeaks(run: Run): Promise<void> {
+  if (!run.scenario.checksLeaks) return;
+  const bounds = resourceBounds(run.scenario, run.context);
+  await awaitConditions(run, [noLeak(run.control, bounds, run.limits.livenessUsMax)], { isSilent: true });
+}
+
+/** Repeats each operation until it succeeds. If the deadline comes first, the run fails. */
 async function complete(run: Run, planned: readonly PlannedOperation[], bound: Bound): Promise<void> {
   const { control, workload, context } = run;
   const runUntil = runReplacingRefusers.bind(null, run);
@@ -272,21 +172,10 @@ async function complete(run: Run, planned: readonly PlannedOperation[], bound: B
   const isLiveness = bound.name === "liveness";
   const startUs = control.nowUs - (bound.silentUs ?? 0);
   const backsOff = behavioursOf(context.settings).backsOffRetries;
-  const beginUs = control.nowUs;
   const verdict = await completeAll({ control, workload, nodes: context.nodes, backsOff, runUntil }, operations, bound);
-  if (isLiveness && verdict?.kind === "invalid" && !run.options.blamesDeclinedWrites) {
-    run.calls.declined = declinedWrites(run, beginUs);
-    if (run.calls.declined.length > 0) return endOperations(run);
-  }
   if (verdict?.kind === "invalid" || isLiveness) run.liveness = verdict;
   if (verdict?.kind !== "invalid") return;
   const pending = (): string | null => (workload.isIdle ? null : (workload.waiting()[0] ?? ""));
   const limit = isLiveness ? "livenessUsMax" : "finalUsMax";
   await missDeadline(run, verdict, { startUs, reason: pending()!, pending, limit });
-}
-
-/** The run ends, unless an extension lets it go on. */
-async function missDeadline(run: Run, verdict: Verdict, wait: Wait): Promise<void> {
-  for (const extension of run.extensions) if (await extension.missedDeadline?.(run, verdict, wait)) return;
-  run.isOverdue = run.goesOn;
 }

@@ -52,16 +52,8 @@ export type RunOptions = {
   readonly yieldPolicy?: YieldPolicy;
 };
 
-/** What execute.ts adds for one simulation. */
+/** The options of one simulation. A confirming rerun may also carry options of its extension (reruns.ts). */
 export type SimulationOptions = RunOptions & {
-  /** See specification/batching.ts. */
-  readonly mayBatch?: boolean;
-  /** See stuck/usual-loops.ts. */
-  readonly usualLoops?: readonly string[];
-  /** See stuck/even-pace.ts. */
+  /** See guests/even-pace.ts. */
   readonly hasEvenPace?: boolean;
-  /** See calls/declined-writes.ts. */
-  readonly blamesDeclinedWrites?: boolean;
-  /** See calls/usual-waits.ts. */
-  readonly usualWaits?: readonly string[];
 };

@@ -4,14 +4,12 @@ import { PURPOSE } from "../sim/kernel.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { Aiming, type PairHits } from "../nemesis/execute/aiming.ts";
 import { Nemesis } from "../nemesis/index.ts";
-import type { Undecided } from "../runtime/engine/undecided.ts";
 import type { Topic } from "../sim/channel.ts";
 import { Control } from "../sim/control.ts";
 import type { Engine } from "../sim/engine.ts";
 import type { Host, Program } from "../sim/host.ts";
 import type { DescribeWrite } from "../sim/kernel.ts";
 import { Random } from "../sim/random.ts";
-import { CallLog } from "./calls/call-log.ts";
 import { CallOrder } from "./clients/call-order.ts";
 import { simulatedClients } from "./clients/client-stage.ts";
 import { FINAL_US_MAX } from "./clients/completion.ts";
@@ -34,7 +32,6 @@ import { followStates, type StateVisit } from "./states.ts";
 import { LOOP_STEPS_MAX } from "./stuck/endless-loops.ts";
 import { StuckPrograms } from "./stuck/stuck-programs.ts";
 import type { RunError } from "./verdict/run-error.ts";
-import { watchUndecided } from "./verdict/undecided.ts";
 import type { FaultWindow } from "./result.ts";
 import { followUnplanned } from "./unplanned-faults.ts";
 import type { Checked } from "./verdict/check-history.ts";
@@ -77,7 +74,6 @@ export class Run {
   /** The nodes that are not Seedbed's own servers, whose programs have the mark `isProvided`. */
   readonly testedNodes: string[] = [];
   readonly workload: Workload;
-  readonly calls: CallLog;
   readonly traffic: Traffic;
   readonly order: CallOrder | null;
   readonly watch: Watch;
@@ -88,12 +84,12 @@ export class Run {
   readonly stuck: StuckPrograms;
   readonly states: readonly StateVisit[] | null;
   readonly validation: RunValidation | null;
-  /** Why one of Seedbed's servers could not serve the run. */
-  readonly undecided: () => Undecided | undefined;
 
   // What the phases have found.
   /** Null until the faults have ended. */
   faultsEndUs: number | null = null;
+  /** How long the phase of silence took. */
+  silentUs = 0;
   /** Of the liveness operations, or of the final reads if those have failed. */
   liveness: Verdict | null = null;
   readonly eventually: Map<string, Verdict> = new Map();
@@ -157,7 +153,6 @@ export class Run {
     const { copyingRunsPerMillion = 1_000_000 } = scenario;
     world.isCopying =
       behaviours.copiesBuffers && world.chance(copyingRunsPerMillion, world.consumer("run"), 0, PURPOSE.copying);
-    this.undecided = watchUndecided(control, this.stopEarly);
     if (scenario.hasProductionLimits === true) enforceProductionLimits(control);
     if (behaviours.checksCodecs) checkCodecs(this);
     this.stuck = new StuckPrograms(this);
@@ -167,7 +162,7 @@ export class Run {
     const stage = { ...simulatedClients(control, this.order), retryUsMin: () => this.stuck.retryUsMin() };
     const isBusy = (): boolean => this.workload.waiting(true).length > 0;
     this.workload = new Workload(options.isSerial ? oneAtATime(stage, isBusy) : stage, context.clients);
-    this.calls = new CallLog(this);
+    for (const { setUp } of this.extensions) setUp?.(this);
     this.#addHosts();
 
     // The monitors.
@@ -231,7 +226,7 @@ export class Run {
     const { scenario, context, control, extensions } = this;
     const groups = groupsOf(scenario, context);
     const startClient = (host: Host): void => {
-      this.calls.attach(host);
+      for (const { clientBoots } of extensions) clientBoots?.(host);
       this.workload.setClient(context.clients.indexOf(host.name), scenario.client(host, context));
     };
     const extended = (program: Program): Program =>

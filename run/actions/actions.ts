@@ -4,6 +4,7 @@ import type { CallFate } from "../clients/call-fates.ts";
 import type { Extension } from "../extension.ts";
 import type { Run } from "../run.ts";
 import type { Scenario } from "../scenario.ts";
+import { withPresumedExports } from "./presumed.ts";
 
 /** Begins the name of an action's row in the account. */
 export const ACTION_ROW = "actions.";
@@ -11,8 +12,12 @@ export const ACTION_ROW = "actions.";
 const WAIT_US_MAX = 30_000_000;
 const POLL_US = 50_000;
 
-export function actions({ faults }: Scenario): Extension | null {
-  return faults.hasActions === true ? { heal } : null;
+export function actions({ faults }: Scenario): Extension {
+  return {
+    phases: faults.hasActions === true ? { heal } : {},
+    findings: (run) => ({ covered: hasAnyAction(run) ? [ACTION_ROW] : [] }),
+    outcome: (run, take) => withPresumedExports(run, take()),
+  };
 }
 
 async function heal(run: Run, endFaults: () => Promise<void>): Promise<void> {
@@ -35,7 +40,7 @@ async function heal(run: Run, endFaults: () => Promise<void>): Promise<void> {
 }
 
 /** Whether any program offers an action now. */
-export function hasAnyAction({ control }: Pick<Run, "control">): boolean {
+function hasAnyAction({ control }: Run): boolean {
   return control.hosts.some((host) => actionsOf(host).size > 0);
 }
 

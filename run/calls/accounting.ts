@@ -3,11 +3,10 @@ import type { Verdict } from "../../checkers/verdict.ts";
 import { behavioursOf } from "../../sim/behaviours.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../checks.ts";
 import type { Tested } from "../result.ts";
-import type { Run } from "../run.ts";
 import type { Eventually } from "../scenario.ts";
 import { milliseconds } from "../stuck/stuck.ts";
 import type { Course } from "../verdict/denials.ts";
-import { beganBeforeEndOf, type LoggedCall } from "./call-log.ts";
+import { beganBeforeEndOf, type CallLog, type LoggedCall } from "./call-log.ts";
 import { WRITES_ANSWER } from "./last-writes.ts";
 import { mayBeLost } from "./lost-calls.ts";
 import type { UnexcusedError } from "./excuses.ts";
@@ -24,7 +23,8 @@ const CALLS_SHOWN = 3;
 const ARGUMENT_LENGTH_MAX = 30;
 
 /** Whether the run has had no fault, and its edition then demands that every call returns without an error. */
-function blamesEveryCall({ calls, context }: Run): boolean {
+function blamesEveryCall(calls: CallLog): boolean {
+  const { context } = calls.run;
   return calls.requires("checksCalls") && calls.isCalm && behavioursOf(context.settings).accountsForCalls;
 }
 
@@ -32,9 +32,9 @@ function blamesEveryCall({ calls, context }: Run): boolean {
  * The condition that each call which is open now returns. With `awaitsOpenCalls`, it covers every call that cannot have
  * been lost. In the last phase of a run without faults, it covers every call.
  */
-export function callsReturn(run: Run, phase: "healed" | "last"): Eventually {
-  const { calls, control, limits } = run;
-  const isCalm = phase === "last" && blamesEveryCall(run);
+export function callsReturn(calls: CallLog, phase: "healed" | "last"): Eventually {
+  const { control, limits } = calls.run;
+  const isCalm = phase === "last" && blamesEveryCall(calls);
   const hasNoExcuse = ({ boot: { rules }, startUs }: LoggedCall): boolean =>
     isCalm && rules.checksCalls && startUs + rules.timeoutUs <= calls.calmUntilUs;
   const awaited = calls.open().filter((call) => hasNoExcuse(call) || call.boot.rules.awaitsOpenCalls);
@@ -66,14 +66,14 @@ export function callsReturn(run: Run, phase: "healed" | "last"): Eventually {
 }
 
 /** Before the first fault, no call may throw without an excuse. */
-export function callsSucceed(run: Run, unexcused: readonly UnexcusedError[]): Verdict[] {
-  const { calls, context, hasMonitors } = run;
+export function callsSucceed(calls: CallLog, unexcused: readonly UnexcusedError[]): Verdict[] {
+  const { context, hasMonitors } = calls.run;
   const { accountsForCalls, countsEarlyErrors } = behavioursOf(context.settings);
-  if (!hasMonitors || !accountsForCalls || !(blamesEveryCall(run) || countsEarlyErrors)) return [];
+  if (!hasMonitors || !accountsForCalls || !(blamesEveryCall(calls) || countsEarlyErrors)) return [];
   const throws = unexcused.filter(({ call }) => call.boot.rules.checksCalls);
   const [first, ...others] = throws;
   if (first === undefined)
-    return blamesEveryCall(run) ? [errorOutsideCalls(run) ?? validVerdict(CALLS_SUCCEED, calls.endedCount)] : [];
+    return blamesEveryCall(calls) ? [errorOutsideCalls(calls) ?? validVerdict(CALLS_SUCCEED, calls.endedCount)] : [];
   const { call, text, details, times, claim } = first;
   const { timeUs, number } = call.end!; // it has thrown
   const overlapping = calls.all.filter(
@@ -99,7 +99,8 @@ export function callsSucceed(run: Run, unexcused: readonly UnexcusedError[]): Ve
 }
 
 /** An operation can also throw outside of the participant's functions, as when a result cannot be read. */
-function errorOutsideCalls({ calls, scenario, workload }: Run): Verdict | undefined {
+function errorOutsideCalls(calls: CallLog): Verdict | undefined {
+  const { scenario, workload } = calls.run;
   if (!calls.requires("excusesNeedFacts") || readyOperations(scenario) === undefined) return undefined;
   const found = workload.fates.find(
     ({ isThrown, error = "", endUs, operation }) =>
@@ -114,7 +115,7 @@ function errorOutsideCalls({ calls, scenario, workload }: Run): Verdict | undefi
 
 /** For each property of the log: the refusals during each call that the property blames if it has failed. */
 export function refusalsInBlamedCalls(
-  { calls }: Run,
+  calls: CallLog,
   unexcused: readonly UnexcusedError[],
 ): Course["refusalsInBlamed"] {
   const failedWrites = calls.unanswered.flatMap(
@@ -130,7 +131,7 @@ export function refusalsInBlamedCalls(
 }
 
 /** For the account: the calls that were still open at the end, by function. `error` describes the oldest. */
-export function overdueCallRows({ calls }: Run): Pick<Tested, "openCalls" | "openCallsWithFaults"> {
+export function overdueCallRows(calls: CallLog): Pick<Tested, "openCalls" | "openCallsWithFaults"> {
   const overdue = calls.overdue();
   const rows = [...new Set(overdue.map(({ f }) => f))].map((f) => {
     const own = overdue.filter((call) => call.f === f);
@@ -142,15 +143,8 @@ export function overdueCallRows({ calls }: Run): Pick<Tested, "openCalls" | "ope
   return isCalm ? { openCalls: rows } : { openCallsWithFaults: rows };
 }
 
-/** Describes the open calls in one line, which is empty if there is none. Safe in the midst of an event. */
-export function describeOpenCalls({ calls, workload }: Run): string {
-  const text =
-    calls.boots.length > 0 ? describeCalls(calls.open()) : workload.waiting(true).slice(0, CALLS_SHOWN).join(", ");
-  return text.replace(/\s+/g, " ");
-}
-
 /** Returns a text such as "take(3) of c1 at 12.5 ms, … and 4 more" */
-function describeCalls(calls: readonly LoggedCall[]): string {
+export function describeCalls(calls: readonly LoggedCall[]): string {
   const more = calls.length > CALLS_SHOWN ? ` and ${calls.length - CALLS_SHOWN} more` : "";
   return calls.slice(0, CALLS_SHOWN).map(describeCall).join(", ") + more;
 }

@@ -1,7 +1,7 @@
 /** What the simulator knows about the time of a call: whether it waited, what ended it, and what else went on. */
 import type { DueTimer } from "../../sim/engine.ts";
 import type { Run } from "../run.ts";
-import type { LoggedCall } from "./call-log.ts";
+import type { CallLog, LoggedCall } from "./call-log.ts";
 import { Exchanges } from "./exchanges.ts";
 
 /** A prompt reply may take twice as long as the quickest success, plus the longer of these two. */
@@ -18,6 +18,7 @@ type Firing = ReturnType<Exchanges["latestOf"]> & { readonly timeUs: number; rea
 export class Activity {
   /** How often each timer of a guest has caused an event, by its name and delay. */
   readonly timerCounts: Map<string, DueTimer & { count: number }> = new Map();
+  readonly #calls: CallLog;
   readonly #run: Run;
   /** The duration of the quickest success of each function. */
   readonly #quickestUs: Map<string, number> = new Map();
@@ -32,9 +33,10 @@ export class Activity {
   /** The bytes that programs had sent when the last open call ended. */
   #sentAtRest = Infinity;
 
-  constructor(run: Run) {
-    this.#run = run;
-    this.#exchanges = new Exchanges(run);
+  constructor(calls: CallLog) {
+    this.#calls = calls;
+    this.#run = calls.run;
+    this.#exchanges = new Exchanges(calls);
   }
 
   /** Starts to follow timers and messages, which the questions below need. To be called before the first event. */
@@ -88,7 +90,7 @@ export class Activity {
     const { boot, startUs } = call;
     const { nowUs } = this.#run.control;
     // A reply to another call may hide that this one still waits, and a fault may hold a reply up.
-    const isAnswered = this.#run.calls.isCalm && this.#exchanges.wasAnsweredBy(boot.host, nowUs - this.#slackUs());
+    const isAnswered = this.#calls.isCalm && this.#exchanges.wasAnsweredBy(boot.host, nowUs - this.#slackUs());
     if (isAnswered && this.#isAloneSince(call, startUs)) return false;
     const firings = (this.#firings.get(boot.host) ?? []).filter(({ timeUs }) => timeUs > startUs);
     // An abort may reach its caller a few turns of the event loop later.
@@ -127,7 +129,7 @@ export class Activity {
   /** Whether no other call of its participant has been open since this time. */
   #isAloneSince(call: LoggedCall, sinceUs: number): boolean {
     const hasEnded = ({ end }: LoggedCall): boolean => end !== undefined && end.timeUs < sinceUs;
-    return this.#run.calls.all.every((other) => other === call || other.boot !== call.boot || hasEnded(other));
+    return this.#calls.all.every((other) => other === call || other.boot !== call.boot || hasEnded(other));
   }
 
   #fired(setUs: readonly number[]): void {

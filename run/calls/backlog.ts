@@ -1,12 +1,12 @@
 /** Which timeouts load explains. */
-import type { Run } from "../run.ts";
-import { endUsOf, type LoggedCall } from "./call-log.ts";
+import { endUsOf, type CallLog, type LoggedCall } from "./call-log.ts";
 
 /**
  * The calls that timed out while the system was working on others for at least half of their wait. A call whose reply
  * was lost waits while the system is idle, or answers the others at once.
  */
-export function backloggedCalls({ calls, nemesis }: Run): Set<LoggedCall> {
+export function backloggedCalls(calls: CallLog): Set<LoggedCall> {
+  const { nemesis } = calls.run;
   const firstFaultUs = Math.min(...nemesis.windows({ hasActions: true }).map(({ startUs }) => startUs));
   // A call that may wait can also occupy the system, unless it turns out to have waited in vain.
   const isWork = (call: LoggedCall): boolean =>

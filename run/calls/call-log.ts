@@ -114,6 +114,7 @@ export function callLogOf(owner: Host["boot"] | Control): CallLog | undefined {
 }
 
 export class CallLog {
+  readonly run: Run;
   /** The functions that have succeeded. */
   readonly succeeded: Set<string> = new Set();
   /** The calls, in the order in which they began. */
@@ -140,7 +141,8 @@ export class CallLog {
   /** When a host was first stopped on purpose, or crashed in a test that tolerates that. */
   calmUntilUs: number = Number.POSITIVE_INFINITY;
   endedCount = 0;
-  readonly #run: Run;
+  /** Whether any participant or server has registered. Only a ready workload does that. */
+  hasCallers = false;
   readonly #boots: Map<string, Boot> = new Map();
   readonly #slow: Set<string> = new Set();
   /** The details of each error, by its function and text. */
@@ -149,8 +151,8 @@ export class CallLog {
 
   constructor(run: Run) {
     const { control, scenario } = run;
-    this.#run = run;
-    this.activity = new Activity(run);
+    this.run = run;
+    this.activity = new Activity(this);
     logs.set(control, this);
     control.onLifecycle((host, change) => {
       if (change !== "down") return;
@@ -177,6 +179,7 @@ export class CallLog {
       isServing: false,
     };
     this.#boots.set(host, boot);
+    this.hasCallers = true;
     return boot;
   }
 
@@ -192,14 +195,14 @@ export class CallLog {
 
   /** Whether the run has had no fault and no action so far. */
   get isCalm(): boolean {
-    const { nemesis, unplanned, input } = this.#run;
+    const { nemesis, unplanned, input } = this.run;
     this.#hasFaults ||= nemesis.windows({ hasActions: true }).length + unplanned.length + input.choices.length > 0;
     return !this.#hasFaults;
   }
 
   begin(boot: Boot, f: string, args: readonly unknown[]): LoggedCall {
     const isWarm = boot.participants.every((host) => this.#boots.get(host)?.isServing === true);
-    const startUs = this.#run.control.nowUs;
+    const startUs = this.run.control.nowUs;
     const call = { f, args, boot, startUs, isWarm, isEarly: !boot.started.has(f), endedBefore: this.endedCount };
     this.activity.began(call);
     this.all.push(call);
@@ -209,7 +212,7 @@ export class CallLog {
 
   end(call: LoggedCall, how: Ending): void {
     const { f, boot, startUs } = call;
-    call.end = { how, timeUs: this.#run.control.nowUs, number: this.endedCount++ };
+    call.end = { how, timeUs: this.run.control.nowUs, number: this.endedCount++ };
     boot.open.delete(call);
     this.activity.ended(call);
     if (how === "timed-out" || (how === "threw" && boot.rules.errorIsNoResponse)) boot.failedUs = call.end.timeUs;
@@ -223,7 +226,7 @@ export class CallLog {
 
   /** Logs the error of a call. `readDetails` is slow, and is called only for the first error with its text. */
   threw(call: LoggedCall, facts: ErrorFacts, readDetails: () => readonly string[]): void {
-    const { nowUs, world } = this.#run.control;
+    const { nowUs, world } = this.run.control;
     const key = `${call.f} ${facts.text}`;
     const isAfterFault = !this.isCalm;
     const isAfterExit = this.#boots.get(call.boot.host) !== call.boot;
@@ -250,7 +253,7 @@ export class CallLog {
 
   /** What Seedbed has refused to any program since the call began. */
   refusalsDuring({ startUs }: LoggedCall): string[] {
-    const denials = [...this.#run.control.world.properties.denials.values()];
+    const denials = [...this.run.control.world.properties.denials.values()];
     return denials.filter(({ lastUs = -1 }) => lastUs >= startUs).map(({ what }) => what);
   }
 
@@ -271,7 +274,7 @@ export class CallLog {
   }
 
   #isOld({ startUs, boot }: LoggedCall): boolean {
-    return this.#run.control.nowUs - startUs > boot.rules.timeoutUs;
+    return this.run.control.nowUs - startUs > boot.rules.timeoutUs;
   }
 }
 

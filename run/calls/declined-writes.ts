@@ -4,16 +4,43 @@
  */
 import { noteProgress } from "../../runtime/processes/progress.ts";
 import { behavioursOf } from "../../sim/behaviours.ts";
-import type { Run } from "../run.ts";
-import type { Simulate } from "../stuck/usual-loops.ts";
+import { endOperations } from "../deadlines.ts";
+import type { Extension } from "../extension.ts";
+import { type Confirm, UNCHECKED } from "../reruns.ts";
+import type { RunOptions } from "../run-options.ts";
 import { withoutFaults } from "../without-faults.ts";
-import type { Boot } from "./call-log.ts";
+import { type Boot, type CallLog, callLogOf } from "./call-log.ts";
 
-/** The first has the run's own schedule. */
+/** The first rerun has the run's own schedule, and the others have new seeds. */
 const RERUNS = 3;
+const NOTE = `the error is expected, but the state does not explain it: in ${RERUNS} reruns without faults, a write succeeded.`;
+
+type DeclinedOptions = RunOptions & {
+  /** The reruns have shown that the faults cause the errors, so `liveness` fails as usual. */
+  readonly blamesDeclinedWrites?: boolean;
+};
+
+export function declinedWrites(): Extension {
+  const isBlamed = (options: DeclinedOptions): boolean => options.blamesDeclinedWrites === true;
+  return {
+    confirm,
+    async missedDeadline(run, _missed, { limit, startUs }) {
+      if (limit !== "livenessUsMax" || isBlamed(run.options)) return false;
+      const calls = callLogOf(run.control)!; // every run has a log
+      // The deadline counts from before the silence, but the attempts began after it.
+      calls.declined = declinedSince(calls, startUs + run.silentUs);
+      if (calls.declined.length === 0) return false;
+      run.liveness = null;
+      await endOperations(run);
+      return true;
+    },
+    findings: ({ options, liveness }) => (isBlamed(options) && liveness?.kind === "invalid" ? { notes: [NOTE] } : {}),
+  };
+}
 
 /** At the deadline of `liveness`: the writes that threw expected errors, if every stuck participant has only those. */
-export function declinedWrites({ calls, context, workload }: Run, sinceUs: number): string[] {
+function declinedSince(calls: CallLog, sinceUs: number): string[] {
+  const { context, workload } = calls.run;
   if (!behavioursOf(context.settings).triesOtherWrites) return [];
   const expected = new Set(calls.errors.flatMap(({ isExpected, call }) => (isExpected ? call : [])));
   const declinedBy = (boot: Boot): string[] => {
@@ -27,27 +54,17 @@ export function declinedWrites({ calls, context, workload }: Run, sinceUs: numbe
   return declined.length === workload.waiting().length ? [...new Set(declined.flat())].sort() : [];
 }
 
-export function declinedNotes({ options, liveness }: Run): string[] {
-  if (options.blamesDeclinedWrites !== true || liveness?.kind !== "invalid") return [];
-  return [
-    `the error is expected, but the state does not explain it: in ${RERUNS} reruns without faults, a write succeeded.`,
-  ];
-}
-
-export function confirmingDeclinedWrites(simulate: Simulate): Simulate {
-  return async (scenario, input, options) => {
-    const first = await simulate(scenario, input, options);
-    const { calls, outcome } = first;
-    if (!calls?.declined.length || (calls.isCalm && calls.calmUntilUs === Infinity)) return first;
-    const calm = withoutFaults(outcome.result.input);
-    const unchecked = { hasMonitors: false, goesOnAfterMonitors: true, isValidating: false };
-    for (let i = 0; i < RERUNS; i++) {
-      noteProgress();
-      const reseeds = i === 0 ? calm.reseeds : [{ atEvent: 1, seed: `${calm.seed}~calm-${i}` }];
-      const { verdicts } = (await simulate({ ...scenario, checks: [] }, { ...calm, reseeds }, unchecked)).outcome;
-      if (!verdicts.some(({ name, verdict }) => name === "liveness" && verdict.kind === "valid")) return first;
-    }
+const confirm: Confirm = async (simulate, scenario, input, options) => {
+  const first = await simulate(scenario, input, options);
+  const calls = first.run && callLogOf(first.run.control);
+  if (!calls?.declined.length || (calls.isCalm && calls.calmUntilUs === Infinity)) return first;
+  const calm = withoutFaults(first.outcome.result.input);
+  for (let i = 0; i < RERUNS; i++) {
     noteProgress();
-    return simulate(scenario, input, { ...options, blamesDeclinedWrites: true });
-  };
-}
+    const reseeds = i === 0 ? calm.reseeds : [{ atEvent: 1, seed: `${calm.seed}~calm-${i}` }];
+    const { verdicts } = (await simulate({ ...scenario, checks: [] }, { ...calm, reseeds }, UNCHECKED)).outcome;
+    if (!verdicts.some(({ name, verdict }) => name === "liveness" && verdict.kind === "valid")) return first;
+  }
+  noteProgress();
+  return simulate<DeclinedOptions>(scenario, input, { ...options, blamesDeclinedWrites: true });
+};

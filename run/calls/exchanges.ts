@@ -3,6 +3,7 @@ import type { ConflictReader } from "../../servers/traffic.ts";
 import type { EndpointStart } from "../../sim/net/endpoint.ts";
 import type { Meter } from "../../sim/net/meter.ts";
 import type { Run } from "../run.ts";
+import type { CallLog } from "./call-log.ts";
 
 /** A connection that a participant has opened. Its writes are decoded only once a call has thrown. */
 type Connection = {
@@ -23,13 +24,15 @@ type Sender = {
 };
 
 export class Exchanges implements Meter {
+  readonly #calls: CallLog;
   readonly #run: Run;
   readonly #senders: Map<string, Sender>;
 
-  constructor(run: Run) {
-    this.#run = run;
+  constructor(calls: CallLog) {
+    this.#calls = calls;
+    this.#run = calls.run;
     const newSender = (): Sender => ({ sentUs: -1, repliedUs: -1, connections: new Map(), unanswered: new Map() });
-    this.#senders = new Map(run.context.clients.map((host) => [host, newSender()]));
+    this.#senders = new Map(calls.run.context.clients.map((host) => [host, newSender()]));
   }
 
   onDatagram(): void {
@@ -41,7 +44,7 @@ export class Exchanges implements Meter {
   }
 
   onWrite({ state, host, peer, connection: number }: EndpointStart, bytes: Uint8Array): void {
-    const { control, calls } = this.#run;
+    const { control } = this.#run;
     const isOfClient = state === "syn-sent";
     const key = `${isOfClient ? peer.name : host.name} ${number}`;
     const client = this.#senders.get(isOfClient ? host.name : peer.name);
@@ -53,7 +56,7 @@ export class Exchanges implements Meter {
       client.repliedUs = control.nowUs;
     }
     // After a fault, no error needs this excuse.
-    if (!calls.isCalm) return;
+    if (!this.#calls.isCalm) return;
     const connection = client.connections.get(key) ?? { undecoded: [], isConflict: false, askedUs: -1, repliedUs: -1 };
     client.connections.set(key, connection);
     connection.undecoded.push({ bytes: Buffer.from(bytes), isOfClient });

@@ -6,7 +6,7 @@ import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Run } from "../run.ts";
 import { errorKind, isMistake, isOutage, isProgrammingError } from "../verdict/text-kinds.ts";
 import { backloggedCalls } from "./backlog.ts";
-import { beganBeforeEndOf, endUsOf, type LoggedCall, type LoggedError } from "./call-log.ts";
+import { beganBeforeEndOf, type CallLog, endUsOf, type LoggedCall, type LoggedError } from "./call-log.ts";
 
 export type ExcuseName =
   | "expected"
@@ -21,7 +21,7 @@ export type ExcuseName =
   | "load";
 
 type Excuse = { readonly name: ExcuseName; readonly applies: (error: LoggedError, run: RunFacts) => boolean };
-type RunFacts = { readonly run: Run; readonly isBacklogged: (call: LoggedCall) => boolean };
+type RunFacts = { readonly calls: CallLog; readonly isBacklogged: (call: LoggedCall) => boolean };
 
 export type DecidedError = LoggedError & { readonly excuse: ExcuseName | null };
 
@@ -37,8 +37,8 @@ export const EXCUSES: readonly Excuse[] = [
   { name: "fault", applies: ({ isAfterFault }) => isAfterFault },
   { name: "outage", applies: ({ isAfterOutage }) => isAfterOutage },
   { name: "buggify", applies: ({ isAfterBuggify }) => isAfterBuggify },
-  { name: "start", applies: (error, { run }) => mayBeStarting(error, run) && !isRaceOnFirstUse(error, run) },
-  { name: "conflict", applies: ({ claim, call }, { run }) => claim === "conflict" && hasRival(call, run) },
+  { name: "start", applies: (error, { calls }) => mayBeStarting(error, calls) && !isRaceOnFirstUse(error, calls) },
+  { name: "conflict", applies: ({ claim, call }, { calls }) => claim === "conflict" && hasRival(call, calls) },
   { name: "load", applies: ({ claim, call }, { isBacklogged }) => claim === "load" && isBacklogged(call) },
 ];
 
@@ -48,10 +48,10 @@ const KINDS_MAX = 10;
 const AFTERMATH_US = 5_000_000;
 
 /** Returns each error of the run so far, with its excuse. */
-export function decideErrors(run: Run): DecidedError[] {
+export function decideErrors(calls: CallLog): DecidedError[] {
   let backlogged: ReadonlySet<LoggedCall> | undefined;
-  const facts = { run, isBacklogged: (call: LoggedCall) => (backlogged ??= backloggedCalls(run)).has(call) };
-  return run.calls.errors.map((error) => ({
+  const facts = { calls, isBacklogged: (call: LoggedCall) => (backlogged ??= backloggedCalls(calls)).has(call) };
+  return calls.errors.map((error) => ({
     ...error,
     excuse: EXCUSES.find(({ applies }) => applies(error, facts))?.name ?? null,
   }));
@@ -79,7 +79,8 @@ export function hasDoubtfulErrors({ nemesis }: Run, decided: readonly DecidedErr
   return errors.some(({ call, text }) => !(call.hasTimedOut || isOutage(text)) || !isNearFault(call));
 }
 
-function mayBeStarting({ call, text }: LoggedError, { calls, context, goesOn, isOverdue }: Run): boolean {
+function mayBeStarting({ call, text }: LoggedError, calls: CallLog): boolean {
+  const { context, goesOn, isOverdue } = calls.run;
   if (call.boot.rules.blamesEarlyMistakes && isProgrammingError(text)) return false;
   if (!call.isWarm) return true;
   // Only a whole run without faults shows that a function never starts.
@@ -89,7 +90,7 @@ function mayBeStarting({ call, text }: LoggedError, { calls, context, goesOn, is
 }
 
 /** Whether the call threw at once while its boot's very first attempt at the function, which succeeded, was open. */
-function isRaceOnFirstUse({ call, text, isPrompt }: LoggedError, { calls }: Run): boolean {
+function isRaceOnFirstUse({ call, text, isPrompt }: LoggedError, calls: CallLog): boolean {
   if (!call.isEarly || call.hasTimedOut || !(call.isWarm || call.boot.rules.excusesNeedFacts)) return false;
   // A call that has waited, or has tried the network in vain, may have met a dependency that was still starting.
   if (!isPrompt || (isOutage(text) && endUsOf(call) > call.startUs)) return false;
@@ -99,7 +100,7 @@ function isRaceOnFirstUse({ call, text, isPrompt }: LoggedError, { calls }: Run)
 }
 
 /** Whether the call had other work to conflict with. The work of a call that has timed out may go on for any time. */
-function hasRival(call: LoggedCall, { calls }: Run): boolean {
+function hasRival(call: LoggedCall, calls: CallLog): boolean {
   const mayOverlap = (other: LoggedCall): boolean =>
     other !== call && beganBeforeEndOf(other, call) && (beganBeforeEndOf(call, other) || other.hasTimedOut === true);
   return calls.all.some(mayOverlap) || calls.activity.hasBackgroundWork(call);

@@ -5,12 +5,21 @@
  */
 import { behavioursOf } from "../../sim/behaviours.ts";
 import { retryPauseUs, simulatedClients } from "../clients/client-stage.ts";
+import type { RunOptions } from "../run-options.ts";
 import type { Run } from "../run.ts";
 import type { Eventually } from "../scenario.ts";
-import type { Boot, LoggedCall } from "./call-log.ts";
+import { watchForHangs } from "../stuck/hangs.ts";
+import { checkHistory } from "../verdict/check-history.ts";
+import { checkableOf } from "../verdict/outcome.ts";
+import type { Boot, CallLog, LoggedCall } from "./call-log.ts";
 import { decideErrors, type ExcuseName } from "./excuses.ts";
 
 export const WRITES_ANSWER = "writes-answer";
+
+export type WaitOptions = RunOptions & {
+  /** The writes that also wait without faults, and so need no response (usual-waits.ts). */
+  readonly usualWaits?: readonly string[];
+};
 
 /** The progress of one participant. */
 type Turn = {
@@ -30,10 +39,11 @@ const PASSING_EXCUSES: readonly ExcuseName[] = ["start", "conflict", "load"];
 const SKIPS_MAX = 5;
 const SKIP_PAUSE = { usMax: 1_000_000, share: 1 / 30 };
 
-/** `onClosed` is called once the history is complete, before the first of these writes. */
-export function writesAnswer(run: Run, onClosed: () => void): Eventually {
-  const { calls, context, limits, workload } = run;
-  const writes = new LastWrites(run);
+/** The condition that every last write gets a response. Polling the condition makes the writes. */
+export function writesAnswer(calls: CallLog): Eventually {
+  const { run } = calls;
+  const { context, limits, workload } = run;
+  const writes = new LastWrites(calls);
   const debtors = (): Boot[] => calls.boots.filter((boot) => writes.owedBy(boot).length > 0);
   return {
     name: WRITES_ANSWER,
@@ -41,7 +51,7 @@ export function writesAnswer(run: Run, onClosed: () => void): Eventually {
     applies: () => behavioursOf(context.settings).repeatsWrites && debtors().length > 0,
     pending: () => {
       if (!workload.isIdle) return "the operations of the workload have not ended.";
-      if (!workload.late.isClosed) onClosed();
+      if (!workload.late.isClosed) checkHistoryNow(run);
       // A late read could see these writes, of which the checks know nothing.
       workload.late.isClosed = true;
       const owing = debtors();
@@ -65,7 +75,17 @@ export function writesAnswer(run: Run, onClosed: () => void): Eventually {
   };
 }
 
+/** Checks the complete history early, because a check may read the state that the last writes are about to change. */
+function checkHistoryNow(run: Run): void {
+  if (!behavioursOf(run.context.settings).checksBeforeLastWrites || run.options.isSpecificationAlone === true) return;
+  // A slow check must not be taken for a slow program.
+  watchForHangs(null);
+  run.checked = checkHistory(checkableOf(run, run.workload.history));
+  watchForHangs(run);
+}
+
 class LastWrites {
+  readonly #calls: CallLog;
   readonly #run: Run;
   readonly #startUs: number;
   readonly #endUs: number;
@@ -74,12 +94,13 @@ class LastWrites {
   readonly #early: readonly LoggedCall[];
   #count = 0;
 
-  constructor(run: Run) {
-    const { calls, context, control, limits } = run;
-    this.#run = run;
+  constructor(calls: CallLog) {
+    const { context, control, limits } = calls.run;
+    this.#calls = calls;
+    this.#run = calls.run;
     this.#startUs = control.nowUs;
     this.#endUs = control.nowUs + limits.livenessUsMax;
-    const errors = behavioursOf(context.settings).excusesByFacts && calls.isCalm ? decideErrors(run) : [];
+    const errors = behavioursOf(context.settings).excusesByFacts && calls.isCalm ? decideErrors(calls) : [];
     const passing = errors.filter(({ excuse }) => excuse === null || PASSING_EXCUSES.includes(excuse));
     this.#early = passing.flatMap(({ call }) =>
       call.isEarly && call.isWarm && call.boot.rules.checksCalls ? call : [],
@@ -95,7 +116,7 @@ class LastWrites {
   }
 
   #attemptsOf(boot: Boot, f: string): LoggedCall[] {
-    return this.#run.calls.all.filter((call) => call.boot === boot && call.f === f && call.startUs > this.#startUs);
+    return this.#calls.all.filter((call) => call.boot === boot && call.f === f && call.startUs > this.#startUs);
   }
 
   /** A function in `mayWait` that has thrown shows by waiting that it has recovered. */
@@ -126,7 +147,8 @@ class LastWrites {
   }
 
   async #attempt(boot: Boot, f: string, turn: Turn, sinceUs: number): Promise<void> {
-    const { calls, control, limits } = this.#run;
+    const calls = this.#calls;
+    const { control, limits } = this.#run;
     const earlier = calls.all.length;
     await boot.writes.get(f)!(++this.#count);
     if ([...boot.open].some((call) => call.startUs > sinceUs)) return;
@@ -146,13 +168,15 @@ class LastWrites {
   }
 
   #isOwed(boot: Boot, f: string): boolean {
-    const { calls, control, options } = this.#run;
+    const calls = this.#calls;
+    const { control } = this.#run;
+    const { usualWaits = [] }: WaitOptions = this.#run.options;
     const { checksCalls, errorIsNoResponse, mayWait } = boot.rules;
     // A write that has only thrown so far gets this long to start. If it never does, it fails `calls-succeed`.
     if (!boot.started.has(f) && this.#early.some((call) => call.boot === boot && call.f === f))
       return control.nowUs < this.#endUs;
     // Without an edition, a function may wait if it does so without faults (usual-waits.ts).
-    const waitsAnyway = !checksCalls && (calls.isCalm || options.usualWaits?.includes(f) === true);
+    const waitsAnyway = !checksCalls && (calls.isCalm || usualWaits.includes(f));
     const isUsed = calls.succeeded.has(f) || (errorIsNoResponse && boot.lastErrors.has(f));
     if (mayWait.includes(f) && (!errorIsNoResponse || !boot.lastErrors.has(f) || this.#hasWaited(boot, f)))
       return false;

@@ -1,14 +1,15 @@
 /** For a run that has failed `calls-return`: the fault that most likely stranded its oldest call. */
 import { breaksSomething } from "../../nemesis/kinds/registry.ts";
 import type { FaultWindow } from "../result.ts";
-import type { Run } from "../run.ts";
 import { milliseconds } from "../stuck/stuck.ts";
 import { CALLS_RETURN } from "./accounting.ts";
+import type { CallLog } from "./call-log.ts";
 
 /** These break nothing themselves, but can make a program give a connection up. */
 const STALLING_KINDS: readonly string[] = ["partition", "pause", "hold"];
 
-export function strandingNotes({ calls, context, eventually, nemesis }: Run): string[] {
+export function strandingNotes(calls: CallLog): string[] {
+  const { context, eventually, nemesis } = calls.run;
   const [oldest] = eventually.get(CALLS_RETURN)?.kind === "invalid" ? calls.open() : [];
   if (oldest === undefined) return [];
   const { startUs, boot } = oldest;

@@ -4,7 +4,9 @@ import type { ConflictReader, RequestReader } from "../../servers/traffic.ts";
 import type { EndpointStart } from "../../sim/net/endpoint.ts";
 import type { Meter } from "../../sim/net/meter.ts";
 import { PORT_DYNAMIC_MIN } from "../../sim/net/net-host.ts";
-import type { Behaviours } from "../../sim/behaviours.ts";
+import { type Behaviours, behavioursOf } from "../../sim/behaviours.ts";
+import type { DescribeWrite } from "../../sim/kernel.ts";
+import type { ResolvedInput } from "../result.ts";
 
 type Decoders = {
   readonly requestReaderOf: (behaviours: Behaviours) => RequestReader;
@@ -12,6 +14,17 @@ type Decoders = {
 };
 
 const portText = (port: number): string => (port < PORT_DYNAMIC_MIN ? `port ${port}` : "dynamic port");
+
+/** Returns the counter of a run's traffic, and for a traced run the function that describes each write. */
+export async function loadTraffic(
+  settings: ResolvedInput["settings"],
+  isTracing = false,
+): Promise<{ readonly traffic: Traffic; readonly describeWrite: DescribeWrite | undefined }> {
+  // Only traces and the costs of guests need the decoders of protocols.
+  const decoders = isTracing || guestUse.isLoaded ? await import("../../servers/traffic.ts") : null;
+  const describeWrite = isTracing ? decoders?.trafficDecoder() : undefined;
+  return { traffic: new Traffic(behavioursOf(settings), decoders), describeWrite };
+}
 
 export class Traffic implements Meter {
   /** By the type of a datagram, or by the port and the side of a connection. */

@@ -3,12 +3,14 @@ import type { Extension } from "../extension.ts";
 
 export function episodes(): Extension {
   return {
-    // Episodes inject their own faults, so the chaos phase ends with the last operation.
-    async chaos({ watch, workload, control }, wait) {
-      if (watch.episodes === undefined) return wait();
-      workload.onIdle = () => control.world.pause();
-      if (!workload.isIdle) await wait();
-      workload.onIdle = null;
+    phases: {
+      // Episodes inject their own faults, so the chaos phase ends with the last operation.
+      async chaos({ watch, workload, control }, wait) {
+        if (watch.episodes === undefined) return wait();
+        workload.onIdle = () => control.world.pause();
+        if (!workload.isIdle) await wait();
+        workload.onIdle = null;
+      },
     },
     outcome({ watch }, take) {
       const outcome = take();

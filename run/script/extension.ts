@@ -4,7 +4,8 @@ import { handleOf } from "../../sim/handles.ts";
 import { unknownVerdict, validVerdict } from "../checks.ts";
 import type { Extension } from "../extension.ts";
 import type { Run } from "../run.ts";
-import type { Scenario } from "../scenario.ts";
+import type { PlannedOperation, Scenario } from "../scenario.ts";
+import { WORKLOAD_START_US } from "../timeline.ts";
 import { type Boot, callsOf } from "./calls.ts";
 import { faultsOf } from "./faults.ts";
 import { SCRIPT_PROPERTY } from "./records.ts";
@@ -16,6 +17,7 @@ export function script({ script }: Scenario): Extension | null {
   if (script === undefined) return null;
   const boots = new Map<string, Boot>();
   let steps: Steps | undefined;
+  let scripted: readonly PlannedOperation[] = [];
   return {
     program:
       (program, { settings }) =>
@@ -30,12 +32,29 @@ export function script({ script }: Scenario): Extension | null {
       name: SCRIPT_PROPERTY,
       verdict: () => steps?.verdict ?? unknownVerdict(SCRIPT_PROPERTY, 1, "the run ended before its script"),
     },
-    prelude(run) {
-      steps = new Steps(run);
-      const t: Script = Object.assign(callsOf(run, steps, boots), faultsOf(run, steps));
-      return play(run, steps, async () => script.play(t as never));
+    phases: {
+      async start(run, start) {
+        steps = new Steps(run);
+        const t: Script = Object.assign(callsOf(run, steps, boots), faultsOf(run, steps));
+        await play(run, steps, async () => script.play(t as never));
+        if (!run.goesOn) return;
+        const { input, control, workload } = run;
+        scripted = workload.fates.map(({ operation }) => operation);
+        run.input = { ...input, settings: { ...input.settings, scriptUs: control.nowUs - WORKLOAD_START_US } };
+        // The chaos phase follows only if the script asks for a search, or the input has operations or faults for it.
+        const isGiven = input.workload.length > 0 || input.plan.faults.some(({ step }) => step === undefined);
+        if (script.search || isGiven) await start();
+      },
     },
+    finalOperations: (reads) => withKeysOf(scripted, reads),
   };
+}
+
+/** A scenario's final reads know only the keys of its workload, and a script may have used others. */
+function withKeysOf(scripted: readonly PlannedOperation[], reads: readonly PlannedOperation[]): PlannedOperation[] {
+  const keys = new Set(scripted.flatMap(({ key }) => (reads.some((read) => read.key === key) ? [] : (key ?? []))));
+  const ofOneKey = reads.filter(({ key }) => key !== undefined && key === reads.at(-1)!.key);
+  return [...reads, ...[...keys].flatMap((key) => ofOneKey.map((read) => ({ ...read, key })))];
 }
 
 async function play(run: Run, steps: Steps, body: () => Promise<void>): Promise<void> {

@@ -8,7 +8,6 @@ import { collectGarbage } from "../../runtime/processes/garbage.ts";
 import { type Look, onLongStep } from "../../runtime/engine/long-events.ts";
 import { longEvents, progress } from "../../runtime/processes/progress.ts";
 import { MIB } from "../../runtime/files/text-file.ts";
-import { describeOpenCalls } from "../calls/accounting.ts";
 import { callsOf } from "../place.ts";
 import type { RunResult } from "../result.ts";
 import type { Run } from "../run.ts";
@@ -26,6 +25,7 @@ const STACKS_MAX = 20;
 const FRAMES = { taken: 100, shown: 5 };
 /** How much of the event stays in the trace. */
 const RECORDS_MAX = 20;
+const CALLS_SHOWN = 3;
 
 /** For further executions of a run that hung, and of its variants, so that not each of them takes a minute. */
 export function knownLoopOf({ properties }: Pick<RunResult, "properties">): { readonly knownLoop?: string } {
@@ -42,6 +42,12 @@ export function watchForHangs(run: Run | null): void {
   onLongStep(run && lookForHangs(run));
   progress.openCalls = () => (run === null ? "" : describeOpenCalls(run));
   longEvents.areWatched = () => run !== null && isWatched(run);
+}
+
+/** Describes the open calls in one line, which is empty if there is none. */
+function describeOpenCalls({ extensions, workload }: Run): string {
+  const [described] = extensions.flatMap((extension) => extension.describeOpenCalls?.() ?? []);
+  return (described ?? workload.waiting(true).slice(0, CALLS_SHOWN).join(", ")).replace(/\s+/g, " ");
 }
 
 /** Seedbed's servers are not under test. */

@@ -5,6 +5,7 @@ import type { Run } from "../run.ts";
 import { awaitCrashLoops, type CrashLoopRules, judgeCrashLoops } from "./crash-loops.ts";
 import { EndlessLoops, LOOP_STEPS_MAX } from "./endless-loops.ts";
 import type { Stuck } from "./stuck.ts";
+import type { LoopOptions } from "./usual-loops.ts";
 
 /** Between healing and the deadline a guest gets at least so many boots, so that the back-off cannot make it late. */
 const BOOTS_BY_DEADLINE = 10;
@@ -20,7 +21,8 @@ export class StuckPrograms {
   constructor(run: Run) {
     this.#run = run;
     if (this.#isOn) run.control.world.loopStepsMax = run.limits.loopStepsMax ?? LOOP_STEPS_MAX;
-    this.loops = new EndlessLoops(run.control, run.options.usualLoops ?? []);
+    const { usualLoops = [] }: LoopOptions = run.options;
+    this.loops = new EndlessLoops(run.control, usualLoops);
   }
 
   get #isOn(): boolean {

@@ -19,15 +19,17 @@ export function upgrade(scenario: Scenario): Extension | null {
   if (upgrade === undefined) return null;
   return {
     oldProgram: (node, context) => (hasOldVersion(upgrade, node) ? upgrade.from(node, context) : undefined),
-    async heal(run, endFaults) {
-      if (!wasUpgraded(run)) return endFaults();
-      // First, so that a host that is down does not boot the old version again.
-      for (const machine of run.control.hosts) if (machine.installedVersion === "old") machine.install("new");
-      await endFaults();
-      await finishUpgrade(run.control, run.runUntil);
+    phases: {
+      async heal(run, endFaults) {
+        if (!wasUpgraded(run)) return endFaults();
+        // First, so that a host that is down does not boot the old version again.
+        for (const machine of run.control.hosts) if (machine.installedVersion === "old") machine.install("new");
+        await endFaults();
+        await finishUpgrade(run.control, run.runUntil);
+      },
     },
-    untested: (run) =>
-      wasUpgraded(run) ? null : unknownVerdict("upgraded", run.workload.history.length, NOT_UPGRADED),
+    findings: (run) =>
+      wasUpgraded(run) ? {} : { untested: [unknownVerdict("upgraded", run.workload.history.length, NOT_UPGRADED)] },
   };
 }
 

@@ -1,50 +1,42 @@
-/** Sorts the errors of a run's operations for its account: with a fault, with an excuse, or with neither. */
+/** Sorts the errors of a run's operations for its account: those that a fault may have caused, and the others. */
 import { actionFates } from "../actions/actions.ts";
-import { CALLS_SUCCEED } from "../calls/accounting.ts";
-import type { UnexcusedError } from "../calls/excuses.ts";
 import type { CallFate } from "../clients/call-fates.ts";
-import type { FaultWindow, Tested } from "../result.ts";
+import type { Tested } from "../result.ts";
 import type { Run } from "../run.ts";
-import type { Judgement } from "./judge.ts";
 import { ERROR_LENGTH_MAX, errorKind, isOutage } from "./text-kinds.ts";
 
 /** The rows are bounded, because a workload may put an id into each error. */
-const ERRORS_MAX = 10;
+export const ERRORS_MAX = 10;
 
-export type ErrorEvidence = Judgement & {
-  readonly windows: readonly FaultWindow[];
-  readonly unexcused: readonly UnexcusedError[];
+type ThrownErrors = {
+  /** The operations that threw although the run had no fault. */
+  readonly calm: readonly CallFate[];
+  /** The operations that threw in a run with faults, apart from timeouts and connection errors. */
+  readonly provoked: readonly CallFate[];
 };
-type ErrorRows = Pick<Tested, "excused" | "errors" | "errorsWithExcuse" | "errorsWithFaults">;
 
-export function errorRows(run: Run, { verdicts, counts, windows, unexcused }: ErrorEvidence): ErrorRows {
-  const { context, workload, calls } = run;
+/** `isDisturbed` says that the run counts as one with faults, even if its plan injected none. */
+export function thrownErrors(run: Run, isDisturbed = false): ThrownErrors {
+  const { context, workload, nemesis, input } = run;
+  const hasFaults = isDisturbed || nemesis.windows().length + input.choices.length > 0;
   // With `healing: core`, nodes go down after the chaos phase even in a run without faults.
   const isCalm = ({ endUs }: CallFate): boolean =>
-    windows.length + run.input.choices.length === 0 &&
-    (calls.isCalm || !calls.requires("excusesNeedFacts")) &&
+    !hasFaults &&
     (context.settings.healing === "all" || context.nodes.length < 3 || endUs < (run.faultsEndUs ?? Infinity));
   const thrown = [...workload.fates, ...actionFates(run)].filter(({ isThrown }) => isThrown);
-  // An operation may put the name of its step before the error.
-  const isUnexpected = ({ error }: Tested["errors"][number]): boolean =>
-    ![...calls.expected].some((it) => error.endsWith(it));
-  const provoked = countErrors(thrown.filter((call) => !isCalm(call) && !isOutage(call.error ?? ""))).filter(
-    isUnexpected,
-  );
-  const isOfCall = (call: CallFate): boolean => isCalm(call) && calls.wasThrownByCall(call.error ?? "");
-  const unprovoked = countErrors(thrown.filter((call) => isCalm(call) && !isOfCall(call))).filter(isUnexpected);
-  const isNamed = verdicts.some(({ name, verdict }) => name === CALLS_SUCCEED && verdict.kind === "invalid");
-  // The log also has the calls that belong to no operation, and those before a run's first fault.
-  const logged = unexcused.map(({ call: { f }, text, times }) => ({ f, error: text, times }));
-  const excusedCalls = isNamed ? [] : thrown.filter(isOfCall);
-  const hasKnownCause = ({ error = "" }: CallFate): boolean =>
-    isOutage(error) || [...calls.conflicts].some((it) => error.endsWith(it));
-  const doubtful = countErrors(excusedCalls.filter((call) => !hasKnownCause(call))).filter(isUnexpected);
-  const excused = Object.fromEntries(Object.entries(counts).filter(([name]) => name.startsWith("excused")));
   return {
-    excused: excusedCalls.length > 0 ? { ...excused, excusedErrors: excusedCalls.length } : excused,
-    errors: isNamed ? [] : (unprovoked.length > 0 ? unprovoked : logged).slice(0, ERRORS_MAX),
-    ...(doubtful.length > 0 && { errorsWithExcuse: doubtful.slice(0, ERRORS_MAX) }),
+    calm: thrown.filter(isCalm),
+    provoked: thrown.filter((call) => !isCalm(call) && !isOutage(call.error ?? "")),
+  };
+}
+
+/** Keeps the most frequent errors without faults, and the rarest with faults. Takes the results of `countErrors`. */
+export function errorRows(
+  calm: Tested["errors"],
+  provoked: Tested["errors"],
+): Pick<Tested, "errors" | "errorsWithFaults"> {
+  return {
+    errors: calm.slice(0, ERRORS_MAX),
     ...(provoked.length > 0 && { errorsWithFaults: provoked.toReversed().slice(0, ERRORS_MAX) }),
   };
 }

@@ -1,84 +1,65 @@
-/** Builds the outcome of a simulated run: judge.ts decides the verdict, and the rest is copied. */
+/**
+ * Builds the outcome of a simulated run. This file gathers the evidence from the parts of the run, lets judge.ts decide
+ * the verdict, and adds the digest, the statistics and the input that repeats the run.
+ */
 import type { Undecided } from "../../runtime/engine/undecided.ts";
-import { callsSucceed, refusalsInBlamedCalls } from "../calls/accounting.ts";
-import { declinedNotes } from "../calls/declined-writes.ts";
-import { strandingNotes } from "../calls/stranding.ts";
-import { guestUse } from "../../runtime/guest-bridge/guest-use.ts";
-import { collectRemarks } from "./remarks.ts";
 import { missingActions } from "../actions/actions.ts";
-import { withPresumedExports } from "../actions/presumed.ts";
 import { invalidVerdict } from "../checks.ts";
 import { insightOf } from "../clients/call-order.ts";
 import { hasFinalOperations } from "../clients/completion.ts";
 import { costsOf, inputHashOf } from "../costs/costs.ts";
-import { around } from "../extension.ts";
+import { around, type Findings, findingsOf } from "../extension.ts";
 import { LEAK_PROPERTY } from "../leaks.ts";
 import type { NodeState, ResolvedInput, RunOutcome, RunResult } from "../result.ts";
 import type { Run } from "../run.ts";
 import type { Scenario } from "../scenario.ts";
 import type { Stuck } from "../stuck/stuck.ts";
+import { withUnplanned } from "../unplanned-faults.ts";
 import { distinctWarnings } from "../warnings.ts";
+import type { Checkable } from "./check-history.ts";
 import { halfOpenNotes, unansweredNotes } from "./connections.ts";
 import { withErrors } from "./errors.ts";
 import { type Judgement, judge } from "./judge.ts";
 import type { RunError } from "./run-error.ts";
 import { accountOf } from "./tested.ts";
-import { withUnplanned } from "../unplanned-faults.ts";
-import { behavioursOf } from "../../sim/behaviours.ts";
-import { failingStartNotes } from "../stuck/failing-starts.ts";
-import { type Checkable, checkHistory } from "./check-history.ts";
-import { watchForHangs } from "../stuck/hangs.ts";
-import { decideErrors, hasDoubtfulErrors, type UnexcusedError, unexcusedErrors } from "../calls/excuses.ts";
 
-/** The state of a run at its end. It is read once, because a history with late answers is copied at each access. */
+/** The state of a run at its end. It is read only once, because reading the history may copy it. */
 type Ending = {
+  /** The findings about programs that cannot restart, and about loops that never wait. */
   readonly stuck: readonly Stuck[];
+  readonly findings: Required<Findings>;
   readonly history: RunOutcome["history"];
+  /** When each fault was active. */
   readonly windows: ReturnType<Run["nemesis"]["windows"]>;
-  readonly unexcused: readonly UnexcusedError[];
 };
 
+/** Judges the run in its present state, and returns its outcome. */
 export function takeOutcome(run: Run): RunOutcome {
-  const take = (): RunOutcome => {
-    const { control, workload, nemesis, untilUs } = run;
-    const stuck = run.stuck.judge(run.isOverdue);
-    const errors = decideErrors(run);
-    const ending = { stuck, history: workload.history, windows: nemesis.windows(), unexcused: unexcusedErrors(errors) };
-    const judged = judgeRun(run, ending);
-    const keptDown = run.keptDown && judged.verdict === "failed" ? [{ ...run.keptDown, endUs: control.nowUs }] : [];
-    return {
-      result: resultOf(run, judged, ending),
-      history: ending.history,
-      prints: control.world.prints,
-      trace: workload.late.amendedTrace(control.world.traceRecords),
-      verdicts: judged.verdicts,
-      faultWindows: [
-        ...nemesis.windows({ hasActions: true, marksIdle: judged.verdict === "failed" }),
-        ...run.unplanned,
-        ...keptDown,
-      ],
-      fates: control.world.fates.complete(),
-      inputHash: inputHashOf(run.drawn),
-      ...(hasDoubtfulErrors(run, errors) && { hasDoubtfulErrors: true }),
-      ...(guestUse.packages.size > 0 && { packages: Object.fromEntries(guestUse.packages) }),
-      ...(untilUs === Number.POSITIVE_INFINITY ? {} : { nodes: nodeStates(run) }),
-    };
+  return around(run, (extension) => extension.outcome, outcomeOf.bind(null, run));
+}
+
+function outcomeOf(run: Run): RunOutcome {
+  const { control, workload, nemesis, untilUs } = run;
+  const stuck = run.stuck.judge(run.isOverdue);
+  const ending = { stuck, findings: findingsOf(run), history: workload.history, windows: nemesis.windows() };
+  const judged = judgeRun(run, ending);
+  const hasFailed = judged.verdict === "failed";
+  const keptDown = run.keptDown && hasFailed ? [{ ...run.keptDown, endUs: control.nowUs }] : [];
+  return {
+    result: resultOf(run, judged, ending),
+    history: ending.history,
+    prints: control.world.prints,
+    trace: workload.late.amendedTrace(control.world.traceRecords),
+    verdicts: judged.verdicts,
+    faultWindows: [...nemesis.windows({ hasActions: true, marksIdle: hasFailed }), ...run.unplanned, ...keptDown],
+    fates: control.world.fates.complete(),
+    inputHash: inputHashOf(run.drawn),
+    ...(untilUs === Number.POSITIVE_INFINITY ? {} : { nodes: nodeStates(run) }),
   };
-  // An extension may return an outcome that it has taken earlier, which has its notes already.
-  const takeWithNotes = (): RunOutcome => withPresumedExports(run, take());
-  return around(run, (extension) => extension.outcome, takeWithNotes);
 }
 
-/** A check may also read the state of the programs, which calls outside the history are about to change. */
-export function checkHistoryNow(run: Run): void {
-  if (!behavioursOf(run.context.settings).checksBeforeLastWrites || run.options.isSpecificationAlone === true) return;
-  // A slow check must not be taken for a slow program.
-  watchForHangs(null);
-  run.checked = checkHistory(checkableOf(run, run.workload.history));
-  watchForHangs(run);
-}
-
-function checkableOf(run: Run, history: Ending["history"]): Checkable {
+/** Returns what the scenario's checks need to check this history. */
+export function checkableOf(run: Run, history: Ending["history"]): Checkable {
   const { scenario, context, options, limits } = run;
   const startsUs = run.nemesis.windows({ hasActions: true }).map(({ startUs }) => startUs);
   const firstFaultUs = run.input.choices.length > 0 ? 0 : Math.min(...startsUs);
@@ -96,7 +77,7 @@ function checkableOf(run: Run, history: Ending["history"]): Checkable {
   };
 }
 
-function judgeRun(run: Run, { stuck, history, windows, unexcused }: Ending): Judgement {
+function judgeRun(run: Run, { stuck, history, windows, findings }: Ending): Judgement {
   const { options, limits, control, workload } = run;
   const reason = `stopped after ${limits.eventsMax} events, the scenario's limit (eventsMax)`;
   const bounded: Undecided = { property: "bounded", cause: reason, remedy: "Look for a loop of timers or messages." };
@@ -105,21 +86,19 @@ function judgeRun(run: Run, { stuck, history, windows, unexcused }: Ending): Jud
     checked: run.checked,
     properties: control.world.properties,
     liveness: run.liveness,
-    eventually: [...callsSucceed(run, unexcused), ...run.eventually.values()],
+    eventually: [...findings.verdicts, ...run.eventually.values()],
     bounds: run.isOutOfEvents ? [{ name: bounded.property, reason }] : [],
     windows,
     validation: run.validation,
     isSpecificationAlone: options.isSpecificationAlone ?? false,
     runError: run.error,
     idlePlan: idlePlan(run),
-    untested: run.extensions.flatMap((extension) => extension.untested?.(run) ?? []),
+    untested: findings.untested,
     soleProperty: options.soleProperty ?? null,
     thrown: workload.thrown.list(),
     notes: [
       ...(workload.counts.ok === 0 && history.length > 0 ? unansweredNotes(control) : []),
-      ...failingStartNotes(run),
-      ...strandingNotes(run),
-      ...declinedNotes(run),
+      ...findings.notes,
       ...halfOpenNotes(control),
     ],
     stuck,
@@ -127,13 +106,13 @@ function judgeRun(run: Run, { stuck, history, windows, unexcused }: Ending): Jud
       calls: workload.fates,
       exits: control.exits,
       conditions: [...run.eventually.keys()].filter((name) => name !== LEAK_PROPERTY),
-      refusalsInBlamed: refusalsInBlamedCalls(run, unexcused),
+      refusalsInBlamed: findings.refusalsInBlamed,
     },
-    undecided: run.undecided() ?? (run.isOutOfEvents && limits.isEventsMaxUnknown === true ? bounded : undefined),
+    undecided: findings.undecided ?? (run.isOutOfEvents && limits.isEventsMaxUnknown === true ? bounded : undefined),
   });
 }
 
-function resultOf(run: Run, judged: Judgement, { stuck, history, windows, unexcused }: Ending): RunResult {
+function resultOf(run: Run, judged: Judgement, { stuck, history, windows, findings }: Ending): RunResult {
   const { scenario, input, control, workload, nemesis, states, aiming, validation } = run;
   const { world } = control;
   const { verdict } = judged;
@@ -143,7 +122,8 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows, unexcu
   const missing = verdict === "failed" ? [] : missingActions(run);
   const doubts = judged.verdicts.flatMap((each) => (each.verdict.kind === "valid" && each.verdict.warnings) || []);
   const warnings = distinctWarnings([...run.warnings, ...doubts]);
-  const remarks = collectRemarks(run, judged);
+  const failed = judged.properties.flatMap((each) => (each.verdict === "invalid" ? each.name : []));
+  const remarks = run.extensions.flatMap((extension) => extension.remarks?.(run, failed) ?? []);
   return {
     scenario: scenario.name,
     seed: input.seed,
@@ -162,7 +142,7 @@ function resultOf(run: Run, judged: Judgement, { stuck, history, windows, unexcu
     ...(warnings.length === 0 ? {} : { warnings }),
     ...(remarks.length === 0 ? {} : { remarks }),
     ...(missing.length === 0 ? {} : { missingActions: missing }),
-    ...accountOf(run, { ...judged, history, windows, faults, unexcused }),
+    ...accountOf(run, { ...judged, history, windows, faults, findings }),
     marks: Object.fromEntries(world.properties.marks),
     sometimes: judged.sometimes,
     ...(world.properties.distances.size === 0 ? {} : { distances: Object.fromEntries(world.properties.distances) }),
@@ -187,6 +167,7 @@ function idlePlan({ nemesis, input, options }: Run): string | null {
   return `${none}: ${why.join("; ")}`;
 }
 
+/** Lists the parts of the input that the run never applied. They indicate that the input is from other code. */
 function unusedIn({ control }: Run): Pick<RunResult, "unused"> {
   const { choices, reseeds } = control.world.unused();
   const unused = [
@@ -204,7 +185,7 @@ function nodeStates({ context, control }: Run): readonly NodeState[] {
   });
 }
 
-/** The outcome of a run that could not begin. */
+/** Returns the outcome of a run that could not begin, because a function of its scenario failed. */
 export function outcomeWithout(scenario: Scenario, input: ResolvedInput, { property, lines }: RunError): RunOutcome {
   const verdict = withErrors(invalidVerdict(property, 0, lines), lines.slice(0, 1));
   const result: RunResult = {

@@ -2,16 +2,16 @@
 import { countsOf } from "../../checkers/values.ts";
 import { writesOf, writeTest } from "../../checkers/writes.ts";
 import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
-import { CALLS_SUCCEED, overdueCallRows } from "../calls/accounting.ts";
 import type { CallFate } from "../clients/call-fates.ts";
 import { lacksOf, isGiven } from "../definition/optional-parts.ts";
+import type { Findings } from "../extension.ts";
 import { LEAK_PROPERTY } from "../leaks.ts";
 import type { Counts, FaultCounts, FaultWindow, Happened, OperationRow, RunResult, Tested } from "../result.ts";
 import { OUTSIDERS } from "../outsiders.ts";
 import { coveredSettings } from "../settings.ts";
 import type { Run } from "../run.ts";
 import { readData } from "./read-data.ts";
-import { countErrors, type ErrorEvidence, errorRows } from "./error-rows.ts";
+import { countErrors, errorRows, thrownErrors } from "./error-rows.ts";
 import { ERROR_LENGTH_MAX } from "./text-kinds.ts";
 import { allKindsOf } from "../../nemesis/reach.ts";
 import { injectedFaults } from "../../nemesis/execute/injected.ts";
@@ -21,10 +21,13 @@ import { acceptsGap, readTest } from "../definition/floors.ts";
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { AGREE } from "../../sim/agreement.ts";
 import type { Exit } from "../../sim/control.ts";
-import { ACTION_ROW, actionFates, hasAnyAction } from "../actions/actions.ts";
+import { actionFates } from "../actions/actions.ts";
 import { ASSERTIONS } from "./claims.ts";
+import type { Judgement } from "./judge.ts";
 
-type Facts = ErrorEvidence & {
+type Facts = Judgement & {
+  readonly windows: readonly FaultWindow[];
+  readonly findings: Required<Findings>;
   readonly history: readonly HistoryEvent[];
   readonly faults: FaultCounts;
 };
@@ -64,7 +67,7 @@ export function accountOf(run: Run, facts: Facts): RunAccount {
 }
 
 function countsIn(run: Run, facts: Facts): Tested {
-  const { verdicts, counts, history, windows } = facts;
+  const { verdicts, counts, history, windows, findings } = facts;
   const { scenario, context, control, workload, watch } = run;
   const own = workload.fates.filter(({ isOfWorkload }) => isOfWorkload);
   const isWrite = writeTest(
@@ -77,7 +80,7 @@ function countsIn(run: Run, facts: Facts): Tested {
   const names = declared.map(({ name }) => name);
   if (isGiven(scenario.livenessOperations)) names.push("liveness");
   if (scenario.checksLeaks) names.push(LEAK_PROPERTY);
-  if (verdicts.some(({ name }) => name === CALLS_SUCCEED)) names.push(CALLS_SUCCEED);
+  for (const { checker } of findings.verdicts) if (verdicts.some(({ name }) => name === checker)) names.push(checker);
   if (control.world.properties.agreement.firsts.size > 0) names.push(AGREE);
   const hasChecked = (property: string): boolean =>
     verdicts.some(
@@ -89,6 +92,7 @@ function countsIn(run: Run, facts: Facts): Tested {
   const writes = own.filter(({ isOk, operation }) => isOk && isWrite(operation)).length;
   const outlasted = Object.entries(counts).filter(([name]) => name.startsWith("outlasted "));
   const values = coveredSettings(scenario).map(({ name }) => `${name}=${context.settings[name]}`);
+  const { calm, provoked } = thrownErrors(run);
   return {
     operations: operationRows(run, [...own, ...actionFates(run)], windows, writes > 0),
     writes,
@@ -107,8 +111,8 @@ function countsIn(run: Run, facts: Facts): Tested {
     properties: Object.fromEntries(names.map((name) => [name, Number(hasChecked(name))])),
     ...(outlasted.length > 0 && { outlasted: Object.fromEntries(outlasted) }),
     thinRuns: Number(isThin),
-    ...errorRows(run, facts),
-    ...overdueCallRows(run),
+    excused: Object.fromEntries(Object.entries(counts).filter(([name]) => name.startsWith("excused"))),
+    ...errorRows(countErrors(calm), countErrors(provoked)),
   };
 }
 
@@ -195,13 +199,7 @@ function testedLittle({ scenario, context }: Run, facts: Facts, loops: ReadonlyM
   return reasons.length === 0 ? {} : { untested: { reasons, isStrict: floors?.mustTest === true, ...errors } };
 }
 
-/** An HTTP client that gives up closes its connection, so a silent one tests no more than a lost reply does. */
-function abandonsConnections({ traffic, calls }: Run): boolean {
-  const isOnlyHttp = traffic.messages.size === 0 && [...traffic.requests.keys()].every((it) => it.startsWith("http"));
-  return isOnlyHttp && traffic.requests.size > 0 && calls.all.some(({ hasTimedOut }) => hasTimedOut);
-}
-
-function leftOutParts(run: Run, { verdicts, counts }: Facts): Happened {
+function leftOutParts(run: Run, { verdicts, counts, findings }: Facts): Happened {
   const { scenario, control, context, keptDown, watch } = run;
   const leftOut: NonNullable<Run["scenario"]["leftOut"]> = [
     ...(scenario.leftOut ?? lacksOf(scenario)),
@@ -211,16 +209,14 @@ function leftOutParts(run: Run, { verdicts, counts }: Facts): Happened {
   const { properties } = control.world;
   const isTested = (unless: string): boolean =>
     unless === HALF_OPEN
-      ? abandonsConnections(run) ||
-        (verdicts.some(({ verdict }) => verdict.kind !== "valid") && halfOpenNotes(control).length > 0)
+      ? verdicts.some(({ verdict }) => verdict.kind !== "valid") && halfOpenNotes(control).length > 0
       : context.settings[unless] === true ||
         (counts[unless] ?? 0) > 0 ||
-        (unless === ACTION_ROW && hasAnyAction({ control })) ||
         (unless === ASSERTIONS && (properties.hasAssertions || properties.agreement.compared > 0)) ||
         (unless === OUTSIDERS && keptDown !== null) ||
         watch.eventually?.some(({ name, applies }) => name === unless && applies?.()) ||
         verdicts.some(({ name, verdict }) => name === unless && verdict.operations > 0);
-  const untested = leftOut.filter(({ unless = "" }) => !isTested(unless));
+  const untested = leftOut.filter(({ unless = "" }) => !findings.covered.includes(unless) && !isTested(unless));
   const moot = untested.filter(({ applies }) => applies?.(control) === false);
   return {
     leftOut: untested.filter((each) => !moot.includes(each)).map(({ what }) => what),

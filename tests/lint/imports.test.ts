@@ -73,6 +73,8 @@ test.each([
   ["systems/kit", "../raft/core.ts", "systems/kit/ imports only sim/host.ts"],
   ["runtime/guards", "../guests/guest.ts", "runtime/ imports only sim"],
   ["run", "../runtime/guests/guest.ts", "run/ imports only"],
+  ["run", "./calls/call-log.ts", "run/ reaches run/calls/ only through the hooks"],
+  ["run/verdict", "../guests/extension.ts", "run/ reaches run/guests/ only through the hooks"],
   ["run", "../tests/sweep.ts", "run/ imports only"],
   ["runtime/guests/files", "../../../run/execute.ts", "runtime/guests/ imports only"],
   ["cli/report/html", "../../terminal.ts", "cli/report/ imports only"],

@@ -25,14 +25,28 @@ const ZONES: readonly Zone[] = [
   { path: "scenarios/guests/programs", imports: [], usesNode: true },
 ].sort((a, b) => b.path.length - a.path.length);
 
+/** The core of a run reaches these extensions only through its hooks, so that it can be read without them. */
+const HIDDEN_EXTENSIONS = ["run/calls/", "run/guests/"];
+/** The list of extensions, and compositions, which must know the properties that their parts share. */
+const KNOW_EXTENSIONS = ["run/extensions.ts", "run/compose/"];
+
 /** Why `file`, given relative to the root, may not import `specifier`. Returns null if it may. */
 export function importProblem(file: string, specifier: string): string | null {
   const zone = ZONES.find((each) => file.startsWith(`${each.path}/`));
   if (zone === undefined || /\.(test|fixture)\.ts$/.test(file)) return null;
   if (specifier.startsWith("node:")) return zone.usesNode ? null : `${zone.path}/ imports no Node module`;
-  if (!specifier.startsWith(".") || mayImport(zone, path.posix.join(file, "..", specifier))) return null;
+  if (!specifier.startsWith(".")) return null;
+  const target = path.posix.join(file, "..", specifier);
+  const extension = hiddenExtension(file, target);
+  if (extension !== undefined) return `run/ reaches ${extension} only through the hooks of run/extension.ts`;
+  if (mayImport(zone, target)) return null;
   const allowed = zone.imports.length === 0 ? "no other layer" : `only ${zone.imports.join(", ")}`;
   return `${zone.path}/ imports ${allowed} (runtime/sources/layers.ts)`;
+}
+
+function hiddenExtension(file: string, target: string): string | undefined {
+  if (!file.startsWith("run/") || KNOW_EXTENSIONS.some((each) => file.startsWith(each))) return undefined;
+  return HIDDEN_EXTENSIONS.find((folder) => target.startsWith(folder) && !file.startsWith(folder));
 }
 
 function mayImport(zone: Zone, target: string): boolean {

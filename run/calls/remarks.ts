@@ -1,25 +1,24 @@
 /** The remarks of one run of a ready workload. campaign/summary/remarks.ts adds them up. */
 import { readyOperations } from "../definition/optional-parts.ts";
 import type { Remark } from "../result.ts";
-import type { Run } from "../run.ts";
-import type { Judgement } from "./judge.ts";
+import type { CallLog } from "./call-log.ts";
 
 /** A timer that causes fewer events costs little, whatever its share. */
 const BUSY_EVENTS_MIN = 1_000;
 const SOURCE_LENGTH_MAX = 90;
 
-export function collectRemarks(run: Run, { properties }: Judgement): Remark[] {
-  const failed = properties.flatMap(({ name, verdict }) => (verdict === "invalid" ? name : []));
-  return [untestedLiveness, busyTimer, restProblems, uncaughtError].flatMap((collect) => collect(run, failed));
+export function collectRemarks(calls: CallLog, failed: readonly string[]): Remark[] {
+  return [untestedLiveness, busyTimer, restProblems, uncaughtError].flatMap((collect) => collect(calls, failed));
 }
 
-function untestedLiveness({ calls }: Run): Remark[] {
+function untestedLiveness(calls: CallLog): Remark[] {
   const subject = calls.declined.map((f) => `${f}()`).join(", ");
   const remedy = "add a write that this state accepts, or raise the limit that it reaches";
   return subject === "" ? [] : [{ kind: "untested-liveness", subject, remedy }];
 }
 
-function busyTimer({ calls, control }: Run): Remark[] {
+function busyTimer(calls: CallLog): Remark[] {
+  const { control } = calls.run;
   const eventsMin = Math.max(BUSY_EVENTS_MIN, control.world.eventCount / 2);
   const timer = [...calls.activity.timerCounts.values()].find(({ count }) => count > eventsMin);
   if (timer === undefined) return [];
@@ -30,12 +29,13 @@ function busyTimer({ calls, control }: Run): Remark[] {
 }
 
 /** All messages of `atRest()` have one kind of failure, whose example shows only one of them. */
-function restProblems({ calls }: Run, failed: readonly string[]): Remark[] {
+function restProblems(calls: CallLog, failed: readonly string[]): Remark[] {
   if (!failed.some((name) => name.endsWith("at-rest"))) return [];
   return calls.restProblems.map((subject) => ({ kind: "at-rest", subject, remedy: "replay that seed" }));
 }
 
-function uncaughtError({ scenario, control, workload }: Run, failed: readonly string[]): Remark[] {
+function uncaughtError(calls: CallLog, failed: readonly string[]): Remark[] {
+  const { scenario, control, workload } = calls.run;
   // A program that crashes before any success leaves nothing to search.
   if (!failed.includes("no-uncaught-error") || workload.counts.ok === 0 || !readyOperations(scenario)) return [];
   const subject = control.world.properties.uncaught[0]!.host; // the property has failed

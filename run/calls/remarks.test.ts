@@ -1,6 +1,6 @@
 /** Which runs get a remark, and what a failure shows of an error. */
 import { expect, test } from "vitest";
-import { echo, never, outcomeOf, PAUSE, throwing } from "../calls/calls.fixture.ts";
+import { echo, never, outcomeOf, PAUSE, throwing } from "./calls.fixture.ts";
 
 const running = (participant) => echo(never, { edition: "0.10", participant });
 

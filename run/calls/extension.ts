@@ -1,0 +1,103 @@
+/**
+ * Checks the calls that the participants of a ready workload make (docs/simulation/workload-checks.md). The workload
+ * writes each call to the run's `CallLog`. This extension waits for the calls that must return, and judges the log.
+ */
+import { behavioursOf } from "../../sim/behaviours.ts";
+import { awaitConditions, endOperations, POLL_US } from "../deadlines.ts";
+import type { Extension } from "../extension.ts";
+import { failingStartNotes } from "../stuck/failing-starts.ts";
+import { HALF_OPEN } from "../verdict/connections.ts";
+import { withCallRows } from "./account-rows.ts";
+import { callsReturn, callsSucceed, describeCalls, refusalsInBlamedCalls } from "./accounting.ts";
+import { CallLog } from "./call-log.ts";
+import { type DecidedError, decideErrors, hasDoubtfulErrors, unexcusedErrors } from "./excuses.ts";
+import { writesAnswer } from "./last-writes.ts";
+import { mayBeLost } from "./lost-calls.ts";
+import { collectRemarks } from "./remarks.ts";
+import { strandingNotes } from "./stranding.ts";
+
+/** TCP waits at most 120 s between two retransmissions. */
+const RETRANSMISSION_US_MAX = 130_000_000;
+
+/**
+ * Every run has this extension, because a scenario does not show whether it contains a ready workload: a composition or
+ * a copy may use only its functions. The hooks have no effect while the log is empty.
+ */
+export function loggedCalls(): Extension {
+  let calls: CallLog;
+  let errors: readonly DecidedError[] = [];
+  return {
+    setUp(run) {
+      calls = new CallLog(run);
+    },
+    clientBoots: (host) => calls.attach(host),
+    phases: {
+      async silence(run, silence) {
+        await awaitOpenCalls(calls);
+        if (run.goesOn) await silence();
+        if (run.goesOn) await awaitRest(calls);
+      },
+      async finalReads(run, finalReads) {
+        await finalReads();
+        if (run.goesOn) await awaitConditions(run, [callsReturn(calls, "last")]);
+        if (run.goesOn) await awaitConditions(run, [writesAnswer(calls)]);
+      },
+    },
+    mayWait: ({ f }) => mayWait(calls, f),
+    describeOpenCalls: () => (calls.boots.length > 0 ? describeCalls(calls.open()) : null),
+    findings(run) {
+      errors = decideErrors(calls);
+      const unexcused = unexcusedErrors(errors);
+      return {
+        verdicts: callsSucceed(calls, unexcused),
+        notes: [...failingStartNotes(run), ...strandingNotes(calls)],
+        covered: abandonsConnections(calls) ? [HALF_OPEN] : [],
+        refusalsInBlamed: refusalsInBlamedCalls(calls, unexcused),
+      };
+    },
+    remarks: (_run, failed) => collectRemarks(calls, failed),
+    outcome(run, take) {
+      const outcome = take();
+      if (!calls.hasCallers) return outcome;
+      const result = { ...outcome.result, tested: withCallRows(calls, outcome, unexcusedErrors(errors)) };
+      return { ...outcome, result, ...(hasDoubtfulErrors(run, errors) && { hasDoubtfulErrors: true }) };
+    },
+  };
+}
+
+/** With `awaitsOpenCalls`, the open calls must end by themselves. A new call could repair what has stranded them. */
+async function awaitOpenCalls(calls: CallLog): Promise<void> {
+  if (!calls.requires("awaitsOpenCalls")) return;
+  const { run } = calls;
+  const { control } = run;
+  await endOperations(run);
+  // The back-off of TCP is not the system's, so the deadline begins after it.
+  const endUs = control.nowUs + RETRANSMISSION_US_MAX;
+  const condition = callsReturn(calls, "healed");
+  while (run.goesOn && condition.pending() !== null && control.network.isRetransmitting && control.nowUs < endUs)
+    await run.runUntil(control.nowUs + POLL_US);
+  await awaitConditions(run, [condition], { isSilent: true });
+}
+
+/** If no call is open, the participants must be at rest before the next operation begins. */
+async function awaitRest(calls: CallLog): Promise<void> {
+  if (calls.atRest.length === 0 || calls.open().length > 0) return;
+  // Only new traffic may reveal a dead connection.
+  const conditions = calls.atRest.map((each) => ({
+    ...each,
+    pending: () => (mayBeLost(calls.run.control, Infinity) ? null : each.pending()),
+  }));
+  await awaitConditions(calls.run, conditions, { isSilent: true });
+}
+
+/** Whether the test lists this function in `mayWait`. A composition puts the name of a part before the function's. */
+function mayWait({ run, boots }: CallLog, f: string): boolean {
+  const name = f.split("/").at(-1)!;
+  return behavioursOf(run.context.settings).excusesByFacts && boots.some(({ rules }) => rules.mayWait.includes(name));
+}
+
+/** An HTTP client that gives up closes its connection, so a half-open one tests no more than a lost reply does. */
+function abandonsConnections({ run: { traffic }, all }: CallLog): boolean {
+  const isOnlyHttp = traffic.messages.size === 0 && [...traffic.requests.keys()].every((it) => it.startsWith("http"));
+  return isOnlyHttp && traffic.requests.size > 0 && all.some(({ hasTimedOut }) => hasTimedOut);
+}
