@@ -1,18 +1,30 @@
-/** The network, the disks, the clocks and the order of events that a run gets from its scenario and settings. */
-import type { Control } from "../sim/control.ts";
+/**
+ * Builds the options of a run's `Control` from its scenario, input and settings. They describe the network, the disks,
+ * the clocks and the order of events, and carry the hooks of the world.
+ */
+import { behavioursOf, carrying } from "../sim/behaviours.ts";
+import type { ControlOptions } from "../sim/control.ts";
 import { STEADY_DISK } from "../sim/disk/options.ts";
 import type { LinkProperties } from "../sim/net/properties.ts";
-import type { Strategy } from "../sim/world.ts";
+import type { EventFollower, OptionalPoints, Strategy } from "../sim/world-options.ts";
+import { ScenarioError } from "./definition/scenario-error.ts";
 import { callSites } from "./place.ts";
-import type { Run } from "./run.ts";
+import type { WholeInput } from "./resolve.ts";
+import type { SimulationOptions } from "./run-options.ts";
+import type { Limits, Scenario, ScenarioContext } from "./scenario.ts";
 import type { Settings } from "./settings.ts";
+import { LOOP_STEPS_MAX } from "./stuck/endless-loops.ts";
 
-/** Two change points over the events of a usual run (Burckhardt et al., ASPLOS 2010: most bugs need few). */
+/** A depth of 3 gives PCT two change points. Most bugs need few (Burckhardt et al., ASPLOS 2010). */
 const PCT_DEPTH = 3;
+/** The number of events in a typical run. The change points are drawn from this range. */
 const PCT_EVENTS = 15_000;
 const SUPERVISOR_DELAY_US = 100_000;
 
-/** Exponential around the setting, with one packet in a thousand in a tail as FoundationDB's simulator has it. */
+/**
+ * Returns the default properties of a link. The latency is exponential, with the setting as its mean. One packet in a
+ * thousand takes much longer, as in FoundationDB's simulator. A steady run has a constant latency.
+ */
 export function linkOf({ latencyUs, isSteady }: Settings): Partial<LinkProperties> {
   if (isSteady) return { latency: { shape: "constant", minUs: latencyUs, meanUs: latencyUs } };
   const minUs = Math.ceil(latencyUs / 4);
@@ -25,10 +37,37 @@ function strategyOf({ ties, isFifo }: Settings): Strategy {
   return ties === "pct" ? { pct: { depth: PCT_DEPTH, eventsExpected: PCT_EVENTS } } : "random";
 }
 
-type Environment = Omit<ConstructorParameters<typeof Control>[0], "engine">;
+/** What is known about a run before its world exists. */
+type RunSetup = {
+  readonly scenario: Scenario;
+  readonly input: WholeInput;
+  readonly context: ScenarioContext;
+  readonly options: SimulationOptions;
+  readonly limits: Limits;
+  /** True if the run adds faults at the points that it reaches (nemesis/execute/aiming.ts). */
+  readonly isAimed: boolean;
+  readonly follower: EventFollower | null;
+};
 
-export function environmentOf({ scenario, input, context, options, limits }: Run): Environment {
+/** Requests the optional points that a trigger of this run can wait for. */
+function pointsOf({ input, isAimed }: RunSetup): OptionalPoints {
+  const isAwaited = (on: string): boolean => input.plan.faults.some(({ when }) => when?.on === on);
+  return {
+    hasObservationPoints: isAimed || isAwaited("observation"),
+    hasCommandPoints: isAwaited("command"),
+    hasCodePoints: isAwaited("code"),
+  };
+}
+
+/** Observers belong to the scenario, so an error in an observer is reported as an error of the scenario. */
+function observerError(kind: string, error: unknown): ScenarioError {
+  return new ScenarioError(`watch(), which observes ${JSON.stringify(kind)}`, null, error);
+}
+
+export function environmentOf(setup: RunSetup): Omit<ControlOptions, "engine"> {
+  const { scenario, input, context, options, limits, follower } = setup;
   const { settings } = context;
+  const behaviours = behavioursOf(settings);
   return {
     seed: input.seed,
     choices: input.choices,
@@ -42,6 +81,11 @@ export function environmentOf({ scenario, input, context, options, limits }: Run
     callSite: callSites(),
     isDeepChecking: options.isDeepChecking ?? false,
     isBuggified: settings.isBuggified,
+    behaviours: carrying(options.hasEvenPace ? { ...behaviours, hastensImmediates: false } : behaviours),
+    copyingPerMillion: behaviours.copiesBuffers ? (scenario.copyingRunsPerMillion ?? 1_000_000) : 0,
+    loopStepsMax: behaviours.findsStuck ? (limits.loopStepsMax ?? LOOP_STEPS_MAX) : null,
+    points: pointsOf(setup),
+    hooks: { follower, onObserverError: observerError },
     supervisorDelayUs: SUPERVISOR_DELAY_US,
     network: scenario.network?.(context) ?? { link: linkOf(settings) },
     disk: {

@@ -1,6 +1,5 @@
 /** A simulated run under way: its parts, how far it has come, and whether it goes on. phases.ts drives it. */
-import { behavioursOf, carrying } from "../sim/behaviours.ts";
-import { PURPOSE } from "../sim/kernel.ts";
+import { behavioursOf } from "../sim/behaviours.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { Aiming, type PairHits } from "../nemesis/execute/aiming.ts";
 import { Nemesis } from "../nemesis/index.ts";
@@ -18,7 +17,6 @@ import { Workload } from "./clients/workload.ts";
 import { checkCodecs } from "./codecs.ts";
 import type { Traffic } from "./costs/traffic.ts";
 import { callScenario } from "./definition/checked-scenario.ts";
-import { ScenarioError } from "./definition/scenario-error.ts";
 import { environmentOf } from "./environment.ts";
 import type { Extension } from "./extension.ts";
 import { designOptions } from "./monitors.ts";
@@ -132,32 +130,20 @@ export class Run {
       (input.hasMonitors ?? options.hasMonitors ?? true) && options.isSpecificationAlone !== true && !isCheckSought;
 
     // The world, and the hosts in it.
+    this.order = scenario.checks.some(({ needsInsight }) => needsInsight) ? new CallOrder() : null;
+    const setup = { scenario, input, context, options, limits: this.limits, isAimed, follower: this.order };
     const control = callScenario(
       "network() or disk()",
-      () => new Control({ ...environmentOf(this), engine, describeWrite }),
+      () => new Control({ ...environmentOf(setup), engine, describeWrite }),
     );
     const { world } = control;
     this.control = control;
     this.traffic = provided.traffic;
     control.network.measureWith(this.traffic);
-    world.onObserverError = (kind, error) =>
-      new ScenarioError(`watch(), which observes ${JSON.stringify(kind)}`, null, error);
-    world.hasObservationPoints = isAimed || input.plan.faults.some(({ when }) => when?.on === "observation");
-    world.hasCommandPoints = input.plan.faults.some(({ when }) => when?.on === "command");
-    world.hasCodePoints = input.plan.faults.some(({ when }) => when?.on === "code");
     const behaviours = behavioursOf(context.settings);
-    Object.assign(world, carrying(options.hasEvenPace ? { ...behaviours, hastensImmediates: false } : behaviours));
-    world.followsLinux = behaviours.followsLinux;
-    if (!behaviours.followsRedis) world.redisSeed = null;
-    world.spreadsStalls = behaviours.spreadsStalls;
-    const { copyingRunsPerMillion = 1_000_000 } = scenario;
-    world.isCopying =
-      behaviours.copiesBuffers && world.chance(copyingRunsPerMillion, world.consumer("run"), 0, PURPOSE.copying);
     if (scenario.hasProductionLimits === true) enforceProductionLimits(control);
     if (behaviours.checksCodecs) checkCodecs(this);
     this.stuck = new StuckPrograms(this);
-    this.order = scenario.checks.some(({ needsInsight }) => needsInsight) ? new CallOrder() : null;
-    world.follower = this.order;
     world.properties.agreement.onFirst = this.order?.agreed ?? null;
     const stage = { ...simulatedClients(control, this.order), retryUsMin: () => this.stuck.retryUsMin() };
     const isBusy = (): boolean => this.workload.waiting(true).length > 0;

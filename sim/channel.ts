@@ -15,7 +15,7 @@ export type Topic = {
 };
 
 type Publisher = Pick<Kernel, "enter"> & {
-  readonly hasObservationPoints: boolean;
+  readonly config: { readonly hasObservationPoints: boolean };
   publish(incarnation: Incarnation, topic: Topic, data: unknown): void;
 };
 
@@ -31,7 +31,7 @@ export class HostChannel implements Channel<unknown> {
   }
 
   get hasSubscribers(): boolean {
-    return (this.#topic.isHeard || this.#world.hasObservationPoints) && this.#incarnation.isAlive;
+    return (this.#topic.isHeard || this.#world.config.hasObservationPoints) && this.#incarnation.isAlive;
   }
 
   publish(data: unknown): void {

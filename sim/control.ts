@@ -6,9 +6,10 @@
  */
 import { HostClock, type WallFault, WALL_OFFSET_US_MAX } from "./clock.ts";
 import { HostDisk, type HostDiskOptions } from "./disk/host-disk.ts";
+import type { QueuedEvent } from "./event-queue.ts";
 import type { Address, Program } from "./host.ts";
 import { scale } from "./hash.ts";
-import { type ActiveFault, type Incarnation, PURPOSE } from "./kernel.ts";
+import { type ActiveFault, type EventKind, type Incarnation, PURPOSE } from "./kernel.ts";
 import { type LifecycleChange, Machine, type MachineState } from "./machine.ts";
 import { Network, type NetworkOptions } from "./net/network.ts";
 import type { Random } from "./random.ts";
@@ -34,7 +35,10 @@ export type ControlOptions = WorldOptions & {
   readonly disk?: HostDiskOptions;
   /** Allows `host.buggify` to return true. */
   readonly isBuggified?: boolean;
-  /** The delay before a process that exited or crashed is restarted. It grows after repeated crashes during loading. Null, the default, leaves it down. */
+  /**
+   * The delay before a process that exited or crashed is restarted. The delay grows after repeated crashes during
+   * loading. Null, the default, leaves the process down.
+   */
   readonly supervisorDelayUs?: number | null;
 };
 
@@ -49,6 +53,7 @@ export type HostSpec = {
   readonly isSupervised?: boolean;
 };
 
+/** The default wall-clock time at the start of a run, in microseconds since 1970. */
 export const EPOCH_US = 1_700_000_000_000_000;
 
 export type Exit = {
@@ -63,7 +68,7 @@ const EXITS_MAX = 10_000;
 
 /** Creates hosts, injects faults and runs a simulation. See docs/simulation/simulation.md. */
 export class Control {
-  /** When programs exited or crashed by themselves; the first 10,000 times. An exit after SIGTERM does not count. */
+  /** The first 10,000 times that a program exited or crashed by itself. An exit after SIGTERM does not count. */
   readonly exits: Exit[] = [];
   readonly world: World;
   readonly network: Network;
@@ -82,17 +87,15 @@ export class Control {
     if (offsetUsMax !== undefined && !(Number.isSafeInteger(offsetUsMax) && offsetUsMax >= 0))
       throw new RangeError(`offsetUsMax must be an integer from 0, not ${offsetUsMax}`);
     this.#options = options;
-    this.world = new World(options);
-    this.world.epochUs = options.clocks?.epochUs ?? EPOCH_US;
+    this.world = new World(options, {
+      epochUs: options.clocks?.epochUs ?? EPOCH_US,
+      // These are bound methods because V8 may allocate a function literal in the old generation. Such a function would
+      // keep the whole run alive until the next full garbage collection.
+      onUncaught: this.#crash.bind(this),
+      onPaused: this.#park.bind(this),
+    });
     this.network = new Network(this.world, options.network);
     this.world.invariants.push(() => this.network.assertSound());
-    // No function literals here: V8 would put them into the old space, and the whole run with them.
-    this.world.onUncaught = this.#crash.bind(this);
-    const keep: World["onPaused"] = (event) => {
-      const machine = this.#machines[event.owner!.hostIndex]!;
-      if (!machine.park(event)) this.world.mark("host.parked-overflow");
-    };
-    this.world.onPaused = keep;
   }
 
   get nowUs(): number {
@@ -251,6 +254,13 @@ export class Control {
     return { host: this.host(name).name, port };
   }
 
+  /** Keeps an event of a paused host until the host resumes. */
+  #park(event: QueuedEvent<EventKind, Incarnation | null>): void {
+    const machine = this.#machines[event.owner!.hostIndex]!;
+    if (!machine.park(event)) this.world.mark("host.parked-overflow");
+  }
+
+  /** Ends an incarnation after an error that its program did not catch. */
   #crash(incarnation: Incarnation, error: unknown): void {
     const { world } = this;
     const event = { timeUs: world.nowUs, eventIndex: world.eventCount };
@@ -265,7 +275,7 @@ export class Control {
     this.#exited(machine, `uncaught ${name}`, false, text);
   }
 
-  /** The program has ended: the supervisor boots it again. */
+  /** Records that a program has ended, and schedules its restart. `isAsked` is true for an exit after SIGTERM. */
   #exited(machine: Machine, reason: string, isAsked: boolean, uncaught?: string): void {
     if (!isAsked) machine.crashes.exited(reason, uncaught, machine.output);
     const error = uncaught === undefined ? {} : { error: uncaught.split("\n", 1)[0]! };
@@ -275,7 +285,7 @@ export class Control {
     if (delayUs === null || !this.#isSupervising || !this.#supervised.has(machine)) return;
     const incarnation = machine.incarnationNumber;
     this.world.schedule(this.nowUs + machine.crashes.restartDelayUs(delayUs), () => {
-      // A fault may have taken the machine down or booted it in between: then it is not ours to boot.
+      // If a fault has booted the machine in the meantime, or holds it down, the supervisor leaves it alone.
       if (
         this.#isSupervising &&
         machine.state === "down" &&
@@ -288,7 +298,10 @@ export class Control {
   }
 }
 
-/** A third of the clocks start near each edge of the band, since most errors need almost the whole bound to show. */
+/**
+ * Draws a clock's initial offset within a band around true time. A third of the clocks start near each edge of the
+ * band, because most bugs show only when two clocks differ by almost the whole bound.
+ */
 function offsetInBand(widthUs: number, within: (bound: number, ordinal: number) => number): number {
   const halfUs = Math.floor(widthUs / 2);
   const side = within(1, 2);

@@ -70,11 +70,13 @@ export type HostGlobals = {
   readonly startGuest?: (kind: "service" | "script") => LoopWatch | null;
   /** Offers a `code` point, and returns the length of the pause that begins there, or 0. Absent if none is awaited. */
   reach?: (name: string) => number;
-  /** False in repros of 0.4.0, whose guests keep the disk and the sockets that they had. */
+  /** See `WorldConfig.stableSeed`. It is absent on the test side. */
+  readonly stableSeed?: string;
+  /** @deprecated False in repros of 0.4.0. Seedbed reads the behaviour of this name. */
   readonly followsLinux?: boolean;
-  /** False in repros of 0.5.0, whose goroutines stall only at locks, and at one rate for all modules. */
+  /** @deprecated False in repros of 0.5.0 and earlier. Seedbed reads the behaviour of this name. */
   readonly spreadsStalls?: boolean;
-  /** Decides the Redis emulator's order of keys, in all boots of a run. Null in repros of 0.5.0. */
+  /** @deprecated Null in repros of 0.5.0 and earlier. Use `stableSeed`. */
   readonly redisSeed?: string | null;
   /** Reports the duration of a timer that a guest keeps in its own lists. It does not change the simulation. */
   readonly reportTimer?: (delayUs: number) => void;

@@ -7,6 +7,7 @@ import { assertDelay, logDetails } from "./arguments.ts";
 import { behavioursOn, carrying } from "./behaviours.ts";
 import { buggifier } from "./buggify.ts";
 import { HostChannel } from "./channel.ts";
+import { deprecatedGlobals } from "./deprecated-fields.ts";
 import type { HostGlobals } from "./engine.ts";
 import { hashText } from "./hash.ts";
 import type { Boot, Clock, Disk, Host, HostRandom, Net, PlainData, Timer, TimerOptions, Timers } from "./host.ts";
@@ -166,13 +167,13 @@ export class SimulatedHost {
     assertDelay(delayUs);
     const { clock } = this.#parts;
     const world = this.#world;
-    world.onTimer?.(this.#parts.name, delayUs, false);
+    world.hooks.onTimer?.(this.#parts.name, delayUs, false);
     const nowUs = world.nowUs;
     const trueDelayUs = clock.trueDelayUs(nowUs, delayUs);
     const fault = clock.driftFaultOf(nowUs, delayUs, trueDelayUs);
     if (fault !== null) world.effect(fault);
     const timeUs = nowUs + trueDelayUs;
-    const bound = world.bindContext(world.watchTimer?.(delayUs, callback) ?? callback);
+    const bound = world.bindContext(world.hooks.watchTimer?.(delayUs, callback) ?? callback);
     const pending = this.#timers.add(timeUs, clock.monotonicUs(nowUs) + delayUs, delayUs, bound);
     const owner = this.incarnation;
     const isSync = options?.sync === true;
@@ -230,12 +231,12 @@ export class SimulatedHost {
   #startGuest(kind: "service" | "script"): LoopWatch | null {
     const world = this.#world;
     this.#hasCoarseClock = false;
-    this.incarnation.followsLinux = world.followsLinux;
-    if (world.hasCodePoints) this.incarnation.globals.reach = this.#machine.reach;
-    if (world.loopStepsMax === null) return null;
+    this.incarnation.followsLinux = behavioursOn(world).followsLinux;
+    if (world.config.hasCodePoints) this.incarnation.globals.reach = this.#machine.reach;
+    if (world.config.loopStepsMax === null) return null;
     this.#machine.crashes.guest = kind;
     return {
-      stepsMax: world.loopStepsMax,
+      stepsMax: world.config.loopStepsMax,
       report: ({ ageUs, ...sighting }) => {
         const times = { sinceUs: Math.max(0, world.nowUs - ageUs), lastUs: world.nowUs, pauseUs: LOOP_PAUSE_US };
         const loop: Loop = { ...sighting, ...times, host: this.#parts.name, output: this.#output };
@@ -266,14 +267,13 @@ export class SimulatedHost {
       },
       startGuest: (kind) => this.#startGuest(kind),
       ...carrying(behavioursOn(this.#world)),
-      followsLinux: this.#world.followsLinux,
-      redisSeed: this.#world.redisSeed,
-      spreadsStalls: this.#world.spreadsStalls,
+      ...deprecatedGlobals(this.#world),
+      stableSeed: this.#world.config.stableSeed,
       uncaught: (error) => this.#world.uncaught(this.incarnation, error),
       note: (word) => this.#world.note(word),
       hasHost: this.#parts.hasHost,
-      reportTimer: (delayUs) => this.#world.onTimer?.(this.#parts.name, delayUs, true),
-      reportDueTimers: (list) => this.#world.onDueTimers?.(list()),
+      reportTimer: (delayUs) => this.#world.hooks.onTimer?.(this.#parts.name, delayUs, true),
+      reportDueTimers: (list) => this.#world.hooks.onDueTimers?.(list()),
       listTimersWith: (delaysUs) => void (this.#guestDelaysUs = delaysUs),
       leaveOut: (what) => void this.#world.properties.leftOut.add(what),
       deny: (kind, what, refusal) => {

@@ -1,12 +1,16 @@
 /**
- * The kernel: what the parts of the simulated world (clocks, network, disk, hosts) share.
+ * The Kernel is the interface through which the clocks, the network, the disks and the hosts use the simulation. World
+ * (world.ts) implements it.
  *
- * World implements it. Everything that belongs to one message, one sector or one tie is a keyed outcome; everything
- * that happens is an event; every event has one owner.
+ * Everything that happens is an event, and every event has one owner. A random decision about one message, sector or
+ * tie is a keyed outcome: a hash of the seed and of the decision's address. Adding or removing one decision therefore
+ * does not shift the others, as it would in a shared random stream.
  */
+import type { DeprecatedKernelFields } from "./deprecated-fields.ts";
 import type { HostGlobals } from "./engine.ts";
 import type { Address, PlainData } from "./host.ts";
 import type { Tape } from "./tape.ts";
+import type { KernelConfig, KernelHooks } from "./world-options.ts";
 
 /** One boot of a host. Its events are dropped after it ends, and deferred while it is paused. */
 export type Incarnation = {
@@ -17,9 +21,9 @@ export type Incarnation = {
   isPaused: boolean;
   /** The true time until which a blocking call occupies its thread. Earlier events are deferred. */
   busyUntilUs?: number;
-  /** Set during a pause that began inside a callback: the observations of the rest of that callback. */
+  /** If a pause began inside a callback, this holds the observations that the rest of the callback made. */
   deferred?: (() => void)[] | undefined;
-  /** It runs a Node or Go program, in a world that follows Linux. */
+  /** True if the incarnation's sockets behave as on Linux, rather than as those of the production Host. */
   followsLinux?: boolean;
   /** Called before an uncaught error crashes the program. Returning true prevents the crash. */
   onUncaught?: UncaughtHandler | null;
@@ -29,24 +33,21 @@ export type Incarnation = {
   readonly globals?: HostGlobals;
 };
 
-/** `rejected` is the promise of an unhandled rejection; absent for a thrown error. */
+/** `rejected` is the promise of an unhandled rejection. It is absent for a thrown error. */
 export type UncaughtHandler = (error: unknown, rejected?: Promise<unknown>) => boolean;
 
 /**
- * A kind of event. `run` must not throw for reasons of the simulator; what code under test throws is caught by the
- * kernel and crashes the owner. `sync` events, and the simulator's own hops, run without a barrier after them.
+ * A kind of event. The kernel catches whatever `run` throws and crashes the event's owner, so only code under test may
+ * throw there.
  */
 export type EventKind = {
   readonly name: string;
   readonly run: (a: never, b: never) => void | Promise<void>;
-  /** Null: decided for each event by the `isSync` that schedule was given. */
+  /** True if the handler leaves no promise jobs, so that no barrier follows it. Null defers to `Schedule.isSync`. */
   readonly sync: boolean | null;
-  /** Belongs to the operating system of the owner, not to its process: it also runs while the owner is paused. */
+  /** True for work of the owner's operating system, which goes on while the process is paused or blocked. */
   readonly isKernelWork?: boolean;
-  /**
-   * The hash of the name, kept here by the kernel at first use: a pure function of it, so kinds may be shared by
-   * worlds.
-   */
+  /** The kernel caches the hash of `name` here. It does not depend on the seed, so worlds can share a kind. */
   hash?: number;
 };
 
@@ -68,19 +69,19 @@ export type ActiveFault = {
 
 /** An event to schedule. The simulator uses four sets of these fields: a fifth would make `at` megamorphic. */
 export type Schedule = {
-  /** Null: the world itself, or the test side. */
+  /** Null for an event that belongs to no host. */
   readonly owner: Incarnation | null;
   readonly kind: EventKind;
-  /** Handed to the kind's `run`. */
+  /** `a` and `b` are the arguments of the kind's `run`. Passing them saves a closure for each event. */
   readonly a?: unknown;
   readonly b?: unknown;
-  /** For kinds whose `sync` is null. Default false. */
+  /** Replaces the kind's `sync` if that is null. Default: false. */
   readonly isSync?: boolean;
   /** Distinguishes events of the same owner and kind when ordering ties. Default: 0. */
   readonly tieKey?: number;
 };
 
-/** For the trace: the messages that a write completes, or null. Both ends of a connection have the same `id`. */
+/** Decodes the messages that a write completes, for the trace. Both ends of a connection have the same `id`. */
 export type DescribeWrite = (
   id: string,
   from: Address,
@@ -88,18 +89,22 @@ export type DescribeWrite = (
   hasContents?: boolean,
 ) => { readonly [key: string]: PlainData } | null;
 
-export type Kernel = {
-  /** True time, whole microseconds. */
+export type Kernel = DeprecatedKernelFields & {
+  /** Read these two records with `configOf` and `hooksOf` (world-options.ts). */
+  readonly config?: KernelConfig;
+  readonly hooks?: KernelHooks;
+
+  /** True time in whole microseconds. The clocks of the hosts deviate from it. */
   readonly nowUs: number;
-  /** Events run so far. */
+  /** The number of events that have begun. */
   readonly eventCount: number;
 
   /**
    * Schedules an event at an integer number of microseconds, not before nowUs. Events of one owner, kind and tieKey at
-   * the same time run in the order they were scheduled; all others at that time in an order that the seed decides.
+   * the same time run in the order in which they were scheduled. The seed orders all other simultaneous events.
    */
   at(timeUs: number, event: Schedule): EventId;
-  /** Removes a pending event; false when it has run or was removed before. */
+  /** Removes a pending event. Returns false if the event has already run or been removed. */
   cancel(id: EventId): boolean;
   /** Moves a pending event to another time, keeping its place among equals. Returns its id. */
   move(id: EventId, timeUs: number): EventId;
@@ -119,56 +124,48 @@ export type Kernel = {
   /** Binds the callback to the current async context; see `Engine.bindContext`. */
   bindContext<F extends (...args: never[]) => unknown>(callback: F): F;
 
-  /** Only in a run whose input has a tape. */
+  /** The outcomes of an earlier run, if this run reuses them (tape.ts). */
   readonly tape?: Tape | undefined;
+  /** Returns the consumer of this name, with which to ask for keyed outcomes. */
   consumer(name: string): Consumer;
   /** Returns 32 uniform bits that depend only on (seed, consumer, ordinal, purpose). `choices` can override them. */
   outcome(consumer: Consumer, ordinal: number, purpose: number): number;
   /** Returns the bits that a choice fixes at this address, or null. */
   held(consumer: Consumer, ordinal: number, purpose: number): number | null;
-  /** Notes what a fault did to a packet, as the choice that would do the same (fates.ts). */
+  /** Records what a fault did to a packet, as the choice that would have the same effect (fates.ts). */
   noteFate(fault: ActiveFault, consumer: Consumer, ordinal: number, bits: number): void;
-  /** True with the given probability, by the keyed outcome. */
+  /** Returns true with the given probability, as decided by the keyed outcome. */
   chance(perMillion: number, consumer: Consumer, ordinal: number, purpose: number): boolean;
 
   /** Mixes one 32-bit integer into the digest of the run. */
   note(word: number): void;
   /** Mixes a string (its UTF-16 units) into the digest of the run. */
   noteText(text: string): void;
-  /** True when the full trace is recorded: build trace data only then. */
+  /** True if the trace is recorded. Callers check this before they build the data for `trace`. */
   readonly isTracing: boolean;
   /** True if the trace also records message contents. */
   readonly isTracingContents: boolean;
-  /** File and line of the code under test that is running, for the trace; undefined where that is not known. */
+  /** Returns the file and line of the running code under test, if they are known. The trace records them. */
   readonly callSite: () => string | undefined;
   readonly describeWrite?: DescribeWrite;
-  /** Gets what an explanation needs and a trace lacks: a whole datagram, the port of a `connect`, a journal's step. */
-  readonly tap?: ((what: "send" | "connect" | "journal", host: string, value: unknown) => void) | undefined;
   trace(action: string, host: string | null, data?: { readonly [key: string]: PlainData | undefined }): void;
 
   /** Records that a fault made an observed difference. */
   effect(fault: ActiveFault): void;
+  /** Counts that a named situation was reached, and offers it as a point. */
   mark(name: string): void;
-  /** Offers a point to the `when` triggers of the plan; they may crash the host at once. A message has a sender. */
+  /** Offers a named moment to the triggers of faults, which may crash the host before this call returns. */
   point(
     on: "disk" | "message" | "mark" | "state" | "command",
     name: string,
     incarnation: Incarnation | null,
     sender?: string,
   ): void;
-  /** Whether the points of sim/net/commands.ts are offered. Naming them costs time, so most runs do without. */
-  readonly hasCommandPoints?: boolean;
-  /** The disks and sockets of guests behave as on Linux. Otherwise they behave as in 0.4.0, for its repros. */
-  readonly followsLinux?: boolean;
-  /** @deprecated False in repros of 0.6.0 and earlier. Seedbed asks sim/behaviours.ts instead. */
-  readonly hasFixes07?: boolean;
-  /** Datagrams and the data of file writes are copied at the call. Otherwise they are passed by reference. */
-  readonly isCopying?: boolean;
   /** True in the sampled runs that check the sizes that codecs declare, and the claims of synchronous handlers. */
   readonly isDeepChecking: boolean;
 };
 
-/** Purposes of keyed outcomes: one number for each use, never renumbered (seeds would change their meaning). */
+/** Each use of keyed outcomes has its own purpose. Never renumber one, because stored seeds would run differently. */
 export const PURPOSE = {
   tie: 1,
   netLoss: 10,

@@ -233,7 +233,7 @@ export class Machine {
   readonly reach = (name: string): number => {
     const point = { name, pauseUs: 0 };
     this.#point = point;
-    if (this.state === "up") this.#parts.world.onPoint?.("code", name, this.#incarnation);
+    if (this.state === "up") this.#parts.world.hooks.onPoint?.("code", name, this.#incarnation);
     this.#point = null;
     return point.pauseUs;
   };

@@ -1,24 +1,24 @@
 /**
- * The world: one simulation. It owns true time, the event queue, the digest and everything that is drawn from the seed,
- * and implements the Kernel that clocks, network, disks and hosts share.
+ * The world is one simulation. It owns true time, the event queue, every draw from the seed, and the digest. It
+ * implements the Kernel (kernel.ts), on which the clocks, the network, the disks and the hosts are built.
  *
- * A run is a sequence of events; an event belongs to one incarnation, or to the world itself (the test side). After an
- * event that may have left work in the engine's queues, `step` returns, so that the engine drains them before the next
- * one (runtime/engine/barrier.ts says how). Synchronous events run back to back.
- *
- * The file is longer than most because the loop and what it touches at every event belong together.
+ * A run is a sequence of events. An event belongs to an incarnation (one boot of a host), or to the test side (the code
+ * that runs on no host, such as the scenario and its faults). An event may leave promise jobs in the JavaScript engine.
+ * The loop then returns to the engine, which drains those jobs before the next event. This step is called a barrier.
+ * Synchronous events need no barrier, and run back to back. runtime/engine/barrier.ts implements the barrier.
  */
+import { behavioursOn, carrying } from "./behaviours.ts";
 import { Causes } from "./causes.ts";
 import type { Observer, Topic } from "./channel.ts";
+import { DeprecatedFields } from "./deprecated-fields.ts";
 import { Digest } from "./digest.ts";
-import type { DueTimer, Engine, HostGlobals } from "./engine.ts";
+import type { Engine, HostGlobals } from "./engine.ts";
 import { EventQueue, type QueuedEvent } from "./event-queue.ts";
 import { FateLog } from "./fates.ts";
 import { avalanche, type Hash64, hashText, keyed, scale } from "./hash.ts";
 import { JOURNAL_STEP, type PlainData } from "./host.ts";
 import {
   type ActiveFault,
-  type Choice,
   type Consumer,
   type EventId,
   type DescribeWrite,
@@ -33,43 +33,24 @@ import { ObservedChanges } from "./observed-changes.ts";
 import { Properties } from "./properties.ts";
 import { Random } from "./random.ts";
 import { SlicedOrdinals, sliceAt } from "./slices.ts";
-import { Tape, type TapeData, TIES } from "./tape.ts";
+import { Tape, TIES } from "./tape.ts";
 import type { TraceRecord } from "./trace.ts";
+import {
+  combineListeners,
+  DEFAULT_HOOKS,
+  type HostHooks,
+  type HostLayer,
+  type OptionalPoints,
+  type Reseed,
+  type Strategy,
+  type WorldConfig,
+  type WorldHooks,
+  type WorldListeners,
+  type WorldOptions,
+} from "./world-options.ts";
 
-export type { Choice };
-
-/** Switches every stream and keyed outcome to another seed, starting at this event number. */
-export type Reseed = { readonly atEvent: number; readonly seed: string };
-
-/**
- * How events at the same time are ordered: by keyed outcome, by sequence, or by drawn priorities with change points
- * (PCT).
- */
-export type Strategy =
-  | "random"
-  | "fifo"
-  | { readonly pct: { readonly depth: number; readonly eventsExpected: number } };
-
-export type WorldOptions = {
-  readonly seed: string;
-  readonly engine: Engine;
-  readonly strategy?: Strategy;
-  readonly choices?: readonly Choice[];
-  readonly reseeds?: readonly Reseed[];
-  /** Draws are numbered within slices of time (slices.ts). Default false. */
-  readonly isSliced?: boolean;
-  /** The outcomes of an earlier run, which are taken where they fit (tape.ts). */
-  readonly tape?: TapeData | undefined;
-  readonly eventsMax?: number;
-  readonly isTracing?: boolean;
-  /** With `isTracing`, also records message contents. */
-  readonly isTracingContents?: boolean;
-  /** With `isTracingContents`, returns the source location that is sending a message. */
-  readonly callSite?: () => string | undefined;
-  /** With `isTracing`, decodes what is written to connections. */
-  readonly describeWrite?: DescribeWrite | undefined;
-  readonly isDeepChecking?: boolean;
-};
+export type { Choice } from "./kernel.ts";
+export type { Reseed, Strategy, WorldOptions } from "./world-options.ts";
 
 /** Why `run` returned. */
 export type Stop = "time" | "paused" | "idle" | "events-max";
@@ -82,19 +63,10 @@ export class SimulationError extends Error {
   }
 }
 
-type PointListener = (
-  on: "disk" | "message" | "mark" | "state" | "observation" | "command" | "code",
-  name: string,
-  incarnation: Incarnation | null,
-  sender?: string,
-) => void;
-
-/**
- * Synchronous events run back to back for at most this many, so that an endless chain still lets the engine breathe.
- */
+/** At most this many synchronous events run back to back, so that an endless chain still yields to the engine. */
 const EVENTS_PER_STEP_MAX = 2048;
 
-/** To go over all that is pending costs as much as some dozen events. */
+/** The invariants visit every pending event, which takes as long as running a few dozen events. */
 const EVENTS_PER_INVARIANTS = 64;
 
 const TEST_SIDE: EventKind = {
@@ -106,89 +78,56 @@ const TEST_SIDE: EventKind = {
 /** A line that a program wrote to its standard output or error. */
 export type Print = {
   readonly timeUs: number;
-  /** Null: the scenario's own code. */
+  /** Null for the test side. */
   readonly host: string | null;
   readonly stream: "stdout" | "stderr";
   readonly text: string;
 };
 
-/** Lines kept of what programs print: enough to look at, and a bound on the memory of a run that prints in a loop. */
+/** The number of printed lines that are kept. It bounds the memory of a run that prints in a loop. */
 const PRINTS_MAX = 10_000;
-/** Of each fault: a slow link makes a difference to every message. */
+/** The number of effects that are traced for each fault. A slow link, for example, affects every message. */
 const EFFECTS_TRACED_MAX = 1_000;
 
-export class World implements Kernel {
-  nowUs = 0;
-  eventCount = 0;
-  /** `run` stops at this count. */
-  eventsMax: number;
+export class World extends DeprecatedFields implements Kernel {
+  // How the world was set up. world-options.ts describes these members.
+  readonly engine: Engine;
+  readonly config: WorldConfig;
+  readonly hooks: WorldHooks & HostHooks;
   readonly isTracing: boolean;
   readonly isTracingContents: boolean;
   readonly callSite: () => string | undefined;
   readonly describeWrite: DescribeWrite;
   readonly isDeepChecking: boolean;
   readonly tape: Tape | undefined;
-  readonly fates: FateLog = new FateLog();
+
+  // How far the run has come. Only the world changes these members.
+  nowUs = 0;
+  eventCount = 0;
+  /** The serial number of the observation whose observers are running, or 0. It shows that an observer hangs. */
+  observerCall = 0;
+
+  // What the run has produced.
+  readonly digest: Digest = new Digest();
   readonly properties: Properties = new Properties();
+  readonly fates: FateLog = new FateLog();
   readonly traceRecords: TraceRecord[] = [];
   /** The first lines that programs printed. They are not part of the digest. */
   readonly prints: Print[] = [];
   /** The hash of each program that called `host.identify`, by name. */
   readonly programs: Map<string, string> = new Map();
-  /** The loops of guests that never waited. */
+  /** The loops in which a program exceeded `config.loopStepsMax` without waiting. */
   readonly loops: Loop[] = [];
-  /** The number of the record whose observers are running, or 0. */
-  observerCall = 0;
-  #observerCalls = 0;
-  /** Set by the owner of the run: the steps that make such a loop. Null: stuck guests are not looked for. */
-  loopStepsMax: number | null = null;
-  readonly digest: Digest = new Digest();
-  readonly engine: Engine;
+
   /** Internal consistency checks, called periodically in deep-checking runs. Each throws on failure. */
   readonly invariants: (() => void)[] = [() => this.#queue.assertSound()];
-  /** Set by the owner of the run: called for every named point, to fire triggers. */
-  onPoint: PointListener | null = null;
-  /** Set by the owner of the run: called when a program sets a timer. A guest's timers share one timer of its host. */
-  onTimer: ((host: string, delayUs: number, isGuest: boolean) => void) | null = null;
-  /** May wrap the callback of each new timer, to see when it fires. It must not change the simulation. */
-  watchTimer: (<T>(delayUs: number, callback: () => T) => () => T) | null = null;
-  /** Set by the owner of the run: called before timers of the running guest fire. */
-  onDueTimers: ((timers: readonly DueTimer[]) => void) | null = null;
-  /** Set by the owner of the run: learns which event schedules which. It must not touch the simulation. */
-  follower: {
-    journaled(step: unknown): void;
-    scheduled(id: EventId, insteadOf?: EventId): void;
-    dropped(id: EventId): void;
-    began(id: EventId, owner: Incarnation | null): void;
-  } | null = null;
-  /** Makes every observation a point. Set it before the first boot: it gives all channels a subscriber. */
-  hasObservationPoints = false;
-  tap: Kernel["tap"];
-  hasCommandPoints = false;
-  hasCodePoints = false;
-  /** Set these three before the first boot. */
-  followsLinux = true;
-  redisSeed: string | null;
-  spreadsStalls = true;
-  /** @deprecated False in repros of 0.6.0 and earlier. Seedbed asks sim/behaviours.ts instead. */
-  hasFixes07 = true;
-  isCopying = true;
-  /** Set by the owner of the run: receives all output of programs, as it was written. */
-  onPrint: ((stream: "stdout" | "stderr", text: string) => void) | null = null;
-  /** Wraps an error thrown by an observer, which ends the run. */
-  onObserverError: (kind: string, error: unknown) => Error = (_kind, error) =>
-    error instanceof Error ? error : new Error(String(error));
-  /** Set by the host layer: crashes a host after an error it did not catch. */
-  onUncaught: (incarnation: Incarnation, error: unknown) => void = () => {};
-  /** Set by the host layer: keeps what reaches a paused host until it is resumed. */
-  onPaused: (event: QueuedEvent<EventKind, Incarnation | null>) => void = () => {};
 
   /** The state that the guarded globals use outside hosts: true time and a separate random stream. */
   readonly testSide: HostGlobals = {
     hostName: "the scenario",
     isTestSide: true,
     incarnation: 0,
-    wallUs: () => this.epochUs + this.nowUs,
+    wallUs: () => this.config.epochUs + this.nowUs,
     monotonicUs: () => this.nowUs,
     uint32: () => this.stream("test-side").uint32(),
     after: (delayUs, callback) => {
@@ -198,40 +137,52 @@ export class World implements Kernel {
     print: (stream, text) => this.print(null, stream, text),
     uncaught: (error) => this.#failed(null, error),
   };
-  /** True time zero on the clock of the test side, microseconds since 1970; set by the owner of the clocks. */
-  epochUs = 0;
 
-  #seedText: string;
-  #seed: Hash64;
+  // The event loop.
   readonly #queue: EventQueue<EventKind, Incarnation | null>;
+  /** The queue copies each next event into this object, so that the loop allocates nothing. */
   readonly #event: QueuedEvent<EventKind, Incarnation | null>;
+  /** The owner of the running event. It is null between events, and in events of the test side. */
   #current: Incarnation | null = null;
   #isInEvent = false;
   #needsBarrier = false;
   #isPauseAsked = false;
-  /** No incarnation has blocked so far: then nobody has to look whether one does. */
+  /** False until the first call of `block`. Until then, the loop need not check for busy threads. */
   #hasBlocked = false;
+  /** The error with which `run` rejects. An error of a host only crashes that host, and is not stored here. */
+  #fatal: Error | null = null;
+  /** The last handler that claimed to be synchronous, and the engine's job count after it. */
+  #claim: { readonly handler: string; readonly jobs: number } | null = null;
+
+  // The order of simultaneous events.
   readonly #strategy: Strategy;
+  /** The remaining points at which PCT draws new priorities, in ascending order. */
   #pctChangePoints: number[] = [];
   #pctChanges = 0;
-  /** The change points of a tape are times, and not numbers of events. */
+  /** True if the change points are times, as on a tape. Otherwise they are event counts. */
   #isPctTimed = false;
+
+  // Draws.
+  #seedText: string;
+  #seed: Hash64;
   readonly #choices: ReadonlyMap<string, number>;
-  /** Addresses of choices that no draw has come to. */
+  /** The addresses of the choices that no draw has used yet. */
   readonly #openChoices: Set<string>;
   #reseeds: Reseed[];
   readonly #sliced: SlicedOrdinals | null;
   readonly #streams: Map<string, Random> = new Map();
   readonly #consumers: Map<string, Consumer> = new Map();
+
+  // Observation. `#causes` and `#observedChanges` are null unless a trace is recorded.
   readonly #topics: Map<string, Topic> = new Map();
-  /** Null: no trace is recorded. */
+  #observerCalls = 0;
   readonly #causes: Causes | null;
   readonly #observedChanges: ObservedChanges | null;
-  #fatal: Error | null = null;
-  #claim: { readonly handler: string; readonly jobs: number } | null = null;
 
-  constructor(options: WorldOptions) {
-    this.redisSeed = options.seed;
+  constructor(options: WorldOptions, { epochUs = 0, ...hostHooks }: HostLayer = {}) {
+    super();
+    Object.assign(this, carrying(behavioursOn(options.behaviours ?? {})));
+    this.hooks = { ...DEFAULT_HOOKS, ...options.hooks, ...hostHooks };
     this.#seedText = options.seed;
     this.#seed = hashText(options.seed);
     this.engine = options.engine;
@@ -242,7 +193,6 @@ export class World implements Kernel {
     this.#causes = this.isTracing ? new Causes() : null;
     this.#observedChanges = this.isTracing ? new ObservedChanges() : null;
     this.isDeepChecking = options.isDeepChecking ?? false;
-    this.eventsMax = options.eventsMax ?? Number.POSITIVE_INFINITY;
     this.#strategy = options.strategy ?? "random";
     this.#choices = new Map((options.choices ?? []).map((choice) => [choice.at, choice.bits >>> 0]));
     this.#openChoices = new Set(this.#choices.keys());
@@ -259,10 +209,33 @@ export class World implements Kernel {
       owner: null,
       a: null,
       b: null,
-      // Last: it outgrows small integers, and V8 would then box the `id` of all literals of this size that begin with one.
+      // `id` comes last because it outgrows V8's small integers. If it came first, V8 would box the `id` of every
+      // object literal of this size that begins with that property.
       id: 0,
     };
     if (typeof this.#strategy === "object") this.#drawChangePoints(this.#strategy.pct);
+    const { copyingPerMillion, points } = options;
+    this.config = {
+      eventsMax: options.eventsMax ?? Number.POSITIVE_INFINITY,
+      epochUs,
+      isCopying:
+        copyingPerMillion === undefined || this.chance(copyingPerMillion, this.consumer("run"), 0, PURPOSE.copying),
+      loopStepsMax: options.loopStepsMax ?? null,
+      stableSeed: options.seed,
+      hasObservationPoints: points?.hasObservationPoints ?? false,
+      hasCommandPoints: points?.hasCommandPoints ?? false,
+      hasCodePoints: points?.hasCodePoints ?? false,
+    };
+  }
+
+  /** Adds listeners for code that gets the world after its construction. They are called after the existing ones. */
+  listen(listeners: Partial<WorldListeners>): void {
+    Object.assign(this.hooks, combineListeners(this.hooks, listeners));
+  }
+
+  /** Changes the limit on events, or the optional points. The rest of `config` is fixed at construction. */
+  reconfigure(changes: Partial<OptionalPoints & Pick<WorldConfig, "eventsMax">>): void {
+    Object.assign(this.config, changes);
   }
 
   // ---- Time and events ----
@@ -288,15 +261,15 @@ export class World implements Kernel {
           if (untilUs !== Number.POSITIVE_INFINITY) this.nowUs = Math.max(this.nowUs, untilUs);
           return stopWith(nextUs === Number.POSITIVE_INFINITY ? "idle" : "time");
         }
-        if (this.eventCount >= this.eventsMax) return stopWith("events-max");
+        if (this.eventCount >= this.config.eventsMax) return stopWith("events-max");
         if (!this.#runNext()) return true;
       }
-      // The last event was synchronous and is over: what the engine does in between must see its own clock.
+      // The last event was synchronous and is over. Code that runs before the next step must see the real clock.
       this.engine.setCurrent(null);
       return true;
     };
-    // What else the process does (a loader's cache, the channel to the parent) belongs to no host, and is not a work
-    // that an event left.
+    // The last callback runs before the engine turns to the process's other work, such as the channel to its parent.
+    // That work belongs to no host, and must not count as jobs that an event has left.
     await this.engine.drive(
       step,
       (error, rejected) => this.#stray(error, rejected),
@@ -342,13 +315,13 @@ export class World implements Kernel {
     const key = Math.imul(this.#hashOf(kind) ^ host, 0x9e3779b1) ^ tieKey;
     const id = this.#queue.push(timeUs, key, kind, owner, a, b, kind.sync ?? isSync);
     this.#causes?.scheduled(id, this.#isInEvent ? this.eventCount : 0);
-    this.follower?.scheduled(id);
+    this.hooks.follower?.scheduled(id);
     return id;
   }
 
   cancel(id: EventId): boolean {
     this.#causes?.dropped(id);
-    this.follower?.dropped(id);
+    this.hooks.follower?.dropped(id);
     return this.#queue.cancel(id);
   }
 
@@ -361,7 +334,7 @@ export class World implements Kernel {
   requeue(event: QueuedEvent<EventKind, Incarnation | null>): void {
     const { tieKey, kind, owner, a, b, isSync } = event;
     const id = this.#queue.push(this.nowUs, tieKey, kind, owner, a, b, isSync);
-    this.follower?.scheduled(id, event.id);
+    this.hooks.follower?.scheduled(id, event.id);
     this.#causes?.dropped(event.id);
     this.#causes?.scheduled(id, this.#isInEvent ? this.eventCount : 0);
   }
@@ -390,8 +363,8 @@ export class World implements Kernel {
     } catch (thrown) {
       unhandled = thrown;
     }
-    // The handler may have ended the program.
-    if (incarnation.isAlive) this.onUncaught(incarnation, unhandled);
+    // The program's handler may have ended the incarnation.
+    if (incarnation.isAlive) this.hooks.onUncaught(incarnation, unhandled);
   }
 
   requireBarrier(): void {
@@ -403,7 +376,7 @@ export class World implements Kernel {
     this.#hasBlocked = true;
   }
 
-  // ---- Outcomes and streams ----
+  // ---- Draws: keyed outcomes and streams ----
 
   consumer(name: string): Consumer {
     let consumer = this.#consumers.get(name);
@@ -443,7 +416,7 @@ export class World implements Kernel {
     return scale(this.outcome(consumer, ordinal, purpose), 1_000_000) < perMillion;
   }
 
-  /** The named stream `<seed>/<name>`; the same object for the same name. */
+  /** Returns the random stream `<seed>/<name>`. The same name always gives the same object. */
   stream(name: string): Random {
     let stream = this.#streams.get(name);
     if (stream === undefined) {
@@ -475,9 +448,9 @@ export class World implements Kernel {
     return this.engine.bindContext === undefined ? callback : this.engine.bindContext(callback);
   }
 
-  /** Keeps what a program printed, line by line. */
+  /** Records what a program printed, line by line. */
   print(host: string | null, stream: "stdout" | "stderr", text: string): void {
-    this.onPrint?.(stream, text);
+    this.hooks.onPrint?.(stream, text);
     const isEnded = text.endsWith("\n");
     const lines = (isEnded ? text.slice(0, -1) : text).split("\n");
     for (const [i, line] of lines.entries()) {
@@ -498,7 +471,7 @@ export class World implements Kernel {
 
   mark(name: string): void {
     this.properties.mark(name);
-    this.onPoint?.("mark", name, this.#current);
+    this.hooks.onPoint?.("mark", name, this.#current);
   }
 
   point(
@@ -507,22 +480,22 @@ export class World implements Kernel {
     incarnation: Incarnation | null,
     sender?: string,
   ): void {
-    this.onPoint?.(on, name, incarnation, sender);
+    this.hooks.onPoint?.(on, name, incarnation, sender);
   }
 
-  /** Calls back for every observation of the kind; observers must not touch the simulation. */
+  /** Calls `observer` for every observation of this kind. An observer must not change the simulation. */
   onObservation(kind: string, observer: Observer): void {
     const topic = this.topic(kind);
     topic.observers.push(observer);
     topic.isHeard = true;
   }
 
-  /** The topics that have observers. */
+  /** Returns the topics that have observers. */
   observedTopics(): Topic[] {
     return [...this.#topics.values()].filter(({ observers }) => observers.length > 0);
   }
 
-  /** The same object for the same kind. */
+  /** Returns the topic for observations of this kind. The same kind always gives the same object. */
   topic(kind: string): Topic {
     let topic = this.#topics.get(kind);
     if (topic === undefined) {
@@ -532,15 +505,17 @@ export class World implements Kernel {
     return topic;
   }
 
+  /** Implements `host.observe`. It calls `data` only if an observer, a hook or the trace needs the record. */
   observe(incarnation: Incarnation, kind: string, data: () => unknown): void {
-    if (kind === JOURNAL_STEP) this.follower?.journaled(data());
-    if (kind === JOURNAL_STEP) return void this.tap?.("journal", incarnation.hostName, data());
+    if (kind === JOURNAL_STEP) this.hooks.follower?.journaled(data());
+    if (kind === JOURNAL_STEP) return void this.hooks.tap?.("journal", incarnation.hostName, data());
     const topic = this.topic(kind);
-    // A caller without types may pass the record itself, which must not fail only in the runs where someone listens.
+    // Plain JavaScript may pass the record itself. Rejecting it here would fail only the runs that have an observer.
     if (topic.isHeard) this.publish(incarnation, topic, typeof data === "function" ? data() : data);
-    else if (this.hasObservationPoints) this.onPoint?.("observation", kind, incarnation);
+    else if (this.config.hasObservationPoints) this.hooks.onPoint?.("observation", kind, incarnation);
   }
 
+  /** Passes a record to the trace and to the observers of its topic. A paused host's record waits until it resumes. */
   publish(incarnation: Incarnation, topic: Topic, value: unknown): void {
     if (incarnation.deferred?.push(() => this.publish(incarnation, topic, value))) return;
     const { kind, observers } = topic;
@@ -552,18 +527,17 @@ export class World implements Kernel {
       try {
         observer(incarnation.hostName, incarnation.number, value, incarnation.hostIndex);
       } catch (error) {
-        // Its trouble is not the host's: thrown into the host's event, it would pass for an error that the host did not
-        // catch.
-        this.#fatal ??= this.onObserverError(kind, error);
+        // An observer's error ends the run. If it were thrown into the event, it would be blamed on the host.
+        this.#fatal ??= this.hooks.onObserverError(kind, error);
       }
     }
     this.observerCall = 0;
-    if (this.hasObservationPoints) this.onPoint?.("observation", kind, incarnation);
+    if (this.config.hasObservationPoints) this.hooks.onPoint?.("observation", kind, incarnation);
   }
 
-  // ---- Inside ----
+  // ---- Running one event ----
 
-  /** Runs the next event; false when the engine must drain its queues before the one after. */
+  /** Runs the next event. Returns false if a barrier must follow. */
   #runNext(): boolean {
     const event = this.#event;
     if (this.#hasBlocked && this.#waitForThread()) return true;
@@ -576,14 +550,14 @@ export class World implements Kernel {
         return true;
       }
       if (owner.isPaused && kind.isKernelWork !== true) {
-        this.onPaused({ ...event });
+        this.hooks.onPaused({ ...event });
         return true;
       }
     }
     this.nowUs = event.timeUs;
     this.eventCount++;
     this.#causes?.began(this.eventCount, event.id);
-    this.follower?.began(event.id, owner);
+    this.hooks.follower?.began(event.id, owner);
     if (this.#reseeds.length > 0 && this.#reseeds[0]!.atEvent <= this.eventCount) this.#reseed();
     const points = this.#pctChangePoints;
     if (points.length > 0 && points[0]! <= (this.#isPctTimed ? this.nowUs : this.eventCount)) this.#changePriorities();
@@ -593,7 +567,7 @@ export class World implements Kernel {
     return this.#execute(kind, owner, event.a, event.b, event.isSync);
   }
 
-  /** Puts the next event off while the thread that it needs is taken. */
+  /** Postpones the next event if a blocking call occupies its owner's thread. Returns true if it was postponed. */
   #waitForThread(): boolean {
     const { nextOwner: owner, nextKind: kind } = this.#queue;
     const busyUntilUs = owner?.busyUntilUs ?? 0;
@@ -620,19 +594,19 @@ export class World implements Kernel {
       this.#claim = { handler: `${kind.name} of ${owner?.hostName ?? "the test side"}`, jobs: this.engine.jobCount() };
       return false;
     }
-    // A context that an event entered must not be there in the next one.
+    // The barrier keeps an async context that this event entered from leaking into the next event.
     if (this.engine.usesContexts?.() === true) return false;
     this.#current = null;
     this.#isInEvent = false;
     return this.#fatal === null;
   }
 
-  /** Separate from #execute, where the closure would cost every event an allocation. */
+  /** Handles the rejection of an async handler. Inside #execute, this closure would cost every event an allocation. */
   #watch(owner: Incarnation | null, result: Promise<void>): void {
     result.then(undefined, (error: unknown) => this.#failed(owner, error));
   }
 
-  /** The queues of the engine are empty: the last event is over. */
+  /** Ends the last event. It is called once the engine's queues are empty. */
   #leaveEvent(): void {
     if (this.#claim !== null) this.#checkClaim(this.#claim);
     this.#current = null;
@@ -654,6 +628,7 @@ export class World implements Kernel {
     else this.uncaught(owner, error);
   }
 
+  /** Handles an error that reached the engine, such as an unhandled rejection. The running host is blamed for it. */
   #stray(error: unknown, rejected?: Promise<unknown>): void {
     if (this.#current !== null) this.uncaught(this.#current, error, rejected);
     else this.#fatal ??= error instanceof Error ? error : new Error(String(error));
@@ -664,16 +639,19 @@ export class World implements Kernel {
     return kind.hash;
   }
 
+  // ---- Ties, tapes and reseeds ----
+
+  /** Returns the rank of an event among the events that are due at the same time. */
   #tieOrder(tieKey: number, timeUs: number): number {
     if (this.#strategy === "fifo") return 0;
     // Under PCT a consumer keeps its priority between change points, whatever the time.
     const ordinal = this.#strategy === "random" ? timeUs : this.#pctChanges;
-    // Ties are frequent in large simulations: the name is only needed where a choice may hold the outcome.
+    // Ties are frequent in large simulations, so the name is built only if a choice could refer to it.
     const name = this.#choices.size > 0 ? `tie/${tieKey}` : "";
     return this.outcome({ name, lo: tieKey, hi: avalanche(tieKey) }, ordinal, PURPOSE.tie);
   }
 
-  /** Null unless the stream is that of a host's program, and the run has a tape. */
+  /** Returns the function that replaces a program's draws with those on the tape. Other streams get null. */
   #tapeFilter(stream: string): ((drawn: number) => number) | null {
     const host = this.tape && /^host\/(.+)\/\d+$/.exec(stream)?.[1];
     if (host === undefined) return null;
@@ -710,11 +688,12 @@ export class World implements Kernel {
   }
 }
 
+/** Returns the address by which a `Choice` names a keyed outcome. */
 function addressOf({ name }: Consumer, ordinal: number, purpose: number): string {
   return `${name}#${ordinal}:${purpose}`;
 }
 
-/** Stack overflow and exhausted memory are limits of the engine: they say nothing about the system. */
+/** Recognizes a stack overflow or exhausted memory. These are limits of the engine, and not bugs of the system. */
 export function isEngineLimit(error: unknown): error is RangeError {
   return (
     error instanceof RangeError &&

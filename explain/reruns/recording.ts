@@ -9,6 +9,7 @@ import { libraryCalls } from "../../runtime/engine/event-hooks.ts";
 import { followLibraries, type LibraryCall, type Waiting } from "../../runtime/guest-bridge/library-calls.ts";
 import { AGREE } from "../../sim/agreement.ts";
 import type { Control } from "../../sim/control.ts";
+import type { Tap } from "../../sim/world-options.ts";
 import type { Tape } from "../../sim/tape.ts";
 import { contentText } from "../../sim/trace.ts";
 import { type TypedRecord, typed } from "../../sim/trace-records.ts";
@@ -123,11 +124,11 @@ function listen(
     onReport(reports.at(-1)!);
   };
   for (const kind of kinds) world.onObservation(kind, (host, _boot, value) => add(host, kind, value, fieldsOf(value)));
-  const before = world.onPoint;
-  world.onPoint = (on, name, incarnation) => {
-    if (on === "mark" && incarnation !== null) add(incarnation.hostName, name, null, null);
-    before?.(on, name, incarnation);
-  };
+  world.listen({
+    onPoint: (on, name, incarnation) => {
+      if (on === "mark" && incarnation !== null) add(incarnation.hostName, name, null, null);
+    },
+  });
 }
 
 /** Returns the function that notes the site of a report. */
@@ -150,7 +151,7 @@ function followSites(
     if (callers.length > 0 || report !== null) sites.push({ event: world.eventCount, report, label, callers });
   };
   const dialers = new Map<string, readonly [code: string | undefined, stack: readonly LibraryCall[]]>();
-  world.tap = (what, host, value) => {
+  const tap: Tap = (what, host, value) => {
     if (!Number.isFinite(from)) return;
     const place = { at: world.traceRecords.length, event: world.eventCount, timeUs: world.nowUs, host };
     if (what === "connect") dialers.set(`${host}:${value}`, [world.callSite(), libraryCalls(true)]);
@@ -161,6 +162,7 @@ function followSites(
       contents.set(place.at, contentText(value, hasSite() ? CONTENT_MAX.withSite : CONTENT_MAX.without));
     }
   };
+  world.listen({ tap });
   const { agreement } = world.properties;
   const { onFirst } = agreement;
   agreement.onFirst = (json, key = "") => {

@@ -95,13 +95,7 @@ export function simulatedStage(control: Control, { nodes, clients }: Hosts): Fau
       const pairs = pairsBetween([host], [...nodes, ...clients]);
       control.network.addRule({ pairs, props: { block: true }, fault: null });
     },
-    onPoint: (listener) => {
-      const before = world.onPoint;
-      world.onPoint = (on, name, incarnation, sender) => {
-        before?.(on, name, incarnation, sender);
-        listener(on, name, incarnation, sender);
-      };
-    },
+    onPoint: (onPoint) => world.listen({ onPoint }),
     connectionAtPoint: () => control.network.connectionAtPoint,
     nameAtPoint: () => control.network.nameAtPoint,
     note: (word) => world.note(word),

@@ -1,4 +1,5 @@
 /** What the simulator knows about the time of a call: whether it waited, what ended it, and what else went on. */
+import type { WorldListeners } from "../../sim/world-options.ts";
 import type { DueTimer } from "../../sim/engine.ts";
 import type { Run } from "../run.ts";
 import type { CallLog, LoggedCall } from "./call-log.ts";
@@ -43,13 +44,13 @@ export class Activity {
   watch(): void {
     const { world } = this.#run.control;
     this.#run.traffic.listener = this.#exchanges;
-    world.onDueTimers = (timers) => {
+    const onDueTimers: WorldListeners["onDueTimers"] = (timers) => {
       // The guest's own timers take the place of the one timer of its host, which serves them all.
       this.#firings.get(world.runningHost ?? "")?.pop();
       this.#fired(timers.map(({ ageUs }) => world.nowUs - ageUs));
       if (timers[0] !== undefined) this.#count(timers[0]);
     };
-    world.watchTimer = (delayUs, callback) => {
+    const watchTimer: WorldListeners["watchTimer"] = (delayUs, callback) => {
       if (delayUs < TIMER_US_MIN) return callback;
       const setUs = world.nowUs;
       return () => {
@@ -60,6 +61,7 @@ export class Activity {
         return callback();
       };
     };
+    world.listen({ onDueTimers, watchTimer });
   }
 
   began(call: LoggedCall): void {

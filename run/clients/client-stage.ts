@@ -67,10 +67,10 @@ export function simulatedClients(control: Control, order: CallOrder | null = nul
     },
     interruptionOf: (host) => {
       const { incarnation } = control.host(host);
-      return () => (world.hasCommandPoints || world.hasCodePoints) && incarnation?.isAlive === false;
+      return () => (world.config.hasCommandPoints || world.config.hasCodePoints) && incarnation?.isAlive === false;
     },
     defers: (host, again) => {
-      const owner = world.hasCodePoints ? control.host(host).incarnation : null;
+      const owner = world.config.hasCodePoints ? control.host(host).incarnation : null;
       if (owner?.deferred) world.at(world.nowUs, { owner, kind: INVOKE, a: again });
       return owner?.deferred !== undefined;
     },

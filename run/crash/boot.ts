@@ -61,6 +61,7 @@ export type Detail = "sites" | "use";
 export async function boot(environment: Environment, task: Task, start: Start, detail?: Detail): Promise<Recording> {
   const { engine, seed, sectorBytes } = environment;
   const clocks = { epochUs: start.epochUs };
+  let printListener: Parameters<TaskContext["onPrint"]>[0] | undefined;
   const control = new Control({
     seed,
     engine,
@@ -68,6 +69,7 @@ export async function boot(environment: Environment, task: Task, start: Start, d
     disk: { sectorBytes },
     eventsMax: EVENTS_MAX,
     isTracing: detail === "use",
+    hooks: { onPrint: (stream, text) => printListener?.(stream, text) },
   });
   const { world } = control;
   const entries: Entry[] = [];
@@ -90,7 +92,7 @@ export async function boot(environment: Environment, task: Task, start: Start, d
     notes: start.notes,
     note: (note) => add({ verb: "note", note }),
     onPrint: (listener) => {
-      world.onPrint = listener;
+      printListener = listener;
     },
   };
   const program = (host: Host): void => {

@@ -192,8 +192,10 @@ async function profileRun(
     control.world.properties.onUncaught = () => {
       if (control.nowUs === 0 && scenario.uncaughtIsFailure !== false) control.isSupervising = false;
     };
-    control.world.hasCommandPoints = scenario.faults.conditions?.includes("between-commands") === true;
-    control.world.hasCodePoints = scenario.faults.storms === true;
+    control.world.reconfigure({
+      hasCommandPoints: scenario.faults.conditions?.includes("between-commands") === true,
+      hasCodePoints: scenario.faults.storms === true,
+    });
     profiler = new Profiler(control, context, scenario.network?.(context).stream?.userTimeoutUs);
     return found;
   };

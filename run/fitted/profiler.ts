@@ -73,18 +73,17 @@ export class Profiler {
     this.#context = { ...context, clients: clientHostsOf(context) };
     this.#userTimeoutUs = userTimeoutUs;
     const { world } = control;
-    const before = world.onPoint;
-    world.hasObservationPoints = true;
-    world.onPoint = (...point) => {
-      before?.(...point);
-      const [on, name, incarnation, sender] = point;
-      if (incarnation !== null) this.#see(incarnation.hostName, { on, name, timeUs: world.nowUs }, sender);
-    };
-    world.onTimer = (host, delayUs, isGuest) => {
-      const timers = this.#logOf(host)[isGuest ? "guestTimers" : "timers"];
-      const { times, firstUs } = timers.get(delayUs) ?? { times: 0, firstUs: world.nowUs };
-      timers.set(delayUs, { times: times + 1, firstUs });
-    };
+    world.reconfigure({ hasObservationPoints: true });
+    world.listen({
+      onPoint: (on, name, incarnation, sender) => {
+        if (incarnation !== null) this.#see(incarnation.hostName, { on, name, timeUs: world.nowUs }, sender);
+      },
+      onTimer: (host, delayUs, isGuest) => {
+        const timers = this.#logOf(host)[isGuest ? "guestTimers" : "timers"];
+        const { times, firstUs } = timers.get(delayUs) ?? { times: 0, firstUs: world.nowUs };
+        timers.set(delayUs, { times: times + 1, firstUs });
+      },
+    });
   }
 
   profile({ history, events, endUs, workloadEndUs, keepsRare }: ProfiledRun): Profile {

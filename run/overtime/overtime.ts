@@ -44,7 +44,8 @@ export class Overtime {
     this.#missed = missed;
     this.#stage = stage;
     const { world } = stage;
-    world.eventsMax = Math.min(stage.eventsMax, world.eventCount + Math.max(2 * world.eventCount, EVENTS_MIN));
+    const eventsMax = Math.min(stage.eventsMax, world.eventCount + Math.max(2 * world.eventCount, EVENTS_MIN));
+    world.reconfigure({ eventsMax });
   }
 
   /** Resolves to whether the wait came to its end. The run's later phases may then miss their deadlines too. */

@@ -61,7 +61,7 @@ export class EndlessLoops {
   }
 
   get #limit(): string {
-    return `${this.#control.world.loopStepsMax} steps (limits.loopStepsMax)`;
+    return `${this.#control.world.config.loopStepsMax} steps (limits.loopStepsMax)`;
   }
 
   #suspects(): Loop[] {

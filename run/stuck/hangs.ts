@@ -52,8 +52,8 @@ function describeOpenCalls({ extensions, workload }: Run): string {
 
 /** Seedbed's servers are not under test. */
 function isWatched({ control, context, testedNodes }: Run): boolean {
-  const { runningHost: host, loopStepsMax } = control.world;
-  if (loopStepsMax === null) return false;
+  const { runningHost: host, config } = control.world;
+  if (config.loopStepsMax === null) return false;
   return host === null || testedNodes.includes(host) || !context.nodes.includes(host);
 }
 

@@ -3,7 +3,7 @@ import { behavioursOn } from "../../sim/behaviours.ts";
 import { RESTART_US_MAX } from "../../sim/crashes.ts";
 import type { Run } from "../run.ts";
 import { awaitCrashLoops, type CrashLoopRules, judgeCrashLoops } from "./crash-loops.ts";
-import { EndlessLoops, LOOP_STEPS_MAX } from "./endless-loops.ts";
+import { EndlessLoops } from "./endless-loops.ts";
 import type { Stuck } from "./stuck.ts";
 import type { LoopOptions } from "./usual-loops.ts";
 
@@ -20,7 +20,6 @@ export class StuckPrograms {
 
   constructor(run: Run) {
     this.#run = run;
-    if (this.#isOn) run.control.world.loopStepsMax = run.limits.loopStepsMax ?? LOOP_STEPS_MAX;
     const { usualLoops = [] }: LoopOptions = run.options;
     this.loops = new EndlessLoops(run.control, usualLoops);
   }

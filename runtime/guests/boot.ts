@@ -1,7 +1,7 @@
 /** What the parts of one booted guest share. */
 import type { Readable } from "node:stream";
 import type { Host } from "../../sim/host.ts";
-import { current } from "../guards/kit.ts";
+import { hostHas } from "./host-behaviour.ts";
 import { type Folder, folderOf } from "./files/folder.ts";
 import { countStep, STEPS } from "../guards/steps.ts";
 import type { Internals } from "./internals.ts";
@@ -130,7 +130,7 @@ export function makeBoot(host: Host, options: Boot["options"], internals: Intern
   let printed = 0;
   const boot: Boot = {
     fingerprint,
-    followsLinux: current()?.followsLinux === true,
+    followsLinux: hostHas("followsLinux"),
     directory: folderOf(host, options.cwd ?? "/app"),
     poolEnvironment: options.env ?? {},
     startedFileCalls: new Set(),

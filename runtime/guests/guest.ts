@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 import { handleOf, offerLazily } from "../../sim/handles.ts";
 import type { Host, Program } from "../../sim/host.ts";
 import { current } from "../guards/kit.ts";
+import { hostHas } from "./host-behaviour.ts";
 import type { GuestOptions } from "./boot.ts";
 import { postgresServer, redisServer } from "./emulators.ts";
 import { entryOf } from "./entry.ts";
@@ -55,9 +56,9 @@ export function exportsOf({ exports }: { readonly exports: { readonly default?: 
 }
 
 function withRedisSettings(options: GuestOptions): GuestOptions {
-  const { followsLinux = false, redisSeed = null } = current() ?? {};
-  const order = redisSeed === null ? { SEEDBED_FOLLOWS_REDIS: "false" } : { SEEDBED_ORDER_SEED: redisSeed };
-  return { ...options, env: { ...options.env, ...order, SEEDBED_FOLLOWS_LINUX: String(followsLinux) } };
+  const seed = hostHas("followsRedis") ? current()!.stableSeed : undefined;
+  const order = seed === undefined ? { SEEDBED_FOLLOWS_REDIS: "false" } : { SEEDBED_ORDER_SEED: seed };
+  return { ...options, env: { ...options.env, ...order, SEEDBED_FOLLOWS_LINUX: String(hostHas("followsLinux")) } };
 }
 
 /** What a client that is a guest exports: a function that runs one operation and resolves to its outcome. */

@@ -42,7 +42,7 @@ export function withProtocolMonitor(
     ...ruleSetOf(control, options),
     waitRoundsMax: WAIT_ROUNDS_MAX,
   });
-  if (control.world.isCopying)
+  if (control.world.config.isCopying)
     control.network.watchDatagrams((_host, _type, sent, _from, _to, got) => protocol.copied(Object(sent), Object(got)));
   const boots = new Map<string, BootMonitor>();
   let steps = 0;

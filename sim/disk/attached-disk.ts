@@ -6,6 +6,7 @@ import { checkedFile } from "../arguments.ts";
 import { behavioursOn } from "../behaviours.ts";
 import type { Disk, File } from "../host.ts";
 import type { Kernel } from "../kernel.ts";
+import { configOf } from "../world-options.ts";
 import type { DiskEffects } from "./effects.ts";
 import type { OpenFile } from "./file-system.ts";
 import { hashPath } from "./paths.ts";
@@ -32,7 +33,7 @@ export function attachDisk(kernel: Kernel, effects: DiskEffects, submit: Submit)
         const file = effects.open(operation, path, options?.create === true, options?.exclusive === true);
         const attached = attachFile(effects, submit, file);
         const { checksArguments } = behavioursOn(kernel);
-        return checksArguments ? checkedFile(attached, () => kernel.isCopying === true) : attached;
+        return checksArguments ? checkedFile(attached, () => configOf(kernel).isCopying === true) : attached;
       }),
     rename: (from, to) => submitPath(KINDS.rename, from, (operation) => effects.rename(operation, from, to)),
     unlink: (path) => submitPath(KINDS.unlink, path, (operation) => effects.unlink(operation, path)),

@@ -7,6 +7,7 @@
  * is judged with all else that is unsynced, and a sync in service makes no promise. The syncs of guests have a queue of
  * their own (linux-files.ts).
  */
+import { behavioursOn } from "../behaviours.ts";
 import { avalanche } from "../hash.ts";
 import { type Disk, DiskError } from "../host.ts";
 import { type ActiveFault, type Consumer, type Incarnation, type Kernel, PURPOSE } from "../kernel.ts";
@@ -169,14 +170,14 @@ export class HostDisk {
       install: (folders) => {
         if (!this.#kernel.enter(incarnation)) return;
         for (const folder of folders) this.#files.install(folder);
-        if (this.#kernel.followsLinux)
+        if (behavioursOn(this.#kernel).followsLinux)
           this.#limits.capacityPages = Math.floor(this.#guestCapacityBytes / this.#files.space.pageBytes);
       },
       fileSystem: this.#files,
       block,
       submit: (call) => {
         const { name, path, length = 0, work } = call;
-        if (this.#kernel.followsLinux && isSync(KINDS[name])) return this.#submitSync(incarnation, call);
+        if (behavioursOn(this.#kernel).followsLinux && isSync(KINDS[name])) return this.#submitSync(incarnation, call);
         return submit(KINDS[name], { path, pathHash: hashPath(path) }, length, (operation) => work(files(operation)));
       },
     });
@@ -184,7 +185,7 @@ export class HostDisk {
 
   #systemFiles(operation: Operation, defer: Defer): SystemFiles {
     const files = systemFiles(this.#effects, this.#files, operation);
-    return this.#kernel.followsLinux ? this.#linux.over(files, operation, defer) : files;
+    return behavioursOn(this.#kernel).followsLinux ? this.#linux.over(files, operation, defer) : files;
   }
 
   /** Does the work at once, except for what waits for the device. */

@@ -5,6 +5,7 @@
 import { checkedConnection } from "../arguments.ts";
 import type { Address, Connection, ConnectionHandlers } from "../host.ts";
 import type { Incarnation, Kernel } from "../kernel.ts";
+import { configOf } from "../world-options.ts";
 import type { Endpoint } from "./endpoint.ts";
 
 export type ProcessSide = {
@@ -43,7 +44,7 @@ export function makeProcessSide(
     remote,
     write: (bytes) => {
       if (!kernel.enter(incarnation)) return false;
-      if (kernel.hasCommandPoints) endpoint.offerCommand(bytes);
+      if (configOf(kernel).hasCommandPoints) endpoint.offerCommand(bytes);
       // A trigger may have ended the process.
       if (!incarnation.isAlive) return false;
       if (kernel.isTracing) traceWrite(kernel, endpoint, side, bytes);

@@ -17,6 +17,7 @@ import {
 } from "../host.ts";
 import type { ActiveFault, EventId, EventKind, Incarnation, Kernel } from "../kernel.ts";
 import { assertInteger, isPort } from "../arguments.ts";
+import { hooksOf } from "../world-options.ts";
 import { Breaks } from "./breaks.ts";
 import { noteContact } from "./contacts.ts";
 import { Endpoint, type EndpointContext, type EndpointStart } from "./endpoint.ts";
@@ -138,7 +139,7 @@ export class Streams implements Protocol, EndpointContext {
         return;
       }
       options?.onPort?.(localPort);
-      this.kernel.tap?.("connect", host.name, localPort);
+      hooksOf(this.kernel).tap?.("connect", host.name, localPort);
       const connection = ++link.connectionCount;
       const flow = this.#flow(link, `tcp/${host.name}>${to.host}/${connection}`);
       const ports = { localPort, remotePort: to.port };

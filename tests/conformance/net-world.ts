@@ -30,26 +30,26 @@ async function drive(step: () => boolean, onStrayError: (error: unknown) => void
 }
 
 export function makeNetWorld(options: Partial<WorldOptions> & { readonly net?: NetworkOptions } = {}): NetWorld {
-  const world = new World({
-    seed: "net-test",
-    engine: { drive, setCurrent: () => {}, jobCount: null },
-    ...options,
-  });
+  const parked: Parameters<World["requeue"]>[0][] = [];
+  const errors: string[] = [];
+  const world = new World(
+    { seed: "net-test", engine: { drive, setCurrent: () => {}, jobCount: null }, ...options },
+    {
+      onPaused: (event) => parked.push(event),
+      onUncaught: (incarnation, error) => {
+        errors.push(`${incarnation.hostName}: ${error instanceof Error ? error.message : String(error)}`);
+        end(incarnation.hostName, "kill");
+      },
+    },
+  );
   const network = new Network(world, options.net);
   const incarnations = new Map<string, TestIncarnation>();
-  const parked: Parameters<World["requeue"]>[0][] = [];
-  world.onPaused = (event) => parked.push(event);
   const get = (name: string): TestIncarnation => incarnations.get(name)!;
   const end = (name: string, how: "kill" | "power-loss"): void => {
     const incarnation = get(name);
     incarnation.isAlive = false;
     network.detach(incarnation, how);
   };
-  world.onUncaught = (incarnation, error) => {
-    errors.push(`${incarnation.hostName}: ${error instanceof Error ? error.message : String(error)}`);
-    end(incarnation.hostName, "kill");
-  };
-  const errors: string[] = [];
   return {
     world,
     network,

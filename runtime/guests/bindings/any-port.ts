@@ -1,6 +1,7 @@
 /** The ports that sockets get when they bind to port 0. They lie below those that the host gives to its connections. */
 import type { Host } from "../../../sim/host.ts";
 import { current } from "../../guards/kit.ts";
+import { hostHas } from "../host-behaviour.ts";
 
 const FIRST = 33_000;
 const COUNT = 7000;
@@ -17,7 +18,7 @@ export function keepPortsInTurn(): void {
 export class AnyPort {
   readonly #host: Host;
   /** Repros of 0.4.0 get the ports in turn too. */
-  readonly #isRandom: boolean = current()?.followsLinux === true && !inTurn.has(current()!);
+  readonly #isRandom: boolean = hostHas("followsLinux") && !inTurn.has(current()!);
   #count = 0;
 
   constructor(host: Host) {

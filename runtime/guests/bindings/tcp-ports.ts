@@ -4,7 +4,7 @@
  */
 import { type Connection, type Host, type Listener, type Net, NetError } from "../../../sim/host.ts";
 import type { SocketConnectOptions } from "../../../sim/net/socket-options.ts";
-import { current } from "../../guards/kit.ts";
+import { hostHas } from "../host-behaviour.ts";
 import { addressOf, boundTo, destinationOf, isLoopback } from "../addresses.ts";
 import { AnyPort } from "./any-port.ts";
 
@@ -13,7 +13,7 @@ type Port = { readonly listener: Listener; readonly accepts: Map<string, Accept>
 
 export class TcpPorts {
   readonly #host: Host;
-  readonly #followsLinux: boolean = current()?.followsLinux === true;
+  readonly #followsLinux: boolean = hostHas("followsLinux");
   /** Servers often listen twice on a port: on loopback, and on their own address. */
   readonly #ports: Map<number, Port> = new Map();
   /** The address that each connection within the host was made to, by its two ports. */

@@ -2,11 +2,11 @@
 import type { DirectoryNode, NameTree } from "../../../sim/disk/names.ts";
 import { systemCallsOf } from "../../../sim/disk/system-calls.ts";
 import type { Host } from "../../../sim/host.ts";
-import { current } from "../../guards/kit.ts";
+import { hostHas } from "../host-behaviour.ts";
 
 /** To be called in an event of the host. */
 export function folderOf(host: Host, path: string, node: DirectoryNode | null = null): Folder {
-  return new Folder(current()?.followsLinux === true ? systemCallsOf(host.disk).fileSystem.names : null, path, node);
+  return new Folder(hostHas("followsLinux") ? systemCallsOf(host.disk).fileSystem.names : null, path, node);
 }
 
 export class Folder {

@@ -46,9 +46,9 @@ export function withCluster(options: ClusterOptions, work: (cluster: Cluster) =>
   return withNodeEngine({}, async (engine) => {
     const { size, seed } = options;
     const network = { link: { latency: LATENCY } };
-    const control = new Control({ seed, engine, network, supervisorDelayUs: null, eventsMax: 1_000_000_000 });
+    const limits = { supervisorDelayUs: null, eventsMax: 1_000_000_000 };
     // As in membership-large, the nodes share their member records to save memory.
-    control.world.isCopying = false;
+    const control = new Control({ seed, engine, network, ...limits, copyingPerMillion: 0 });
     const names = Array.from({ length: size }, (_, i) => `n${i + 1}`);
     const settings = membershipOptions({
       contacts: names.slice(0, 3),

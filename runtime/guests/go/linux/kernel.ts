@@ -3,7 +3,7 @@
  * arguments on Go's stack. A call that must wait returns a ticket, and only its goroutine waits.
  */
 import { DiskError, type Host } from "../../../../sim/host.ts";
-import { current } from "../../../guards/kit.ts";
+import { hostHas } from "../../host-behaviour.ts";
 import { HOST_DEVICE } from "../host-device.ts";
 import { Interleaving } from "../interleaving.ts";
 import type { Scheduler } from "../scheduler.ts";
@@ -74,7 +74,7 @@ export function makeKernel(host: Host, hooks: KernelHooks): Kernel {
     return opened.resource;
   };
   const volume = new Volume(task, hooks.onMissing);
-  const interleaving = new Interleaving(host, current()!.spreadsStalls === true, hooks.stallUsMax);
+  const interleaving = new Interleaving(host, hostHas("spreadsStalls"), hooks.stallUsMax);
   const stacks = new Stacks(host.name, () => task.wake(DUMP));
   const calls: Calls = {
     ...Object.fromEntries(OPTIONAL.map((name) => [name, () => ERRNO.ENOSYS])),

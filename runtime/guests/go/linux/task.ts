@@ -1,6 +1,7 @@
 /** What all system calls of one boot share: its memory, its descriptors, and the ways to wait and to give up. */
 import { DiskError, type Host } from "../../../../sim/host.ts";
 import { current } from "../../../guards/kit.ts";
+import { hostHas } from "../../host-behaviour.ts";
 import { UNDECIDED, type Undecided } from "../../../engine/undecided.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { Spinning } from "../spinning.ts";
@@ -68,7 +69,7 @@ export class Task {
   readonly command: string;
   readonly spinning: Spinning | null;
   /** False in repros of 0.4.0, which keep the behaviour that they were recorded with. */
-  readonly followsLinux: boolean = current()!.followsLinux === true;
+  readonly followsLinux: boolean = hostHas("followsLinux");
   readonly #deny = current()!.deny; // a program starts in an event of its host
   /** Go names the waiter of a ticket in its next call. */
   #latest = { waiter: 0 };
