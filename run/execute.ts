@@ -25,7 +25,9 @@ import { demandSpecification } from "./specification/specification-files.ts";
 import { watchForHangs } from "./stuck/hangs.ts";
 import { outcomeWithout, takeOutcome } from "./verdict/outcome.ts";
 import { type RunError, runErrorOf } from "./verdict/run-error.ts";
-import { collectWarnings } from "./warnings.ts"; /**
+import { collectWarnings } from "./warnings.ts";
+
+/**
  * Runs a scenario once. Throws SettingError, PlanError or UsageError for invalid input. An error in the scenario's own
  * functions is not thrown: it fails the run with `scenario-error`.
  */
