@@ -4,19 +4,16 @@
  */
 import type { Violation } from "./monitor.ts";
 
-export type Slack = {
-  /** Accepts other timing, orders and tie-breaks. Without it, the rules are the exact ones that older repros need. */
-  readonly hasSlack?: boolean;
-};
-
+/** Options of the exported monitors `IdleMonitor` and `TrafficMonitor`. */
 export type AddedObligations = {
-  /** Also checks the obligations that 0.9.0 added. Without it, an older repro fails exactly as it was recorded. */
+  /**
+   * Also reports a connection that stays long after it became idle, and a breaker that opens too early. Default: false,
+   * because these checks could fail a user's working test.
+   */
   readonly hasAddedObligations?: boolean;
-  /** Also checks the obligations that 0.10.0 made of design rules, most of which bound progress. */
+  /** @deprecated No exported monitor has ever read this option. */
   readonly hasProgressBounds?: boolean;
 };
-
-export type RuleSet = Slack & AddedObligations;
 
 /** The functions that only pass on what a rule has found. A bundler may number their names. */
 const REPORTER = /[ .#](designRule|report|violate|violationAt|fail|equal|same|notBefore|pace|replies|duties)\d*[ \]]/;

@@ -1,9 +1,9 @@
 /** Hands the records of a run to monitors, stops the run at a violation, and makes verdicts of what they found. */
-import { departureText, placeOfRule, type RuleSet } from "../checkers/design-rule.ts";
+import { departureText, placeOfRule } from "../checkers/design-rule.ts";
 import { type Comparison, compare } from "../checkers/differences.ts";
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../checkers/monitor.ts";
 import { thin, type Verdict } from "../checkers/verdict.ts";
-import { type Behaviours, behavioursOn } from "../sim/behaviours.ts";
+import type { Behaviours } from "../sim/behaviours.ts";
 import type { Control } from "../sim/control.ts";
 import type { Machine } from "../sim/machine.ts";
 import { unknownVerdict, validVerdict, violatedVerdict } from "./checks.ts";
@@ -155,23 +155,11 @@ export function designOptions(
     : { designRules };
 }
 
-/** The rules of monitors have slack, except in an older repro. */
-export function hasSlack({ designRules }: WatchOptions): boolean {
-  return designRules !== "exact";
-}
-
-/** An ordinary entry of the corpus may be old too. Its design rules only warn, so it needs today's obligations. */
-export function ruleSetOf({ world }: Control, options: WatchOptions): RuleSet {
-  const { addsObligations, boundsProgress } = behavioursOn(world);
-  const hasAddedObligations = addsObligations || options.onDeparture !== undefined;
-  return { hasSlack: hasSlack(options), hasAddedObligations, hasProgressBounds: boundsProgress };
-}
-
 type Finding = { readonly comparison: Comparison; readonly timeUs: number };
 
 /** In an older repro, a design rule counts as an obligation. */
 function departureOf({ designRule }: Violation, options: WatchOptions): Error | undefined {
-  return hasSlack(options) ? designRule : undefined;
+  return options.designRules === "exact" ? undefined : designRule;
 }
 
 /** The broken obligations, or else the departures from the design if they fail this run. */

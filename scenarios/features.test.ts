@@ -34,8 +34,6 @@ test("a drawn feature yields to a fixed setting that it cannot have or would not
 test("a variant of a feature overrides only the requirement that contradicts it", () => {
   for (const settings of drawn(kv, { changesWithOutsiders: "true" }))
     expect(settings).toMatchObject({ hasMembershipChanges: true, healing: "core", nodes: 5, hasRepair: false });
-  const older = drawn(kv, { hasFixes09: "false", hasFixes010: "false" });
-  expect(older.some((it) => it.hasMembershipChanges && it.healing === "core")).toBe(false);
   expect(drawn(kv, { healing: "all" }).some((it) => it.changesWithOutsiders)).toBe(false);
 });
 

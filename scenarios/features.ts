@@ -5,7 +5,6 @@ import { CORE_STORMS } from "../run/definition/storm-settings.ts";
 import { linkOf } from "../run/environment.ts";
 import { type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
 import { COMMON_SETTINGS, type Setting, type Settings, type SettingsSpec } from "../run/settings.ts";
-import { behavioursOf, requiring } from "../sim/behaviours.ts";
 
 export type Feature = Extract<Setting, { readonly kind: "boolean" }>;
 
@@ -27,7 +26,7 @@ export const HEALING_ALL = {
 
 export function outsiders(perMillion: number, requires: Feature["requires"] = {}): Feature {
   const about = "a minority stays down after healing, and the others must converge without it";
-  return feature(perMillion, about, { ...requires, ...requiring("outlastsBounds"), healing: ["core"] });
+  return feature(perMillion, about, { ...requires, healing: ["core"] });
 }
 
 /** Adds a variant of the feature `of`, which by itself heals all nodes. */
@@ -50,8 +49,6 @@ export function lastingChains(
   transfers: readonly string[],
   cuts: Omit<NonNullable<FaultChains["longCuts"]>, "perMillion"> & { readonly perMillion?: number },
 ): FaultChains {
-  // Older seeds declare the cuts too, because that keeps other faults away from their target.
-  if (!behavioursOf(settings).outlastsBounds) return { longCuts: { ...cuts, perMillion: 0 } };
   const longCuts = { perMillion: 120_000, ...cuts };
   return settings.healing === "core" ? { longCuts, abandoned: { transfers, perMillion: 200_000 } } : { longCuts };
 }

@@ -2,7 +2,6 @@
 import type { FaultChains } from "../nemesis/draw/chains.ts";
 import { LOSSES, type Loss } from "../nemesis/draw/last-loss.ts";
 import type { Combination, Settings, SettingsSpec } from "../run/settings.ts";
-import { behavioursOf, requiring } from "../sim/behaviours.ts";
 import { feature } from "./features.ts";
 
 const SETTING_NAMES: { readonly [loss in Loss]: string } = {
@@ -22,7 +21,7 @@ export function lossFeatures(shares: LossShares): SettingsSpec {
   return Object.fromEntries(
     losses.map((loss) => {
       const others = losses.filter((other) => other !== loss).map((other) => [SETTING_NAMES[other], [false]]);
-      const requires = { ...requiring("endsWithLoss"), hasFaults: [true], healing: ["all"] };
+      const requires = { hasFaults: [true], healing: ["all"] };
       const about = `the last fault is a ${loss} of one node, after all others have ended`;
       return [SETTING_NAMES[loss], feature(shares[loss]!, about, { ...requires, ...Object.fromEntries(others) })];
     }),
@@ -32,12 +31,6 @@ export function lossFeatures(shares: LossShares): SettingsSpec {
 export function lastLoss(settings: Settings): FaultChains {
   const loss = LOSSES.find((each) => settings[SETTING_NAMES[each]] === true);
   return loss === undefined ? {} : { lastLoss: loss };
-}
-
-/** The seeds of 0.9.0 had this chain in place of `lastLoss`. A baseline of that release draws them again. */
-export function olderLastWipe(settings: Settings): FaultChains {
-  const { wipesLast, endsWithLoss } = behavioursOf(settings);
-  return wipesLast && !endsWithLoss && settings.healing === "all" ? { lastWipePerMillion: 200_000 } : {};
 }
 
 /** For `covers`: each loss in each mode, which is a combination of the settings that select other code. */

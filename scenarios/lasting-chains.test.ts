@@ -2,7 +2,6 @@
 import { expect, test } from "vitest";
 import { execute } from "../run/execute.ts";
 import { resolveInput } from "../run/resolve.ts";
-import { chaosEndUs } from "../run/timeline.ts";
 import { crdtDocument } from "./crdt/document.ts";
 import { crdtSets } from "./crdt/sets.ts";
 import { kv } from "./kv/kv.ts";
@@ -78,20 +77,6 @@ test("a leader outlives a handover whose successor is interrupted", async () => 
     if (result.input.plan.faults.find(isAtHandover).struck && result.marks["raft.transfer-aborted"]) return;
   }
   expect.fail("no handover failed");
-});
-
-test("seeds of 0.9.0 more often wipe a replica just before healing", () => {
-  const settings = { chaosUs: 1_000_000, hasFixes010: false };
-  const endUs = chaosEndUs(resolveInput(crdtSets, { seed: "1", settings }).settings);
-  const isLast = ({ kind, atUs }) => kind === "wipe" && atUs >= endUs - 20_000;
-  const byChance = [...inputsOf(crdtSets, { ...settings, hasFixes09: false }, isLast)];
-  expect([...inputsOf(crdtSets, settings, isLast)].length).toBeGreaterThan(byChance.length);
-});
-
-test("seeds of 0.8.0 draw none of these chains", () => {
-  const isLasting = (fault) => isAbandoning(fault) || isAtHandover(fault) || fault.hosts?.includes("almost-quorum");
-  const settings = { hasFixes09: false, hasFixes010: false };
-  for (const scenario of [kv, crdtSets]) expect([...inputsOf(scenario, settings, isLasting)]).toEqual([]);
 });
 
 test.each([

@@ -83,8 +83,6 @@ const CORRECTIONS = {
       limitsJsonDepth: "`rpc` and journals refuse values with more than 1,000 levels of nesting.",
       separatesRpcClients: "`rpc` distinguishes the successive owners of a port.",
       backsOffRpc: "The pauses between the retries of an `rpc` call grow.",
-      // Built-in scenarios.
-      hasAwkwardCallbacks: "The scenarios of the core have callbacks that throw or call back in.",
       // Workloads.
       injectsNamedDamage: "Disk damage that a workload names is injected, and a damaged host may refuse to start.",
       movesRefusedWork: "Work that a participant refuses moves on to another.",
@@ -113,10 +111,8 @@ const CORRECTIONS = {
       excusesDamagedMembers: "A damaged node that refuses to start need not serve as a client, or report its state.",
       hastensImmediates:
         "Time passes in a `Host` program's chain of immediates, and ever faster in a guest's long one.",
-      // Built-in scenarios.
-      checksPromises: "The core's scenarios rebuild states from notifications, and deliver messages in adverse orders.",
-      keepsChoices: "A rerun with other timing keeps the edits and awkward callbacks that the core's scenarios draw.",
-      separatesDesignRules: "The design rules of built-in systems have slack, and a run goes on after one is broken.",
+      // Monitors.
+      separatesDesignRules: "A run goes on after a design rule is broken.",
       // Workloads.
       accountsForCalls: "With an edition, a call that throws or never returns fails a run without faults.",
       repeatsWrites: "Each kind of write must get a response once more after the final reads.",
@@ -136,14 +132,8 @@ const CORRECTIONS = {
       countsAllTraffic: "Costs include requests over TLS, and the writes of each connection that is not decoded.",
       sharesEvents: "With an edition, the chance of each class of runs follows from its share of the events.",
       delaysRetries: 'The condition "late-messages" delays a datagram together with its retries.',
-      // Built-in scenarios.
+      // Monitors.
       warnsOfDesign: "A departure from a design rule is a warning, unless the input asks for the rules.",
-      addsObligations: "The core's monitors have obligations for the bugs that only design rules used to find.",
-      outlastsBounds: "The core's plans abandon transfers for good, and have partial cuts that outlast every bound.",
-      failsHandovers: "The plans of the KV store interrupt the node to which a leader hands over.",
-      wipesLast: "In some plans of the CRDT stores and of membership, a node loses its disk just before healing.",
-      hasSimilarNames: "The balancer's odd entries include agents whose names resemble that of a node.",
-      checksExchanges: "Both streams of an exchange that no fault or limit has touched must pass the proxy whole.",
       // Workloads.
       checksBeforeLastWrites: "The checks of a history do not see the effects of the writes after the final reads.",
       confirmsHastenedRuns: "A run that hastened a chain of immediates and did not hold is repeated at an even pace.",
@@ -160,20 +150,8 @@ const CORRECTIONS = {
     release: "0.10.0",
     isCommon: true,
     behaviours: {
-      // The core's monitors.
-      boundsProgress: "The core's monitors have obligations that bound progress, and one for the proxy's breaker.",
-      countsMembershipWork: "The costs of membership count the probes of lost nodes, and the records of a sync.",
-      countsRaftWork: "The costs of `kv` include kinds of Raft's work, such as split batches and early rounds.",
-      // The core's draws.
+      // Draws.
       drawsByName: "A scenario with `drawsIndependently` mixes its name into the draws of its input.",
-      endsWithLoss: "Some runs of the core end with each kind of loss, after all other faults have ended.",
-      losesLeaders: "In some runs, the leader of a changing Raft group stops for good.",
-      // Raft groups.
-      operatesReplicas: "The store on `startReplica` is observed and stopped, and in some runs its group changes.",
-      // Membership.
-      hasTurnover: "In some runs of membership and the balancer, nodes leave, are forgotten and have tags.",
-      // CRDT documents.
-      editsBoards: "Each node of `crdt-document` also edits a board, with moves, patches, cursors and undo.",
       // Guests.
       followsThreadPool: "Started file calls take effect at an exit, and the pool's size is read when Node reads it.",
       // Workloads.
@@ -187,6 +165,7 @@ const CORRECTIONS = {
 
 type Corrections = typeof CORRECTIONS;
 type SettingName = keyof Corrections;
+type Release = Corrections[SettingName]["release"];
 
 export type Behaviour = { [Name in SettingName]: keyof Corrections[Name]["behaviours"] }[SettingName];
 
@@ -215,6 +194,11 @@ export const NEWEST_CORRECTION: string = NAMES.at(-1)!;
 export function correctionsAfter(newest: string = "hasFixes08"): string[] {
   const index = NAMES.indexOf(newest as SettingName);
   return index < 0 ? [] : NAMES.slice(index + 1);
+}
+
+/** The newest setting that a release introduced. A stored input or baseline that lacks it is older than that release. */
+export function settingOfRelease(release: Release): string {
+  return NAMES.findLast((name) => CORRECTIONS[name].release === release)!; // the type has only listed releases
 }
 
 /** The behaviours of a run with these settings. */

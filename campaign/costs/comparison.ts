@@ -3,7 +3,7 @@ import { inputHashOf, SUBJECTS_MAX } from "../../run/costs/costs.ts";
 import { costNamed } from "../../run/costs/kinds.ts";
 import { countsOf } from "../../checkers/values.ts";
 import { toolVersion } from "../../runtime/sources/version.ts";
-import { correctionsAfter } from "../../sim/behaviours.ts";
+import { correctionsAfter, settingOfRelease } from "../../sim/behaviours.ts";
 import type { Cataloged } from "../catalog.ts";
 import type { RunChoice } from "../runs/choose.ts";
 import { CAMPAIGN_FILES } from "../store/store-files.ts";
@@ -15,6 +15,7 @@ import { compareCosts, SEEDS_MIN } from "./compare.ts";
 import { type CostReport, type CostRow, isOverLimit, type Outlier } from "./cost-report.ts";
 import { findOutliers, judgeOutlier, LIMIT_MIN, RERUNS } from "./outliers.ts";
 import { type BaselineRun, drawer, type Pair } from "./pairs.ts";
+import { renewalCommand } from "./renewal.ts";
 import { MARKS_MAX, type Sample } from "./samples.ts";
 import { quoted } from "../../runtime/command/errors.ts";
 
@@ -46,8 +47,15 @@ export async function compareWithBaseline(runs: BaselineRuns, comparison: Compar
       scenarios.push({ name, seeds: 0, omission: `the baseline has ${lack}` });
       continue;
     }
+    const renewal = `To renew it: ${renewalCommand(baseline.folder, saved.seeds, flags)}`;
+    if (hasOtherPrograms({ ...entry, saved })) {
+      const release = `Seedbed ${saved.version ?? file.version}`;
+      const omission = `the baseline is from ${release}, in which this built-in scenario did other work. ${renewal}`;
+      scenarios.push({ name, seeds: 0, omission });
+      continue;
+    }
     const pairs = await pairUp({ ...entry, saved }, choice, runs);
-    const coverage = coverageOf(pairs, differenceOf({ ...file, ...saved }, flags));
+    const coverage = coverageOf(pairs, differenceOf({ ...file, ...saved }, flags), renewal);
     if (coverage.seeds > 0) compared.push({ ...entry, saved, pairs });
     scenarios.push({ name, ...coverage });
   }
@@ -65,6 +73,15 @@ export async function compareWithBaseline(runs: BaselineRuns, comparison: Compar
   outliers.sort((x, y) => STATUS_ORDER.indexOf(x.status) - STATUS_ORDER.indexOf(y.status) || y.ratio - x.ratio);
   const notes = [...new Set(compared.flatMap((subject) => notesOn(subject, subject.pairs)))];
   return { baseline: baseline.folder, ...(limit !== undefined && { limit }), scenarios, rows, outliers, notes };
+}
+
+/**
+ * The built-in scenarios of the core, which are those that draw independently, cannot run as they did before 0.10.0.
+ * A seed may still have the same input, so a comparison would report the newer work as a rise in cost.
+ */
+function hasOtherPrograms({ ref, scenario, saved }: Subject): boolean {
+  const isCore = ref.file === null && scenario.drawsIndependently === ref.name;
+  return isCore && correctionsAfter(saved.behaviours).includes(settingOfRelease("0.10.0"));
 }
 
 async function pairUp({ ref, saved }: Subject, choice: RunChoice, runs: BaselineRuns): Promise<Pair[]> {
@@ -114,14 +131,18 @@ async function followUp(
 }
 
 /** How many seeds are compared, and why the others are not. */
-function coverageOf(pairs: readonly Pair[], difference: string): Omit<CostReport["scenarios"][number], "name"> {
+function coverageOf(
+  pairs: readonly Pair[],
+  difference: string,
+  renewal: string,
+): Omit<CostReport["scenarios"][number], "name"> {
   const open = pairs.filter(({ after }) => after === undefined);
   const seeds = pairs.length - open.length;
   if (open.length === 0) return { seeds };
   // Otherwise the seeds that are left would not stand for the test.
   const isEnough = seeds >= SEEDS_MIN && 2 * open.filter(({ lack }) => lack !== "time").length <= pairs.length;
   const reasons = { input: difference, failure: "runs fail", time: "the campaign had ended" };
-  const advice = open.some(({ lack }) => lack === "input") ? "; --save-baseline writes a new baseline" : "";
+  const advice = open.some(({ lack }) => lack === "input") ? `. ${renewal}` : "";
   const why = [...new Set(open.map(({ lack }) => reasons[lack!]))].join(" and ") + advice;
   const omission = `${open.length} of ${pairs.length} seeds, such as ${open[0]?.before.seed}, were left out, because ${why}`;
   return { seeds: isEnough ? seeds : 0, omission };

@@ -4,7 +4,7 @@
  */
 import { isOfDeletedRule, SHARED_KINDS } from "../../checkers/design-rule.ts";
 import type { RunInput } from "../../run/result.ts";
-import { behavioursOf } from "../../sim/behaviours.ts";
+import { behavioursOf, settingOfRelease } from "../../sim/behaviours.ts";
 import type { Repro } from "./repro.ts";
 
 /** Unless `isCertain`, the failure may also have been of an obligation of the same kind. */
@@ -40,7 +40,8 @@ function isWithin(kind: string, kindOrProperty: string): boolean {
 
 /** The run had the rules of the shared kinds, and they did more than warn. */
 function couldFailByDesign(input: (Repro["input"] & Pick<RunInput, "designRules">) | undefined): boolean {
-  if (input === undefined) return false;
-  const { boundsProgress, warnsOfDesign } = behavioursOf(input.settings);
-  return !boundsProgress && (input.designRules === undefined ? !warnsOfDesign : input.designRules === "current");
+  if (input === undefined || input.settings[settingOfRelease("0.10.0")] === true) return false;
+  return input.designRules === undefined
+    ? !behavioursOf(input.settings).warnsOfDesign
+    : input.designRules === "current";
 }

@@ -4,13 +4,13 @@
  * - Without a packet, an attempt fails exactly at its timeout.
  * - A balancer that was paused reads the answers that wait in its socket before it blames a backend.
  */
-import { type AddedObligations, addViolation, designRule } from "../design-rule.ts";
+import { addViolation } from "../design-rule.ts";
 import type { HostRecords, Listeners, Monitor } from "../monitor.ts";
 import { Boots, type ClockOf } from "./boots.ts";
 import type { AttemptRecord, BalancerRecords, DatagramRecord, Origin } from "./record.ts";
 import { type BalancerViolation, VIOLATIONS_MAX, violationAt } from "./violation.ts";
 
-export type ForwardingOptions = AddedObligations & {
+export type ForwardingOptions = {
   readonly clockOf: ClockOf;
   readonly connectTimeoutUs: number;
   readonly responseTimeoutUs: number;
@@ -67,9 +67,7 @@ export class ForwardingMonitor implements Monitor<BalancerRecords> {
       blamed.waitsFor === "accept" ? type === "syn-ack" : type === "answer" && request === blamed.request;
     const message = `after its own pause, the balancer counted a failure of connection ${connection} against ${record.peer.host}, whose answer was waiting in the socket`;
     if (!isAnswer) return;
-    const rule = !this.#options.hasAddedObligations && { designRule: designRule() };
-    const violation = { ...violationAt("balancer.own-pause", record, message), ...rule };
-    addViolation(this.#boots.violations, violation, VIOLATIONS_MAX);
+    addViolation(this.#boots.violations, violationAt("balancer.own-pause", record, message), VIOLATIONS_MAX);
   }
 
   #onAttempt(record: AttemptRecord, timeUs: number): void {

@@ -18,7 +18,7 @@ const OPTIONS = {
   responseTimeoutUs: 20_000,
   reconcileUs: 50_000,
   pollUs: 1_000,
-  pollBackoffUsMax: 4_000,
+  pollBackoffUsMax: 16_000,
   applyUsMax: 1_000,
   names: { first: 11 * 16_777_216, count: 2 },
 };
@@ -104,9 +104,9 @@ describe("publisher", () => {
     ["a weight changes on request", [task, stale, write([`${OWN}*0`], [`${OWN}*1`]), 1_000, poll()], null],
     ["a weight was not requested", [task, poll(), write([`${OWN}*1`])], "unrequested"],
     ["the backoff doubles, and ends", [failed, 2_000, failed, 6_000, poll(), 7_000, poll()], null],
-    ["the backoff does not double", [failed, 1_000, failed, 2_000, poll()], "poll-interval"],
-    ["a poll is late", [poll(), 2_000, poll()], "poll-interval"],
-    ["a poll is late after a pause", [poll(), 2_000, RESUMED, poll()], null],
+    ["the backoff does not double", [failed, 1_000, failed, 2_000, failed, 3_000, poll()], "poll-interval"],
+    ["a poll is late", [poll(), 4_000, poll()], "poll-interval"],
+    ["a poll is late after a pause", [poll(), 4_000, RESUMED, poll()], null],
   ]);
 });
 

@@ -2,10 +2,11 @@ import { expect, test } from "vitest";
 import { ProxyChoiceMonitor } from "./proxy-choice-monitor.ts";
 
 const LIMITS = { failuresMax: 1, backoffUs: 1e6, decayUs: 1e7, connectTimeoutUs: 1e6, wholeScanMax: 10 };
+const TUNING = { costUsMin: 5_000, slownessMax: 2, excessMax: 2 };
 
 /** Each word is one client: its backend, and "!" if that refuses, "~" if it is slow, or "+" if the client stays. */
 function violationsOf(backends, clients, { listsAgain = false, ...limits } = {}) {
-  const monitor = new ProxyChoiceMonitor({ ...LIMITS, hasAddedObligations: true, ...limits });
+  const monitor = new ProxyChoiceMonitor({ ...LIMITS, tuning: TUNING, ...limits });
   const usual = { weight: 1, isReachable: true, connections: 0, isBreakerOpen: false };
   const list = backends.map((own, i) => ({ ...usual, backend: "abcde"[i], ...own }));
   let atUs = 0;
@@ -23,8 +24,6 @@ function violationsOf(backends, clients, { listsAgain = false, ...limits } = {})
 }
 
 test.each([
-  ["proxy.choice-pool", [{}, {}], "a! a", "a! b"],
-  ["proxy.choice-pool", [{ isReachable: false }, {}], "a", "b! a"],
   ["proxy.choice-score", [{}, {}], "a~ a", "a~ b"],
   ["proxy.choice-score", [{}, {}], "a+ a", "a+ b"],
   ["proxy.choice-score", [{ weight: 3 }, {}], "a~ a", "a~ b"],
@@ -55,15 +54,12 @@ test.each([
 ])(
   "the obligation %s rejects wrong choices among %j, and accepts the right ones",
   (property, backends, wrong, right) => {
-    expect(violationsOf(backends, wrong, { hasProgressBounds: true })).toContain(property);
-    expect(violationsOf(backends, right, { hasProgressBounds: true })).not.toContain(property);
-    expect(violationsOf(backends, wrong)).not.toContain(property);
+    expect(violationsOf(backends, wrong)).toContain(property);
+    expect(violationsOf(backends, right)).not.toContain(property);
   },
 );
 
 test("a probe after half of the backoff only departs from the design", () => {
-  expect(violationsOf([{}, {}], `a! ${"b~ ".repeat(6)}a`, { hasProgressBounds: true })).toContain("proxy.choice-pool");
-  expect(violationsOf([{}, {}], `a! ${"b~ ".repeat(6)}a`, { hasProgressBounds: true })).not.toContain(
-    "proxy.breaker-probes",
-  );
+  expect(violationsOf([{}, {}], `a! ${"b~ ".repeat(6)}a`)).toContain("proxy.choice-pool");
+  expect(violationsOf([{}, {}], `a! ${"b~ ".repeat(6)}a`)).not.toContain("proxy.breaker-probes");
 });

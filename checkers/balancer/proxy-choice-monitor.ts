@@ -2,17 +2,17 @@
  * Checks which backend a TCP proxy chooses, by the rules of docs/systems/balancer.md. The load, the latency and the
  * circuit breaker of each backend are derived from the events at the proxy's sockets.
  */
-import { type AddedObligations, addViolation, designRule } from "../design-rule.ts";
+import { addViolation, designRule } from "../design-rule.ts";
 import type { HostRecords, Listeners, Monitor, Violation } from "../monitor.ts";
 import { CLASS_NAMES } from "./candidates.ts";
 import { countMax } from "./load.ts";
 import type { ListedBackend, ProxyRecord, ProxyRecords, Side } from "./proxy-record.ts";
 import { VIOLATIONS_MAX } from "./violation.ts";
 
-type Limits = AddedObligations & {
+type Limits = {
   readonly [name in "failuresMax" | "backoffUs" | "decayUs" | "connectTimeoutUs" | "wholeScanMax"]: number;
-} & { readonly tuning?: Tuning };
-/** The proxy's tunable values. Default: those in older repros. */
+} & { readonly tuning: Tuning };
+/** The proxy's tunable values. */
 type Tuning = { readonly costUsMin: number; readonly slownessMax: number; readonly excessMax: number };
 type Stats = {
   open: number;
@@ -31,7 +31,6 @@ type Boot = { list: readonly ListedBackend[]; stats: Map<string, Stats>; clients
 type Candidate = ListedBackend & { stats: Stats; rank: number; costUs: number; score: number };
 type Broken = readonly [property: string, message: string, designRule?: Error];
 
-const OLDER_TUNING: Tuning = { costUsMin: 5_000, slownessMax: 2, excessMax: 2 };
 /** The proxy computes in fixed point, so costs that differ by less than this factor count as equal. */
 const TOLERANCE = 1.05;
 
@@ -137,8 +136,7 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
 
   /** An idle backend must get its probe before a worse one is used. The bound allows a backoff that doubles. */
   #starved(chosen: Candidate, all: readonly Candidate[], atUs: number): Broken | null {
-    const { failuresMax, backoffUs, hasAddedObligations } = this.#limits;
-    if (!hasAddedObligations) return null;
+    const { failuresMax, backoffUs } = this.#limits;
     for (const { backend, rank, stats } of all) {
       if (rank >= chosen.rank || stats.open > 0 || stats.failures < failuresMax) continue;
       const restedUs = atUs - stats.lastUs;
@@ -154,8 +152,7 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
    * backoff that jitter shortens to half.
    */
   #unfit(chosen: Candidate, all: readonly Candidate[], atUs: number): Broken | null {
-    const { failuresMax, backoffUs, hasProgressBounds } = this.#limits;
-    if (!hasProgressBounds) return null;
+    const { failuresMax, backoffUs } = this.#limits;
     const sound = all.filter(({ stats, isBreakerOpen }) => stats.failures < failuresMax && !isBreakerOpen);
     const reachable = sound.find(({ isReachable }) => isReachable);
     if (!chosen.isReachable && reachable !== undefined)
@@ -179,7 +176,7 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
       return ["proxy.choice-pool", `chose ${own}, over ${other}`, designRule()];
     }
     const pool = all.filter(({ rank }) => rank === chosen.rank);
-    if (isWeighted) return checkTurn(chosen, pool, this.#limits.tuning ?? OLDER_TUNING);
+    if (isWeighted) return checkTurn(chosen, pool, this.#limits.tuning);
     return pool.length === 1 ? null : this.#checkTwoChoices(chosen, pool);
   }
 
@@ -203,7 +200,7 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
 
   #candidate(listed: ListedBackend, stats: Stats, atUs: number): Candidate {
     const isBlocked = stats.failures >= this.#limits.failuresMax && atUs - stats.lastUs < this.#limits.backoffUs;
-    const { costUsMin } = this.#limits.tuning ?? OLDER_TUNING;
+    const { costUsMin } = this.#limits.tuning;
     const costUs = Math.max(costUsMin, stats.costUs * this.#fade(atUs - stats.sampleUs));
     const rank = isBlocked ? 2 : Number(!listed.isReachable);
     return { ...listed, stats, rank, costUs, score: (costUs * (stats.open + 1)) / listed.weight };

@@ -3,7 +3,7 @@ import { ProxyMonitor } from "./proxy-monitor.ts";
 
 /** Events are separated by ";". A step is "type [side|backend] [bytes] [full]"; "@n" sets the time; "#n" the client. */
 function judge(script: string): string[] {
-  const monitor = new ProxyMonitor({ connectionsMax: 1, attemptsMax: 2, idleUs: 100_000, hasAddedObligations: true });
+  const monitor = new ProxyMonitor({ connectionsMax: 1, attemptsMax: 2, idleUs: 100_000 });
   const moment = { host: "n1", incarnation: 1, isQuarantined: false, timeUs: 0 };
   monitor.listens["proxy.backends"]!(["a", "b", "c"], moment);
   let client = 1;

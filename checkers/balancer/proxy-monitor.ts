@@ -2,12 +2,12 @@
  * Judges a TCP proxy by the events at its sockets: every input has its effect at once, also during faults, and every
  * connection, end and reset has a cause that the monitor has seen.
  */
-import { type AddedObligations, addViolation, designRule } from "../design-rule.ts";
+import { addViolation, designRule } from "../design-rule.ts";
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../monitor.ts";
 import type { ProxyRecord, ProxyRecords, Side } from "./proxy-record.ts";
 import { VIOLATIONS_MAX } from "./violation.ts";
 
-export type ProxyLimits = AddedObligations & {
+export type ProxyLimits = {
   readonly connectionsMax: number;
   readonly attemptsMax: number;
   readonly idleUs: number;
@@ -120,7 +120,7 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
         from.owedBytes += record.bytes;
         if (pair.state === "joined" && !from.isSinkFull) return null;
         from.excessBytes += record.bytes;
-        if (from.excessBytes > EXCESS_BYTES_MAX && this.#limits.hasAddedObligations)
+        if (from.excessBytes > EXCESS_BYTES_MAX)
           return ["proxy.buffer", `holds ${from.excessBytes} bytes of the ${record.side}, and goes on reading`];
         return ["proxy.buffer", `read from the ${record.side} while the other side could take nothing`, designRule()];
       case "write":

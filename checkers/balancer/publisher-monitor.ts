@@ -4,7 +4,6 @@
  * - After a poll it writes only the difference between its node's entries in the map and what the tasks request.
  * - It polls again after `pollUs`, or after a backoff that doubles with each failed poll or refused write.
  */
-import type { Slack } from "../design-rule.ts";
 import type { HostRecords, Listeners, Monitor } from "../monitor.ts";
 import { agentOf } from "./backends.ts";
 import { Boots, type ClockOf } from "./boots.ts";
@@ -12,7 +11,10 @@ import type { BalancerRecords, MapWriteRecord, PollRecord } from "./record.ts";
 import { entriesOf, isBackend, memoized } from "./texts.ts";
 import type { BalancerViolation } from "./violation.ts";
 
-export type PublisherOptions = Slack & {
+/** The publisher may wait this many times longer or shorter than its options say. */
+const SLACK = 2;
+
+export type PublisherOptions = {
   readonly clockOf: ClockOf;
   readonly pollUs: number;
   readonly pollBackoffUsMax: number;
@@ -88,9 +90,8 @@ export class PublisherMonitor implements Monitor<BalancerRecords> {
     const { endUs, hasFailed } = state.round;
     state.failures = hasFailed ? state.failures + 1 : 0;
     const usualUs = hasFailed ? Math.min(pollUs * (1 << Math.min(state.failures, 30)), pollBackoffUsMax) : pollUs;
-    const slack = this.#options.hasSlack ? 2 : 1;
-    const maxUs = usualUs * slack;
-    const minUs = Math.ceil((hasFailed ? usualUs / 2 : pollUs) / slack);
+    const maxUs = usualUs * SLACK;
+    const minUs = Math.ceil((hasFailed ? usualUs / 2 : pollUs) / SLACK);
     const waitedUs = clockOf(record.host) - endUs;
     if (waitedUs >= minUs && !this.#boots.isPast(record, endUs + maxUs)) return;
     const message = `after ${state.failures} failures the publisher waited ${waitedUs} us, not ${minUs} to ${maxUs} us`;

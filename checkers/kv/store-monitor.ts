@@ -11,11 +11,11 @@
  * linearizability checker.
  */
 
-import { type AddedObligations, addViolation, designRule } from "../design-rule.ts";
+import { addViolation, designRule } from "../design-rule.ts";
 import type { Listeners, Monitor, Violation } from "../monitor.ts";
 import type { KvAppliedRecord, KvCommandRecord, KvRecords, KvResultRecord, KvWriteRecord } from "./record.ts";
 
-export type KvStoreLimits = AddedObligations & {
+export type KvStoreLimits = {
   readonly sessionTtlUs: number;
   readonly logTimeAdvanceUsMax: number;
   readonly sessionsMax: number;
@@ -53,7 +53,6 @@ export class KvStoreMonitor implements Monitor<KvRecords> {
   applied(record: KvAppliedRecord): void {
     // With other sessions, the store also performs other writes.
     if (this.violations.every((each) => each.designRule === undefined)) this.#compare(record);
-    if (!this.#limits.hasAddedObligations) return;
     const { host, index, command, result } = record;
     if (command.kind !== "write" || result.status !== "applied" || result.isRepeated) return;
     const request = `request ${command.sequence} of session ${command.session}`;

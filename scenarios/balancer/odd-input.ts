@@ -1,5 +1,4 @@
 /** Labels and map entries that are malformed, or just within the limits. No client asks for their VIPs. */
-import { behavioursOn } from "../../sim/behaviours.ts";
 import type { Host } from "../../sim/host.ts";
 import type { AddressBlock } from "../../systems/balancer/names.ts";
 import type { MembershipKv } from "../../systems/membership/membership.ts";
@@ -52,6 +51,6 @@ export async function writeOddEntries(host: Host, kv: MembershipKv): Promise<voi
   };
   for (const [vip, members] of Object.entries(ENTRIES)) await write(KEY_PREFIX + vip, FIELD, members);
   await write(`${KEY_PREFIX}tcp/10.9.9.9:2`, "other", [SOUND]);
-  if (behavioursOn(host).hasSimilarNames) await write(`${KEY_PREFIX}tcp/10.9.9.9:4`, FIELD, LOOK_ALIKES);
+  await write(`${KEY_PREFIX}tcp/10.9.9.9:4`, FIELD, LOOK_ALIKES);
   await write("not/tcp/10.9.9.9:3", FIELD, [SOUND]);
 }

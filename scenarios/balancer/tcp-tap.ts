@@ -2,7 +2,6 @@
 import { ProxyChoiceMonitor } from "../../checkers/balancer/proxy-choice-monitor.ts";
 import type { ListedBackend, ProxyEvent, ProxyRecord, Side } from "../../checkers/balancer/proxy-record.ts";
 import type { Connection, ConnectionHandlers, Host, Net } from "../../sim/host.ts";
-import type { RuleSet } from "../../checkers/design-rule.ts";
 import { COST_US_MIN, EXCESS_MAX, SLOWNESS_MAX } from "../../systems/balancer/pool.ts";
 import { BALANCER_DEFAULTS } from "../../systems/balancer/options.ts";
 import type { ProxyBackend } from "../../systems/balancer/pool.ts";
@@ -30,10 +29,10 @@ export function startTappedProxy(host: Host, parts: ProxyParts): TcpProxy {
   return proxy;
 }
 
-export function choiceMonitor(options: ProxyOptions, ruleSet: RuleSet): ProxyChoiceMonitor {
+export function choiceMonitor(options: ProxyOptions): ProxyChoiceMonitor {
   const tuning = { costUsMin: COST_US_MIN, slownessMax: SLOWNESS_MAX, excessMax: EXCESS_MAX };
   const { wholeScanMax } = BALANCER_DEFAULTS;
-  return new ProxyChoiceMonitor({ ...options, wholeScanMax, ...ruleSet, ...(ruleSet.hasSlack && { tuning }) });
+  return new ProxyChoiceMonitor({ ...options, wholeScanMax, tuning });
 }
 
 export function tapped(host: Host): Host {

@@ -6,7 +6,7 @@ import { ProxyMonitor } from "../../checkers/balancer/proxy-monitor.ts";
 import { ExchangeLog } from "../../checkers/balancer/exchanges.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { validVerdict } from "../../run/checks.ts";
-import { listenTo, type MonitorWatch, ruleSetOf, watchMonitors } from "../../run/monitors.ts";
+import { listenTo, type MonitorWatch, watchMonitors } from "../../run/monitors.ts";
 import { linkOf } from "../../run/environment.ts";
 import {
   type PlannedOperation,
@@ -15,7 +15,6 @@ import {
   type ScenarioContext,
   scenario,
 } from "../../run/scenario.ts";
-import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
@@ -83,12 +82,10 @@ export const balancerTcp: Scenario = scenario({
     }),
   },
   watch: (control, { nodes, settings }, options) => {
-    const ruleSet = ruleSetOf(control, options);
-    const monitor = new ProxyMonitor({ ...settings, ...ruleSet });
-    const { monitors } = watchMonitors(control, nodes, options, [monitor, choiceMonitor(optionsOf(settings), ruleSet)]);
-    const hasExchanges = options.hasMonitors && behavioursOf(settings).checksExchanges;
+    const monitor = new ProxyMonitor(settings);
+    const { monitors } = watchMonitors(control, nodes, options, [monitor, choiceMonitor(optionsOf(settings))]);
     return {
-      monitors: [...monitors, ...(hasExchanges ? wholeStreams(control, nodes, settings.idleUs) : [])],
+      monitors: [...monitors, ...(options.hasMonitors ? wholeStreams(control, nodes, settings.idleUs) : [])],
       silently: [{ name: "proxy-releases", withinUs: 5_000_000, pending: () => monitor.held() }],
     };
   },
@@ -137,15 +134,14 @@ function startNode(host: Host, context: Context): void {
 }
 
 /** For up to 600 ms at a time, backends are drained, removed or unreachable, or the callback throws. */
-function operate(host: Host, { nodes, settings }: Context): () => readonly ProxyBackend[] {
+function operate(host: Host, { nodes }: Context): () => readonly ProxyBackend[] {
   let backends: readonly ProxyBackend[] | null = null;
   const change = (): void => {
     const { random } = host;
     const live = nodes.map((node) => ({ host: node, port: BACKEND_PORT, weight: random.pick([0, 1, 1, 1, 1, 3]) }));
     const closed = { host: random.pick(nodes), port: CLOSED_PORT, weight: random.below(2) };
     backends = [...live, closed].filter(() => !random.chance(100_000));
-    if (behavioursOf(settings).hasAwkwardCallbacks)
-      backends = random.chance(40_000) ? null : backends.map((it) => ({ ...it, isReachable: !random.chance(150_000) }));
+    backends = random.chance(40_000) ? null : backends.map((it) => ({ ...it, isReachable: !random.chance(150_000) }));
     const taking = backends?.filter(({ weight }) => weight !== 0) ?? [];
     host.observe("proxy.backends", () => taking.map((backend) => `${backend.host}:${backend.port}`));
     host.timers.after(random.between(20_000, 600_000), change);

@@ -9,12 +9,11 @@ import { TrafficMonitor } from "../../checkers/balancer/traffic-monitor.ts";
 import { TruthMonitor } from "../../checkers/balancer/truth-monitor.ts";
 import { agentOf } from "../../checkers/balancer/backends.ts";
 import type { BalancerRecords } from "../../checkers/balancer/record.ts";
-import type { RuleSet } from "../../checkers/design-rule.ts";
 import type { Monitor } from "../../checkers/monitor.ts";
 import type { Control } from "../../sim/control.ts";
 import { outlasted } from "../floors.ts";
 import { balancerOptions } from "./nodes.ts";
-import { listenTo, ruleSetOf, watchMonitors } from "../../run/monitors.ts";
+import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import type { BalancerContext } from "./settings.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 
@@ -44,7 +43,7 @@ const CONVERGE_US_MAX = 10_000_000;
 export function watchBalancer(control: Control, context: BalancerContext, options: WatchOptions): Watch {
   const { nodes } = context;
   const steadySince = new Map<string, Steady>();
-  const { idle, traffic, tables, truth } = makeMonitors(control, context, steadySince, ruleSetOf(control, options));
+  const { idle, traffic, tables, truth } = makeMonitors(control, context, steadySince);
   const judgedToTheEnd: Monitor<BalancerRecords> = {
     ...truth,
     listens: {
@@ -166,14 +165,20 @@ function makeMonitors(
   control: Control,
   { settings }: BalancerContext,
   steadySince: ReadonlyMap<string, Steady>,
-  ruleSet: RuleSet,
 ): Monitors {
   const { decayUs, failuresMax, backoffUs, connectTimeoutUs, responseTimeoutUs, wholeScanMax, idleUs } =
     balancerOptions(settings);
   const attemptUsMax = Math.max(connectTimeoutUs, responseTimeoutUs);
   return {
-    idle: new IdleMonitor({ idleUs, ...ruleSet }),
-    traffic: new TrafficMonitor({ ...ruleSet, decayUs, failuresMax, backoffUs, attemptUsMax, wholeScanMax }),
+    idle: new IdleMonitor({ idleUs, hasAddedObligations: true }),
+    traffic: new TrafficMonitor({
+      decayUs,
+      failuresMax,
+      backoffUs,
+      attemptUsMax,
+      wholeScanMax,
+      hasAddedObligations: true,
+    }),
     tables: new TablesMonitor(),
     truth: new TruthMonitor({
       staleUsMax: STALE_US_MAX,
@@ -195,7 +200,7 @@ function inputMonitors(
   const clockOf = (host: string): number => control.host(host).clock.monotonicUs(control.nowUs);
   const balancer = balancerOptions(settings);
   const applyUsMax = Math.max(APPLY_US_MAX, APPLY_STEPS_MAX * balancer.stepUs);
-  const options = { ...balancer, clockOf, applyUsMax, ...ruleSetOf(control, watch) };
+  const options = { ...balancer, clockOf, applyUsMax };
   // This one has no obligations, and a verdict about nothing must not count as a pass.
   const ofDesign = watch.designRules === "off" ? [] : [new HistoryMonitor(options)];
   return [new ForwardingMonitor(options), ...ofDesign, new PublisherMonitor(options), new ListenerMonitor(options)];

@@ -9,7 +9,6 @@ import type { CrdtSpec } from "../../checkers/crdt/record.ts";
 import { checkReplicas } from "../../checkers/crdt/replicas.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
-import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Random } from "../../sim/random.ts";
 import { KEYED_ROUND_BYTES_MIN } from "../../systems/crdt-store/backend.ts";
 import { StoreClient } from "../../systems/crdt-store/client.ts";
@@ -112,9 +111,8 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
       const { kind, spec } = typeOf(context);
       const subject = { type: context.settings.type, spec, decodePeriod: options.decodePeriod };
       await kind.start(tap.host, { ...options, onStart: (backend) => tap.follow(backend, subject) });
-      const isReentrant = behavioursOf(context.settings).hasAwkwardCallbacks;
       if (context.settings.hasSecondReplica && name === context.nodes[0])
-        await runSecondReplica(host, { isReentrant, isKeyed: kind.isKeyed });
+        await runSecondReplica(host, { isKeyed: kind.isKeyed });
     },
     client: (host, context) => {
       const client = new StoreClient(host, {
@@ -142,8 +140,9 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
       const trims = trimming === null ? stores : withTrimMonitor(stores, spec, control, context, options);
       const replication = replicationOf(context, typeOf(context), trimming);
       const steps = withProtocolMonitor(trims, spec, control, replication, options);
-      const hasOrders = options.hasMonitors && behavioursOf(context.settings).checksPromises;
-      const watch = hasOrders ? withAnyOrder(steps, control, family.appliesAnyOrder ?? false, options) : steps;
+      const watch = options.hasMonitors
+        ? withAnyOrder(steps, control, family.appliesAnyOrder ?? false, options)
+        : steps;
       const eventually = [converged(control, context), ...(watch.eventually ?? [])];
       const peersMin = Math.max(context.settings.copies, trimming?.catchUpPeers ?? 0);
       return withSurvivors({ ...watch, silently: eventually, eventually }, control, context, peersMin);

@@ -3,7 +3,6 @@ import { CORE_STORMS } from "../../run/definition/storm-settings.ts";
 import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import { running } from "../../run/outsiders.ts";
 import { type Client, type Scenario, scenario } from "../../run/scenario.ts";
-import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Host, HostRandom } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
 import * as crdt from "../../systems/crdt/index.ts";
@@ -19,7 +18,7 @@ import { listed } from "./index.ts";
 const PORT = 7100;
 const TEXTS = ["", "a", "__proto__", "\ud83d", "\ude00\0", "é😀", "long".repeat(50)];
 /** `after` is an update that its writer had seen. A client may repeat an `id`, but a `name` is unique. */
-type Update = { id: number; text: string; after: number | null; name?: string };
+type Update = { id: number; text: string; after: number | null; name: string };
 type Settings = { readonly logBytesMax: number; readonly hasAwkwardListeners: boolean; readonly choiceSeed: number };
 type Records = { "document.view": () => string; "document.stored": number };
 const TYPE = crdt.crdtRecord({
@@ -65,7 +64,7 @@ export const crdtDocument: Scenario = scenario({
     episodes: ({ hasOutsiders }) =>
       hasOutsiders ? { abandoned: { transfers: ["changes"], perMillion: 700_000 } } : {},
   },
-  watch: (control, { nodes, settings }, options) => {
+  watch: (control, { nodes }, options) => {
     const views = new Map<string, () => string>();
     const stored: { readonly id: number; readonly host: string }[] = [];
     listenTo<Records>(control, {
@@ -81,28 +80,26 @@ export const crdtDocument: Scenario = scenario({
       return lost === undefined ? null : `the acknowledged update ${lost.id} is lost`;
     };
     const eventually = [{ name: "crdt-converged", withinUs: 5_000_000, pending }];
-    const monitors = behavioursOf(settings).checksPromises ? [documentOrders(createReceiver)] : [];
+    const monitors = [documentOrders(createReceiver)];
     return { silently: eventually, eventually, monitors: watchMonitors(control, [], options, monitors).monitors };
   },
   floors: floorsOf(10),
 });
 
 async function start(host: Host, nodes: readonly string[], settings: Settings): Promise<Client> {
-  const { hasAwkwardCallbacks, checksPromises, keepsChoices, editsBoards } = behavioursOf(settings);
   const boot = `${host.name}#${host.boot.incarnation}`;
   // A rerun with other timing draws `host.random` again, and would then test other edits and listeners.
-  const streamOf = (name: string): HostRandom =>
-    keepsChoices ? new Random(String(settings.choiceSeed), `${boot}/${name}`) : host.random;
-  const isAwkward = keepsChoices ? settings.hasAwkwardListeners : hasAwkwardCallbacks && host.random.chance(400_000);
+  const streamOf = (name: string): HostRandom => new Random(String(settings.choiceSeed), `${boot}/${name}`);
+  const isAwkward = settings.hasAwkwardListeners;
   const document = new crdt.CrdtDocument(TYPE, { random: streamOf("actor"), logBytesMax: settings.logBytesMax });
   const files = { folder: "/document", name: "document", bytesMax: 2000, snapshot: () => [document.save()] };
   const journal = await Journal.open(host, { ...files, absorb: (bytes) => document.receive(bytes) });
   const { logBytesMax } = settings;
-  const board = editsBoards ? await BoardUser.start(host, { nodes, logBytesMax, isAwkward, streamOf }) : null;
+  const board = await BoardUser.start(host, { nodes, logBytesMax, isAwkward, streamOf });
   let edits = 0;
   const edit = (id: number, isValid: boolean, random: HostRandom): void => {
     const after = random.pick([null, ...document.fields.open.read()]);
-    const update = { id, text: random.pick(TEXTS), after, ...(checksPromises && { name: `${boot}/${++edits}` }) };
+    const update = { id, text: random.pick(TEXTS), after, name: `${boot}/${++edits}` };
     document.update(({ updates, text, counts, open }) => {
       text.insert(random.between(0, text.length), update.text);
       counts.at(update.text).add(1);
@@ -115,26 +112,21 @@ async function start(host: Host, nodes: readonly string[], settings: Settings): 
   const acts = streamOf("listeners");
   const editInListener = (): void => edit(1_000_000 + acts.uint32(), true, acts);
   const listeners = new AwkwardListeners(host, acts, document, createReceiver, editInListener);
-  const addListener = (): void => {
-    // In older repros, the listener's copy of the document drew six bytes for its name.
-    if (!keepsChoices) for (let i = 0; i < 6; i++) acts.uint32();
-    listeners.addAwkward();
-  };
   const channels = relay(host, PORT, document, (bytes) => listeners.during(() => document.receive(bytes)));
   let stored = Promise.resolve();
-  if (checksPromises) listeners.addObserver();
-  if (isAwkward) addListener();
+  listeners.addObserver();
+  if (isAwkward) listeners.addAwkward();
   document.subscribe((event) => {
     check(host, document);
     stored = journal.append(event.changes);
     channels.send(host.random.pick(nodes), event.changes);
   });
-  if (isAwkward) addListener();
-  host.observe("document.view", () => () => JSON.stringify(document.read()) + (board?.summary() ?? ""));
+  if (isAwkward) listeners.addAwkward();
+  host.observe("document.view", () => () => JSON.stringify(document.read()) + board.summary());
   channels.keepAsking(nodes);
   return {
     invoke: async ({ f, value }) => {
-      const boardStored = board?.act(streamOf(`board ${value}`));
+      const boardStored = board.act(streamOf(`board ${value}`));
       try {
         listeners.during(() => edit(value as number, f === "edit", streamOf(`edit ${value}`)));
       } catch (error) {
@@ -142,7 +134,7 @@ async function start(host: Host, nodes: readonly string[], settings: Settings): 
         return { type: "fail", error: String(error) };
       }
       await stored;
-      if (board !== null) await boardStored;
+      await boardStored;
       host.observe("document.stored", () => value);
       return { type: "ok" };
     },

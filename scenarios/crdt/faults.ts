@@ -6,7 +6,7 @@ import type { FaultsDefinition } from "../../run/definition/fault-policy.ts";
 import type { SettingsSpec } from "../../run/settings.ts";
 import type { StoreKind } from "../../systems/crdt-store/kind.ts";
 import { CORE_DISK_POINTS } from "../features.ts";
-import { lastLoss, olderLastWipe } from "../last-losses.ts";
+import { lastLoss } from "../last-losses.ts";
 import type { CrdtFamily } from "./base.ts";
 import type { CrdtContext, CrdtSettings } from "./settings.ts";
 
@@ -54,6 +54,5 @@ function episodesOf({ isKeyed }: StoreKind, settings: CrdtContext["settings"]): 
     perMillion: 700_000,
     hasLateJoiners: true,
   };
-  const last = { ...olderLastWipe(settings), ...lastLoss(settings) };
-  return { recovery, transfers, ...last, ...(healing !== "all" && { abandoned }) };
+  return { recovery, transfers, ...lastLoss(settings), ...(healing !== "all" && { abandoned }) };
 }

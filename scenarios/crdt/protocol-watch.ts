@@ -7,7 +7,7 @@ import type { Message, Probe, Step } from "../../checkers/crdt/protocol/step.ts"
 import type { CrdtSpec } from "../../checkers/crdt/record.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Listeners, Monitor } from "../../checkers/monitor.ts";
-import { listenTo, ruleSetOf, watchMonitors } from "../../run/monitors.ts";
+import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
@@ -39,7 +39,6 @@ export function withProtocolMonitor(
   if (!options.hasMonitors) return watch;
   const protocol = new ProtocolMonitor({
     ...replication,
-    ...ruleSetOf(control, options),
     waitRoundsMax: WAIT_ROUNDS_MAX,
   });
   if (control.world.config.isCopying)

@@ -7,19 +7,14 @@ const TAGS = orSet(textCodec);
 type Tags = ReturnType<typeof TAGS.create>;
 type Prepare = (state: Tags, actor: string) => ReturnType<typeof TAGS.add> | null;
 
-/** With `isReentrant`, its `prepare` callbacks also make updates themselves, and throw. */
-export async function runSecondReplica(
-  host: Host,
-  { isReentrant, isKeyed }: { readonly isReentrant: boolean; readonly isKeyed: boolean },
-): Promise<void> {
+/** The replica's `prepare` callbacks make updates themselves, and throw. */
+export async function runSecondReplica(host: Host, { isKeyed }: { readonly isKeyed: boolean }): Promise<void> {
   const refuses = async (what: string, call: Promise<unknown>): Promise<void> =>
     host.always((await call.catch(() => null)) === null, "crdt-refuses", () => `accepted ${what}`);
   const options = { type: TAGS, peers: [host.name], port: 7109, roundUs: 1_000_000 };
   await refuses("a folder in use", Replica.start(host, options));
   const own = { ...options, folder: "/tags" };
-  const replica = await (isKeyed && isReentrant
-    ? KeyedReplica.start(apart(host), own)
-    : Replica.start(apart(host), own));
+  const replica = await (isKeyed ? KeyedReplica.start(apart(host), own) : Replica.start(apart(host), own));
   const boot = `${host.boot.incarnation}`;
   const update = (prepare: Prepare) =>
     replica instanceof Replica ? replica.update(prepare) : replica.update(boot, prepare);
@@ -29,7 +24,6 @@ export async function runSecondReplica(
       return TAGS.add(state.seen, actor, tag as string);
     });
   await refuses("a number as text", add(80));
-  if (!isReentrant) return void (await add("a tag"));
 
   const [added, nested]: [string[], Promise<unknown>[]] = [[], []];
   for (let i = 0; i < 3; i++) {

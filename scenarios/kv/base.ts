@@ -1,5 +1,4 @@
 /** The KV store on Raft as a scenario: what all of kv, kv-partitions, kv-disk … share. */
-import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Host } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
 import { linkOf } from "../../run/environment.ts";
@@ -162,7 +161,7 @@ export function kvScenario(variant: KvVariant): Scenario {
     targets: [...RAFT_TARGETS, ...(variant.targets ?? []), ...(variant.hasLastingChains ? [ALMOST_QUORUM] : [])],
     watch: (control, context, watchOptions) => {
       const isReplica = has(context.settings, "isReplica");
-      if (variant.countsWork && behavioursOf(context.settings).countsRaftWork) countRaftWork(control);
+      if (variant.countsWork) countRaftWork(control);
       const watchGroup = isReplica ? watchReplicas : (variant.watch ?? watchFeatures);
       const group = watchGroup(control, context, watchOptions, featuresOf(context.settings));
       const watch = variant.hasLastingChains ? withLongCuts(group, control, context, watchOptions) : group;

@@ -3,7 +3,6 @@ import { RaftPromisesMonitor } from "../../checkers/raft/promises-monitor.ts";
 import type { RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
 import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, ScenarioContext, Specification, Watch, WatchOptions } from "../../run/scenario.ts";
-import { requiring } from "../../sim/behaviours.ts";
 import type { Control } from "../../sim/control.ts";
 import { type Feature, feature } from "../features.ts";
 import { membershipSpecification } from "../raft/membership-specification.ts";
@@ -57,7 +56,6 @@ export const DATA_FEATURES: { readonly [name in DataFeature]: Feature } = {
   hasUntidyData: feature(100_000, "keys and values are any text, also empty or large"),
   changesReplicas: feature(250_000, "isReplica with hasMembershipChanges: every member is asked to change the group", {
     ...REPLICA,
-    ...requiring("operatesReplicas"),
     ...{ isReplica: [true], hasMembershipChanges: [true] },
     ...{ nodes: [5, 4, 6, 7], hasPreVote: [true], hasCheckQuorum: [true] },
   }),

@@ -15,7 +15,6 @@ import type { FaultChains } from "../../nemesis/draw/chains.ts";
 import { listenTo } from "../../run/monitors.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Settings } from "../../run/settings.ts";
-import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Control } from "../../sim/control.ts";
 import { lastingChains } from "../features.ts";
 import { outlasted } from "../floors.ts";
@@ -37,14 +36,13 @@ export function kvLastingChains(settings: KvContext["settings"], isChanging: boo
     ...(isChanging && { perMillion: 500_000 }),
   });
   const hasHandovers = settings.transferEveryUs > 0 && settings.transport === "datagrams";
-  return hasHandovers && behavioursOf(settings).failsHandovers ? { ...chains, handovers: ["timeout-now"] } : chains;
+  return hasHandovers ? { ...chains, handovers: ["timeout-now"] } : chains;
 }
 
 export function withLongCuts(watch: Watch, control: Control, { settings }: KvContext, options: WatchOptions): Watch {
   const states = new Map<string, RaftStateRecord>();
-  const { outlastsBounds } = behavioursOf(settings);
   const point = (name: string, host: string): void => {
-    if (outlastsBounds) control.world.point("state", name, control.host(host).incarnation);
+    control.world.point("state", name, control.host(host).incarnation);
   };
   listenTo<RaftRecords & KvRecords>(control, {
     "raft.state": (record, { host }) => {

@@ -8,7 +8,6 @@ import type { RaftConfigurationRecord, RaftRecords, RaftStateRecord } from "../.
 import type { FaultChains } from "../../nemesis/draw/chains.ts";
 import { listenTo } from "../../run/monitors.ts";
 import type { ScenarioContext, Watch } from "../../run/scenario.ts";
-import { requiring } from "../../sim/behaviours.ts";
 import type { Control } from "../../sim/control.ts";
 import { type Feature, feature } from "../features.ts";
 import { outlasted } from "../floors.ts";
@@ -25,8 +24,7 @@ const STEPS: readonly Step[] = ["joint", "joint", "final", "final", "voter", "vo
 /** `requires` is what the feature needs of a scenario's own settings. */
 export function losesLeader(perMillion: number, requires: Feature["requires"] = {}): Feature {
   const about = "the leader stops for good while a member lacks its latest configuration";
-  const needs = { ...requiring("losesLeaders"), hasFaults: [true], healing: ["core"] };
-  return feature(perMillion, about, { ...requires, ...needs });
+  return feature(perMillion, about, { ...requires, hasFaults: [true], healing: ["core"] });
 }
 
 export function lostLeaderChain(settings: { readonly [name: string]: unknown }): FaultChains {

@@ -1,14 +1,12 @@
 /** The store as a user of `seedbed/raft` writes it: any member serves any operation, and clients do not retry. */
 import type { Client, Outcome, PlannedOperation, Watch, WatchOptions } from "../../run/scenario.ts";
-import { behavioursOf } from "../../sim/behaviours.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host, Program } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { refuseOperation } from "../../systems/kv/operation.ts";
-import { type Replica, ReplicaError, startReplica } from "../../systems/raft/index.ts";
+import { type Replica, ReplicaError } from "../../systems/raft/index.ts";
 import { raftOptions } from "../raft/options.ts";
-import { watchRaft } from "../raft/watch.ts";
 import { type KvFeatures, watchFeatures } from "./features.ts";
 import { openLedger } from "./replica-ledger.ts";
 import { withObligations } from "./replica-obligations.ts";
@@ -55,22 +53,19 @@ function write(state: State, operation: PlannedOperation): Outcome {
 }
 
 export function replicaNode(context: KvContext, port: number): Program {
-  const { nodes, settings } = context;
+  const { settings } = context;
   // This outlives boots: a request that the network doubles is submitted once, so a second effect is Raft's fault.
   const seen = new Set<string>();
   return async (host) => {
     const timeoutUs = 2 * settings.attemptTimeoutUs;
     const options = { port, raft: raftOptions(settings), timeoutUs, initial: (): State => ({}), apply };
-    const { hasAwkwardCallbacks, keepsChoices, operatesReplicas } = behavioursOf(settings);
-    const node = operatesReplicas
-      ? await operateReplica(host, context, options)
-      : { replica: await startReplica(host, { ...options, members: nodes }), track: <T>(call: Promise<T>) => call };
+    const node = await operateReplica(host, context, options);
     const onMessage = async ({ id, body }: Message, from: { host: string; port: number }): Promise<void> => {
       if (seen.has(id)) return;
       seen.add(id);
       // A rerun with other timing draws `host.random` again, but has the same operations.
-      const random = keepsChoices ? new Random(JSON.stringify([id, body]), "awkward") : host.random;
-      const isAwkward = (): boolean => hasAwkwardCallbacks && random.chance(100_000);
+      const random = new Random(JSON.stringify([id, body]), "awkward");
+      const isAwkward = (): boolean => random.chance(100_000);
       const op: Command = { ...(body as PlannedOperation), ...(isAwkward() && { throws: true }) };
       const settled = (call: Promise<Outcome>): Promise<Outcome> =>
         call.then(
@@ -87,7 +82,7 @@ export function replicaNode(context: KvContext, port: number): Program {
       const query = ({ values }: State): Outcome => deliver({ type: "ok", value: values?.[op.key!] ?? null }, op);
       const { replica } = node;
       // After a linearizable read, the local state is as recent as that read.
-      const isLocal = operatesReplicas && isAwkward();
+      const isLocal = isAwkward();
       const read = (): Promise<Outcome> =>
         isLocal ? replica.read(() => null).then(() => replica.readLocal(query)) : replica.read(query);
       const call = (): Promise<Outcome> => node.track(op.f === "get" ? read() : replica.submit(op));
@@ -130,7 +125,6 @@ export function replicaClient(host: Host, { nodes, settings }: KvContext): Clien
 /** The last write can leave a state that cannot be stored, so no snapshot is due after healing. */
 export function watchReplicas(control: Control, context: KvContext, options: WatchOptions): Watch {
   const settings = { ...context.settings, snapshotThresholdEntries: Infinity };
-  if (!behavioursOf(settings).operatesReplicas) return watchRaft(control, { ...context, settings }, options);
   const ledger = openLedger(control, context);
   const isSpare = (host: string): boolean => ledger.isSpare(host);
   const watch = watchFeatures(control, { ...context, settings }, options, settings as KvFeatures, isSpare);

@@ -8,7 +8,6 @@
 import type { Sentences } from "../../run/definition/sentences.ts";
 import type { FaultChains } from "../../nemesis/draw/chains.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
-import { behavioursOf } from "../../sim/behaviours.ts";
 import {
   PING_DEFAULTS,
   type PingOptions,
@@ -38,7 +37,7 @@ import { type Scenario, scenario } from "../../run/scenario.ts";
 import type { Setting, Settings } from "../../run/settings.ts";
 import { CORE_DISK_POINTS, lastingChains } from "../features.ts";
 import { floorsOf } from "../floors.ts";
-import { lastLoss, olderLastWipe } from "../last-losses.ts";
+import { lastLoss } from "../last-losses.ts";
 import { BUILT_IN, core } from "../listed.ts";
 
 /** The protocol monitor sees every datagram, which is slow, so it watches only a sample of the larger clusters. */
@@ -103,8 +102,7 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
         ? observedNode(optionsOf(context), name === context.nodes.at(-1))
         : plainNode(optionsOf(context), (host, membership) => {
             // Only here, because the protocol monitor would take a listener's write for that of the current request.
-            if (variant.hasReentrantListeners && behavioursOf(context.settings).hasAwkwardCallbacks)
-              listenReentrantly(host, membership, optionsOf(context).kv.flushUs);
+            if (variant.hasReentrantListeners) listenReentrantly(host, membership, optionsOf(context).kv.flushUs);
             // In a large cluster, comparing all records would dominate the cost of a run.
             if (context.nodes.length <= 20) mirror(host, membership);
           }),
@@ -147,7 +145,6 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
 function chainsOf(variant: MembershipVariant, settings: Settings): FaultChains {
   return {
     ...(variant.hasLastingChains && lastingChains(settings, TRANSFERS, { boundUs: CUT_US })),
-    ...(variant.hasLastingChains && olderLastWipe(settings)),
     ...lastLoss(settings),
     recovery: {
       disk: ["sync", "rename"],

@@ -4,11 +4,9 @@
  */
 import type { ProtocolRecords } from "../../checkers/membership/protocol/monitor.ts";
 import { listenTo } from "../../run/monitors.ts";
-import { behavioursOn } from "../../sim/behaviours.ts";
 import type { Control } from "../../sim/control.ts";
 
 export function countMembershipWork(control: Control): void {
-  if (!behavioursOn(control.world).countsMembershipWork) return;
   const { properties } = control.world;
   let isHandlingDigest = false;
   listenTo<ProtocolRecords>(control, {

@@ -1,5 +1,4 @@
 /** Rebuilds a node's neighbours, records, reachable nodes and map from notifications alone, and compares them. */
-import { behavioursOn } from "../../sim/behaviours.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Membership } from "../../systems/membership/membership.ts";
 import { isEqual } from "../equal.ts";
@@ -29,8 +28,6 @@ export function mirror(host: Host, { overlay, gm, routes, kv }: Membership): voi
     for (const node of [...added, ...removed]) toggle(reached, node, added.includes(node));
     compare("onReach", reached, named(routes.advertisedNodes()));
   });
-  // The timers of the rest would change an older repro.
-  if (!behavioursOn(host).checksPromises) return;
 
   const realRecords = (): Table => new Map(gm.records().map((record) => [record.node, record]));
   const records = realRecords();

@@ -1,6 +1,5 @@
 /** The protocol monitor accepts the records of a real run, and finds the obligation that each falsification breaks. */
 import { beforeAll, describe, expect, it } from "vitest";
-import type { AddedObligations } from "../../checkers/design-rule.ts";
 import type { BoundaryRecord, Datagram } from "../../checkers/membership/protocol/boundary.ts";
 import { ProtocolMonitor } from "../../checkers/membership/protocol/monitor.ts";
 import type { Moment } from "../../checkers/monitor.ts";
@@ -63,12 +62,10 @@ async function record(detector: string): Promise<Recording> {
   return recording!;
 }
 
-const CURRENT = { hasAddedObligations: true, hasProgressBounds: true };
-
 /** Returns the first violation, as "property: message". Faults count as ended from the start, as none hits a disk. */
-function judge({ options, nodes }: Recording, entries: readonly Entry[], ruleSet: AddedObligations): string | null {
+function judge({ options, nodes }: Recording, entries: readonly Entry[]): string | null {
   let clockUs = 0;
-  const monitor = new ProtocolMonitor(options, () => clockUs, ruleSet);
+  const monitor = new ProtocolMonitor(options, () => clockUs);
   const listens = monitor.listens as { [kind: string]: (record: unknown, moment: Moment) => void };
   for (const node of nodes) monitor.up(node, 1);
   monitor.calm();
@@ -92,8 +89,8 @@ const sent = (type: string): RegExp => new RegExp(`"sent".*"(kind|type)":"${type
 /** What is falsified, the records that it applies to, their edit, and the expected violation. */
 type Case = [string, RegExp, Edit, RegExp];
 
-/** Stored repros of 0.9.0 have these obligations too. */
-const OLDER_CASES: Case[] = [
+/** The cases for every failure detector. */
+const COMMON_CASES: Case[] = [
   ["an ignored record", /^membership.record {"host":"n1".*"about":"n3"/, omit, /gossip: n1 ignored the newer record/],
   ["a wrong distance", /"routed"/, replace(/"distance":\w+/, '"distance":9'), /routing: .*\(distance\)/],
   ["a wrong reach", /^membership.reach/, replace(/"reachable":\[/, '$&"n9",'), /routing: .*wrong reachable nodes/],
@@ -182,10 +179,10 @@ describe.each(Object.keys(CASES))("with the detector %s", (detector) => {
     recording = await record(detector);
   }, 120_000);
 
-  it("accepts the run", () => expect(judge(recording, recording.entries, CURRENT)).toBeNull());
+  it("accepts the run", () => expect(judge(recording, recording.entries)).toBeNull());
 
   it("accepts the run with every message sent twice", () =>
-    expect(judge(recording, edited(recording, /"name":"sent"/, repeat), CURRENT)).toBeNull());
+    expect(judge(recording, edited(recording, /"name":"sent"/, repeat))).toBeNull());
 
   it("ignores messages and events of unknown types", () => {
     const withUnknown: Edit = (entry) => {
@@ -195,19 +192,12 @@ describe.each(Object.keys(CASES))("with the detector %s", (detector) => {
       const all = name === "received" ? [...events, { name: "handled" }] : events;
       return [...all.map((event) => ({ ...entry, record: { event } })), entry];
     };
-    expect(judge(recording, edited(recording, /"name":"(sent|received)"/, withUnknown), CURRENT)).toBeNull();
+    expect(judge(recording, edited(recording, /"name":"(sent|received)"/, withUnknown))).toBeNull();
   });
 
-  it.each(OLDER_CASES)("rejects %s, also in an older repro", (_what, pattern, edit, violation) => {
+  it.each([...COMMON_CASES, ...CASES[detector]!])("rejects %s", (_what, pattern, edit, violation) => {
     const entries = edited(recording, pattern, edit);
-    expect(judge(recording, entries, CURRENT)).toMatch(violation);
-    expect(judge(recording, entries, {})).toMatch(violation);
-  });
-
-  it.each(CASES[detector]!)("rejects %s, except in an older repro", (_what, pattern, edit, violation) => {
-    const entries = edited(recording, pattern, edit);
-    expect(judge(recording, entries, CURRENT)).toMatch(violation);
-    expect(judge(recording, entries, {})).toBeNull();
+    expect(judge(recording, entries)).toMatch(violation);
   });
 });
 

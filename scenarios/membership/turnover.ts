@@ -12,7 +12,6 @@ import {
   type ScenarioContext,
   scenario,
 } from "../../run/scenario.ts";
-import { requiring } from "../../sim/behaviours.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
@@ -22,11 +21,10 @@ import { productionOptions } from "../../systems/membership/production.ts";
 import { CORE_DISK_POINTS, feature, withOtherProgram } from "../features.ts";
 import { CLIENT_PORT, CONTACT, type Request, startNode } from "./turnover-node.ts";
 
-/** All are features that require the turnover's behaviour, so that an older baseline is drawn again without them. */
 const SETTINGS = {
-  hasTinyViews: feature(333_000, "a node has at most two neighbours", requiring("hasTurnover")),
-  hasSmallViews: feature(500_000, "without hasTinyViews: at most three instead of seven", requiring("hasTurnover")),
-  hasShortDay: feature(500_000, "names expire after 4 s instead of a day", requiring("hasTurnover")),
+  hasTinyViews: feature(333_000, "a node has at most two neighbours"),
+  hasSmallViews: feature(500_000, "without hasTinyViews: at most three instead of seven"),
+  hasShortDay: feature(500_000, "names expire after 4 s instead of a day"),
 } as const;
 
 type Context = ScenarioContext<typeof SETTINGS>;
@@ -55,7 +53,7 @@ const SENTENCES: Sentences<TurnoverRecords> = {
 export function withTurnover(main: Scenario, { hasDirectory }: { readonly hasDirectory: boolean }): Scenario {
   const about = "nodes leave, are forgotten, change tags and return under new names, with the settings turnover.*";
   const sizes = { nodes: [5, 3, 4, 6], clients: [2], chaosUs: [6_000_000], healing: ["all"] };
-  const setting = feature(150_000, about, { ...requiring("hasTurnover"), ...sizes });
+  const setting = feature(150_000, about, sizes);
   const sentences = async (): Promise<Sentences> => ({ ...(await main.sentences?.()), ...SENTENCES });
   const other = turnover(hasDirectory);
   return withOtherProgram({ ...main, sentences }, { name: "hasTurnover", setting, prefix: "turnover", other });

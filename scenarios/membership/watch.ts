@@ -16,7 +16,7 @@ import type { MembershipOptions } from "../../systems/membership/options.ts";
 import { outlasted } from "../floors.ts";
 import { watchAcquaintance } from "./acquaintance.ts";
 import { countMembershipWork } from "./costs.ts";
-import { hasSlack, listenTo, type MonitorWatch, ruleSetOf, watchMonitors } from "../../run/monitors.ts";
+import { listenTo, type MonitorWatch, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
 
 /**
@@ -90,7 +90,7 @@ class MembershipWatch {
       subscribers: () => this.#subscribers(),
     });
     const clockUs = (host: string): number => control.host(host).clock.monotonicUs(control.nowUs);
-    this.#protocol = new ProtocolMonitor(options.membership, clockUs, ruleSetOf(control, options));
+    this.#protocol = new ProtocolMonitor(options.membership, clockUs);
     const monitors: Monitor<ProtocolRecords>[] = [
       this.#view,
       this.#half,
@@ -260,7 +260,7 @@ function detectionBound(options: MembershipWatchOptions): DetectionBound {
   return {
     activeViewMax: overlay.activeViewMax,
     // Neighbours that are probed in another order, as in the paper on SWIM, may wait for two turns of the view.
-    probeUsMax: (hasSlack(options) ? 4 : 2) * round.roundUs,
+    probeUsMax: 4 * round.roundUs,
     expiryUsMax,
     // An answer that comes later than the expiry finds its neighbour gone.
     oneWayUsMax: expiryUsMax,

@@ -1,5 +1,4 @@
 /** Raft's monitors for the groups of nested hosts: each group gets its own instance, under one verdict for all. */
-import type { AddedObligations } from "../../checkers/design-rule.ts";
 import type { Listeners, Moment, Monitor, Violation } from "../../checkers/monitor.ts";
 import { RaftCountsMonitor } from "../../checkers/raft/counts-monitor.ts";
 import { RaftDistrustMonitor } from "../../checkers/raft/distrust-monitor.ts";
@@ -76,7 +75,7 @@ class EachGroup implements Monitor<GroupRecords> {
   }
 }
 
-export type GroupChecks = AddedObligations & { readonly isWatchedClosely: boolean; readonly hasInputChecks: boolean };
+export type GroupChecks = { readonly isWatchedClosely: boolean; readonly hasInputChecks: boolean };
 
 /** The monitors of watch.ts, chosen by the same settings. */
 export function groupMonitors(control: Control, checks: GroupChecks): Monitor<GroupRecords>[] {
@@ -109,7 +108,7 @@ export function groupMonitors(control: Control, checks: GroupChecks): Monitor<Gr
     ...(checks.isWatchedClosely ? [each(() => new RaftCountsMonitor())] : []),
     ...(checks.hasInputChecks
       ? [
-          each(() => new RaftTurnsMonitor(checks)),
+          each(() => new RaftTurnsMonitor()),
           each(() => new RaftWireMonitor()),
           each((label) => new RaftFilesMonitor((host) => diskOf(label, host))),
         ]

@@ -1,6 +1,6 @@
 /** Watches the Raft groups of nested hosts, one for each label, as watch.ts does a single group. */
 import type { RaftStateRecord } from "../../checkers/raft/record.ts";
-import { ruleSetOf, watchMonitors } from "../../run/monitors.ts";
+import { watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import { groupMonitors } from "./group-monitors.ts";
@@ -28,7 +28,7 @@ export function watchRaftGroups(
   options: WatchOptions,
   { named = {}, isDue = () => true }: GroupsOptions = {},
 ): Watch {
-  const chosen = options.hasMonitors ? groupMonitors(control, { ...settings, ...ruleSetOf(control, options) }) : [];
+  const chosen = options.hasMonitors ? groupMonitors(control, settings) : [];
   const { monitors } = watchMonitors(control, nodes, options, chosen);
   const states = new GroupStates(control);
   const target = (choose: (records: readonly RaftStateRecord[]) => string[]) => (): string[] => {

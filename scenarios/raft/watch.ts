@@ -1,5 +1,4 @@
 /** Watches a Raft group from inside: monitors, who leads, and the numbers that floors are stated in. */
-import type { AddedObligations } from "../../checkers/design-rule.ts";
 import type { Monitor } from "../../checkers/monitor.ts";
 import { RaftCountsMonitor } from "../../checkers/raft/counts-monitor.ts";
 import { RaftDistrustMonitor } from "../../checkers/raft/distrust-monitor.ts";
@@ -8,7 +7,7 @@ import { RaftMonitor } from "../../checkers/raft/monitor.ts";
 import type { RaftDurableLog, RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
 import { RaftTurnsMonitor } from "../../checkers/raft/turns/monitor.ts";
 import { RaftWireMonitor } from "../../checkers/raft/wire-monitor.ts";
-import { listenTo, ruleSetOf, watchMonitors } from "../../run/monitors.ts";
+import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { HostDisk } from "../../sim/disk/host-disk.ts";
@@ -47,7 +46,7 @@ export function watchRaft(
     control,
     context.nodes,
     options,
-    options.hasMonitors ? monitorsOf(control, context, founders, ruleSetOf(control, options)) : [],
+    options.hasMonitors ? monitorsOf(control, context, founders) : [],
   );
   const seen = new Map<string, LastState>();
   const counts = follow(control, seen);
@@ -96,7 +95,6 @@ function monitorsOf(
   control: Control,
   { nodes, settings }: RaftContext,
   founders: number | null,
-  obligations: AddedObligations,
 ): Monitor<RaftRecords>[] {
   // Damage that a node can detect never excuses it for coming back with less than it had.
   const group = { voters: founders ?? nodes.length, isForgiven: (host: string) => control.quarantined.has(host) };
@@ -108,9 +106,7 @@ function monitorsOf(
       ? [new RaftMonitor({ ...group, readDisk }), new RaftCountsMonitor()]
       : [new RaftMonitor(group)]),
     new RaftDistrustMonitor(),
-    ...(settings.hasInputChecks
-      ? [new RaftTurnsMonitor(obligations), new RaftWireMonitor(), new RaftFilesMonitor(diskOf)]
-      : []),
+    ...(settings.hasInputChecks ? [new RaftTurnsMonitor(), new RaftWireMonitor(), new RaftFilesMonitor(diskOf)] : []),
   ];
 }
 

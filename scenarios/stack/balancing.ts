@@ -3,7 +3,7 @@
  * balancer publishes it as a backend, with the weight 0 unless it leads, and proxies to the backends of all nodes.
  */
 import { ProxyMonitor } from "../../checkers/balancer/proxy-monitor.ts";
-import { listenTo, ruleSetOf, watchMonitors } from "../../run/monitors.ts";
+import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import { running } from "../../run/outsiders.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
@@ -38,7 +38,7 @@ export function reportHealth(host: Host, node: RaftNode): void {
   host.observe("stack.server", () => () => node.isLeader);
 }
 
-export function startBalancer(host: Host, membership: Membership, mayThrow: boolean): void {
+export function startBalancer(host: Host, membership: Membership): void {
   let own: readonly Registration[] = [];
   const onMessage = ({ isLeader }: Health): void => {
     own = [{ service: SERVICE, host: host.name, port: CLIENT_PORT, weight: Number(isLeader) }];
@@ -46,7 +46,7 @@ export function startBalancer(host: Host, membership: Membership, mayThrow: bool
   host.net.open<Health>({ port: HEALTH_PORT, codec: jsonCodec(), onMessage, sync: true });
   let polls = 0;
   const poll = (): readonly Registration[] => {
-    if (mayThrow && ++polls % THROW_EVERY === 0)
+    if (++polls % THROW_EVERY === 0)
       throw new Error(`This callback throws on purpose, with ${directory.services().length} services.`);
     return own;
   };
@@ -93,13 +93,12 @@ export function withBalancerMonitors(
     }
     return null;
   };
-  const ruleSet = ruleSetOf(control, options);
-  const proxy = new ProxyMonitor({ ...PROXY, ...ruleSet });
+  const proxy = new ProxyMonitor(PROXY);
   return {
     ...watch,
     monitors: [
       ...(watch.monitors ?? []),
-      ...watchMonitors(control, nodes, options, [proxy, choiceMonitor(PROXY, ruleSet)]).monitors,
+      ...watchMonitors(control, nodes, options, [proxy, choiceMonitor(PROXY)]).monitors,
     ],
     silently: [...(watch.silently ?? []), { name: "balancer-directory", withinUs: options.healUs, pending }],
     eventually: [

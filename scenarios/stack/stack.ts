@@ -5,7 +5,6 @@ import { CORE_STORMS } from "../../run/definition/storm-settings.ts";
 import { compose } from "../../run/compose/compose.ts";
 import type { Sentences } from "../../run/definition/sentences.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import { behavioursOf } from "../../sim/behaviours.ts";
 import type { MembershipOptions } from "../../systems/membership/options.ts";
 import { productionOptions } from "../../systems/membership/production.ts";
 import { crdtSets } from "../crdt/sets.ts";
@@ -43,9 +42,9 @@ const kv = kvScenario({
 const membership: Scenario = {
   ...membershipScenario({ ...listed("stack"), kinds }),
   settings: { keys, keysDrift, thinkUsMax, clientPace },
-  node: (_name, { nodes, settings }) =>
+  node: (_name, { nodes }) =>
     plainNode(servedOptions(nodes), (host, started) => {
-      startBalancer(host, started, behavioursOf(settings).hasAwkwardCallbacks);
+      startBalancer(host, started);
       mirror(host, started);
     }),
   finalOperations: () => [],

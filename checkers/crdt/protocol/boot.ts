@@ -1,5 +1,4 @@
 /** What all obligations know about one boot of a replica, and how they report. */
-import type { RuleSet } from "../../design-rule.ts";
 import type { Counts } from "./counts.ts";
 import type { Status } from "./step.ts";
 
@@ -20,7 +19,7 @@ export type Property =
   /** A replica acts within a bound of rounds when it learns that it or a peer lacks an update. */
   | "crdt-stalled";
 
-export type ProtocolOptions = RuleSet & {
+export type ProtocolOptions = {
   readonly nodes: readonly string[];
   readonly mode: "deltas" | "operations" | "keyed";
   readonly roundUs: number;

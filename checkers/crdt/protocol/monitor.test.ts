@@ -36,8 +36,7 @@ describe("acknowledgements", () => {
     ["keyed", (count: number): Body => ({ type: "have", acks: [{ key: "", count }] })],
   ] as const)("lets a replica of %s claim less than it has, but no more", (mode, ack) => {
     const found = (count: number): string | null =>
-      new Script({ mode, hasProgressBounds: false }).receive("b", ack(0), { seen: "b2", sent: [["b", ack(count)]] })
-        .found;
+      new Script({ mode }).receive("b", ack(0), { seen: "b2", sent: [["b", ack(count)]] }).found;
     expect([found(1), found(2)]).toEqual([null, null]);
     expect(found(3)).toMatch(/^crdt-releases: a told b in "(ack|have)" something other than what is durable/);
   });
@@ -71,12 +70,6 @@ describe("trimming", () => {
   it("accepts a trim on an earlier report, and one that comes with a whole state", () => {
     expect(trimmed(reported({}).receive("c", { ...report, seen: counts("c1"), time: 2 }))).toBeNull();
     expect(trimming().receive("b", { type: "part" }, { trimmedAt: 5 }).found).toBeNull();
-  });
-
-  it("checks an older repro only for the obligations of its release", () => {
-    expect(trimmed(reported({ time: 0 }, { hasProgressBounds: false }))).toBeNull();
-    expect(trimmed(reported({ of: 0 }, { hasProgressBounds: false }))).toMatch(/^crdt-releases/);
-    expect(trimmed(reported({ of: 0 }, { hasProgressBounds: false, hasAddedObligations: false }))).toBeNull();
   });
 
   it("rejects a report that promises too much", () => {

@@ -63,11 +63,11 @@ export class BootMonitor {
 
   /** A caller's update is about to be applied. `time` is its logical time, for a type that trims. */
   made(key: string, sequence: number, { copies, time }: { readonly copies: number; readonly time: number }): void {
-    const { shared, actor, options } = this.#boot;
+    const { shared, actor } = this.#boot;
     this.copies.made(key, sequence, copies);
     const status = this.#probe.status();
     shared.updates.set(nameOf(key, actor, sequence), { time, past: seenOf(status, key) });
-    if (options.hasProgressBounds) this.#trimming.checkCaughtUp(status);
+    this.#trimming.checkCaughtUp(status);
   }
 
   /** The replica counts an own update as durable. */
@@ -78,16 +78,15 @@ export class BootMonitor {
 
   /** `clockUs` is the time on the replica's monotonic clock. */
   step(step: Step<Message>, clockUs: number): void {
-    const { options, shared } = this.#boot;
+    const { shared } = this.#boot;
     const isTaken = step.kind === "message" && this.#admit(step);
     if (isTaken) {
       this.copies.take(step);
       if (step.message.type === "report") this.#trimming.take(step.from, step.message);
     }
-    if (step.kind === "round" && options.hasAddedObligations) this.#trimming.checkBoots(step);
+    if (step.kind === "round") this.#trimming.checkBoots(step);
     const sent = step.sent.filter((each) => this.#isForKnownBoot(each));
     for (const each of sent) this.copies.checkSent(each, step.after);
-    if (!options.hasProgressBounds) return;
     for (const { message } of sent) shared.origins.set(message, step.before);
     this.#trimming.checkEvidence(step);
     if (step.kind === "message") this.#intake.check(step, isTaken);

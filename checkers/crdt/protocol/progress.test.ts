@@ -29,7 +29,6 @@ describe("deltas", () => {
       "crdt-stalled: a for 20 rounds has sent b nothing that it can apply, though b has not acknowledged a#1/1.",
     );
     expect(remind(updated(), FIRST_ROUNDS, ack, [delta(2)])).toMatch(/^crdt-stalled/);
-    expect(remind(updated({ hasProgressBounds: false }), MANY_ROUNDS, ack)).toBeNull();
   });
 
   it("gives a repetition more time", () => {

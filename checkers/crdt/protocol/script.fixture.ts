@@ -32,8 +32,7 @@ export class Script {
     this.#incarnation = incarnation;
     this.#status = { ...EMPTY, durable: options.mode === "keyed" ? null : counts("") };
     const limits = { roundUs: ROUND_US, roundBytesMax: 1000, waitRoundsMax: 8, trimming: null };
-    const rules = { hasAddedObligations: true, hasProgressBounds: true };
-    this.#monitor = new ProtocolMonitor({ nodes: ["a", "b", "c"], ...limits, ...rules, ...options });
+    this.#monitor = new ProtocolMonitor({ nodes: ["a", "b", "c"], ...limits, ...options });
     this.boot = this.#monitor.follow("a", incarnation, { status: () => this.#status });
   }
 

@@ -2,7 +2,6 @@
  * The map and its service: a node merges every value that reaches it unless it is overloaded, performs each request
  * once, refuses one only for a reason, and answers with the value that the operations define.
  */
-import type { AddedObligations } from "../../design-rule.ts";
 import type { KvClock } from "../record.ts";
 import type { KeyClock, Numbers, Operation, ServiceWire } from "./boundary.ts";
 import { linesOf, type MapValues } from "./map-values.ts";
@@ -19,25 +18,25 @@ const SEEN_MAX = 1_000;
 /** A remote value may wait this long to be merged, and counts as pending meanwhile. */
 const MERGE_US = 100_000;
 
-export function mapRules(node: NodeModel, limits: MapLimits, ruleSet: AddedObligations, values: MapValues): void {
+export function mapRules(node: NodeModel, limits: MapLimits, values: MapValues): void {
   const obligations = node.obligations("membership-map");
   const seen = new Set<string>();
   /** The request that the node is handling; null for a copy. */
   let current: Request | null = null;
-  const onRequest = ruleSet.hasProgressBounds ? answerRules(node, values, storageRules(node, limits)) : null;
+  const onRequest = answerRules(node, values, storageRules(node, limits));
 
   node.onReceived("service", (message) => {
     current = null;
     if (seen.has(message.command)) return;
     current = { message, flaw: message.type === "update" ? flawOf(node, limits, message) : null };
     if (seen.add(message.command).size > SEEN_MAX) seen.delete(seen.values().next().value!); // it is not empty
-    onRequest?.(current);
+    onRequest(current);
   });
 
   node.on("taken", ({ key, clock, before = {} }) => {
     if (node.handling?.layer !== "service") return;
     if (current === null) {
-      if (ruleSet.hasProgressBounds) obligations.fail(`changed ${key} for a request that it had performed`);
+      obligations.fail(`changed ${key} for a request that it had performed`);
     } else if (current.flaw !== null) {
       obligations.fail(`changed ${key} for a request that it had to refuse (${current.flaw})`);
     } else if (current.message.type === "update" && current.message.key === key) {

@@ -1,5 +1,4 @@
 /** Global membership: a node accepts the newer records that reach it, trims stale ones, and keeps its own current. */
-import type { AddedObligations } from "../../design-rule.ts";
 import type { GmWire, Numbers, Version } from "./boundary.ts";
 import { rateLimit } from "./duties.ts";
 import type { NodeModel } from "./node.ts";
@@ -11,7 +10,7 @@ export type MemberLimits = SyncLimits & Numbers<"refreshUs" | "trimAfterUs" | "t
 /** Returns the virtual time since any node first held this version. */
 export type AgeOf = (version: Version) => number;
 
-export function memberRules(node: NodeModel, limits: MemberLimits, ruleSet: AddedObligations, ageOf: AgeOf): void {
+export function memberRules(node: NodeModel, limits: MemberLimits, ageOf: AgeOf): void {
   const obligations = node.obligations("membership-gossip");
   const trimmed = new Map<string, Version>();
 
@@ -34,8 +33,7 @@ export function memberRules(node: NodeModel, limits: MemberLimits, ruleSet: Adde
     if (after === undefined && before !== undefined) trimmed.set(about, before);
   });
 
-  ownRecordRules(node, limits, ruleSet);
-  if (!ruleSet.hasProgressBounds) return;
+  ownRecordRules(node, limits);
   trimRules(node, limits, ageOf);
   floodRules(node, limits);
   syncRules(node, limits, isNews);
@@ -76,7 +74,7 @@ function floodRules(node: NodeModel, { floodUs }: MemberLimits): void {
   });
 }
 
-function ownRecordRules(node: NodeModel, limits: MemberLimits, ruleSet: AddedObligations): void {
+function ownRecordRules(node: NodeModel, limits: MemberLimits): void {
   const obligations = node.obligations("membership-gossip");
   const update = obligations.duties(() => "make a record of its changed view");
   const refresh = obligations.duties(() => "refresh its record");
@@ -87,7 +85,7 @@ function ownRecordRules(node: NodeModel, limits: MemberLimits, ruleSet: AddedObl
   const reviewView = (): void => {
     const own = node.records.get(node.self);
     if (own === undefined || lostTo !== null || matches(own.activeView, node.active, true)) update.settle();
-    else if (ruleSet.hasProgressBounds) update.owe(limits.updateUs);
+    else update.owe(limits.updateUs);
   };
   node.on("view", reviewView);
 
@@ -98,16 +96,16 @@ function ownRecordRules(node: NodeModel, limits: MemberLimits, ruleSet: AddedObl
     lostTo = Math.max(lostTo ?? 0, record.epoch);
     update.settle();
     refresh.settle();
-    if (ruleSet.hasProgressBounds) exceed.oweAfterDisk(0);
+    exceed.oweAfterDisk(0);
   });
 
   node.on("record", ({ about, after }) => {
     if (about !== node.self || after === undefined) return;
-    if (lostTo !== null && after.epoch < lostTo && ruleSet.hasAddedObligations)
+    if (lostTo !== null && after.epoch < lostTo)
       obligations.fail(`made a record in epoch ${after.epoch}, which peers with its lost epoch ${lostTo} refuse`);
     lostTo = null;
     exceed.settle();
     reviewView();
-    if (ruleSet.hasProgressBounds) refresh.renew(limits.refreshUs);
+    refresh.renew(limits.refreshUs);
   });
 }

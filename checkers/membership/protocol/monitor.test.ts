@@ -30,8 +30,7 @@ const LIMITS = {
 /** A step is a list of records, or a number of milliseconds that pass. The node is n1, and its neighbour is n2. */
 function violationsOf(steps, limits = {}) {
   let timeUs = 0;
-  const ruleSet = { hasAddedObligations: true, hasProgressBounds: true };
-  const monitor = new ProtocolMonitor({ ...LIMITS, ...limits }, () => timeUs, ruleSet);
+  const monitor = new ProtocolMonitor({ ...LIMITS, ...limits }, () => timeUs);
   monitor.up("n1", 1);
   monitor.calm();
   for (const step of [view("n2"), ...steps]) {

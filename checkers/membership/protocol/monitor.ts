@@ -2,7 +2,6 @@
  * Holds each node to the obligations of its protocol, given only what reached that node. They are local, so they also
  * hold during faults. No obligation prescribes exact messages, times or orders: waste is left to the costs.
  */
-import type { AddedObligations } from "../../design-rule.ts";
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../../monitor.ts";
 import { objectsOf } from "../objects.ts";
 import type { MembershipRecords } from "../record.ts";
@@ -87,7 +86,6 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
   };
   readonly #limits: ProtocolLimits;
   readonly #clockUs: (host: string) => number;
-  readonly #ruleSet: AddedObligations;
   readonly #nodes: Map<string, NodeModel> = new Map();
   readonly #pausedAtUs: Map<string, number> = new Map();
   readonly #hosts: Set<string> = new Set();
@@ -101,10 +99,9 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
   #isCalm = false;
 
   /** `clockUs` reads a host's monotonic clock. */
-  constructor(limits: ProtocolLimits, clockUs: (host: string) => number, ruleSet: AddedObligations = {}) {
+  constructor(limits: ProtocolLimits, clockUs: (host: string) => number) {
     this.#limits = limits;
     this.#clockUs = clockUs;
-    this.#ruleSet = ruleSet;
   }
 
   /** Call once faults have ended. Duties that wait for a disk then get a deadline. */
@@ -162,15 +159,13 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
 
   #attachRules(node: NodeModel): void {
     const { overlay, detector, gm, routes, multicast, kv } = this.#limits;
-    const ruleSet = this.#ruleSet;
-    suspicionRules(node, detector, ruleSet);
-    if (detector.kind === "swim") swimNewsRules(node, ruleSet);
+    suspicionRules(node, detector);
+    if (detector.kind === "swim") swimNewsRules(node);
     // A node can trim only a version that it has held.
-    memberRules(node, gm, ruleSet, (version) => this.#timeUs - this.#madeUs.get(nameOf(version))!);
-    routeRules(node, routes, ruleSet);
-    mapRules(node, kv, ruleSet, this.#values);
-    subscriptionRules(node, kv, ruleSet);
-    if (!ruleSet.hasProgressBounds) return;
+    memberRules(node, gm, (version) => this.#timeUs - this.#madeUs.get(nameOf(version))!);
+    routeRules(node, routes);
+    mapRules(node, kv, this.#values);
+    subscriptionRules(node, kv);
     viewFileRules(node, overlay);
     repairRules(node, multicast);
   }

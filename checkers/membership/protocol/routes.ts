@@ -1,5 +1,4 @@
 /** Routes and reachability follow from the records that a node holds. Any of several shortest ways will do. */
-import type { AddedObligations } from "../../design-rule.ts";
 import type { Branch, Numbers, RouteAnswers } from "./boundary.ts";
 import { rateLimit } from "./duties.ts";
 import type { NodeModel } from "./node.ts";
@@ -7,7 +6,7 @@ import { matches, sorted, without } from "./values.ts";
 
 export type RouteLimits = Numbers<"advertiseBurst" | "advertiseUs">;
 
-export function routeRules(node: NodeModel, limits: RouteLimits, ruleSet: AddedObligations): void {
+export function routeRules(node: NodeModel, limits: RouteLimits): void {
   const obligations = node.obligations("membership-routing");
   let change = {};
 
@@ -35,11 +34,11 @@ export function routeRules(node: NodeModel, limits: RouteLimits, ruleSet: AddedO
     };
     for (const name of Object.keys(expected) as (keyof typeof expected)[])
       obligations.equal(answers[name], expected[name], wrong(name));
-    const flawed = ruleSet.hasProgressBounds ? flawedWay(node, query, distances) : null;
+    const flawed = flawedWay(node, query, distances);
     if (flawed !== null) obligations.fail(wrong(flawed));
   });
 
-  if (ruleSet.hasProgressBounds) advertisementRules(node, limits);
+  advertisementRules(node, limits);
 }
 
 /** The number of hops to each node that the root reaches. */

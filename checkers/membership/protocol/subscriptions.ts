@@ -1,5 +1,4 @@
 /** A subscriber gets the existing keys with its prefix, then their changes in batches, and nothing after it leaves. */
-import type { AddedObligations } from "../../design-rule.ts";
 import type { Numbers } from "./boundary.ts";
 import type { NodeModel } from "./node.ts";
 import { equalClocks, sorted } from "./values.ts";
@@ -14,14 +13,14 @@ type Subscription = {
   readonly notifiedUs: Map<string, number>;
 };
 
-export function subscriptionRules(node: NodeModel, { flushUs }: SubscriptionLimits, ruleSet: AddedObligations): void {
+export function subscriptionRules(node: NodeModel, { flushUs }: SubscriptionLimits): void {
   const obligations = node.obligations("membership-subscriptions");
   const notify = obligations.duties((name) => `notify ${name}`);
   const subscriptions = new Map<number, Subscription>();
   const nameOf = (id: number, key: string): string => `subscriber ${id} of ${key}`;
 
   const owe = (id: number, { prefix, owed }: Subscription, key: string): void => {
-    if (!ruleSet.hasProgressBounds || !key.startsWith(prefix)) return;
+    if (!key.startsWith(prefix)) return;
     owed.add(key);
     notify.owe(flushUs, nameOf(id, key));
   };
@@ -44,7 +43,7 @@ export function subscriptionRules(node: NodeModel, { flushUs }: SubscriptionLimi
   node.on("notified", ({ id, kind, entries }) => {
     const subscription = subscriptions.get(id);
     if (subscription === undefined) obligations.fail(`notified subscriber ${id} after it had left`);
-    if (subscription === undefined || !ruleSet.hasProgressBounds) return;
+    if (subscription === undefined) return;
     const { owed, notifiedUs } = subscription;
     for (const { key, clock } of entries) {
       const name = nameOf(id, key);

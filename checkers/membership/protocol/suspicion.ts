@@ -2,7 +2,6 @@
  * A failure detector blames a neighbour only for a probe that stayed unanswered. The timeout must expire while the node
  * runs, because an answer may wait unread during a pause.
  */
-import type { AddedObligations } from "../../design-rule.ts";
 import type { Numbers } from "./boundary.ts";
 import type { NodeModel } from "./node.ts";
 
@@ -26,12 +25,12 @@ const TOLERANCE_US = 2_100;
 const ROUNDING_US = 50;
 const OWN_PAUSE = "at the end of its own pause, before it could read an answer";
 
-export function suspicionRules(node: NodeModel, limits: DetectorLimits, ruleSet: AddedObligations): void {
-  if (limits.kind === "ping") pingRules(node, limits.ping, ruleSet);
-  else if (ruleSet.hasProgressBounds) swimRules(node, limits.swim);
+export function suspicionRules(node: NodeModel, limits: DetectorLimits): void {
+  if (limits.kind === "ping") pingRules(node, limits.ping);
+  else swimRules(node, limits.swim);
 }
 
-function pingRules(node: NodeModel, limits: PingLimits, ruleSet: AddedObligations): void {
+function pingRules(node: NodeModel, limits: PingLimits): void {
   const obligations = node.obligations("membership-suspicion");
   const longPause = followLongPauses(node, limits, "ping");
   const unanswered = new Map<string, readonly Ping[]>();
@@ -60,11 +59,11 @@ function pingRules(node: NodeModel, limits: PingLimits, ruleSet: AddedObligation
   node.on("down", ({ peer, reason, sinceUs }) => {
     if (reason !== "ping") return;
     const ping = unanswered.get(peer)?.find(({ atUs }) => atUs === sinceUs);
-    if (node.nowUs === node.awakeUs && ruleSet.hasAddedObligations) {
+    if (node.nowUs === node.awakeUs) {
       const isValid = ping !== undefined && ping.atUs >= longPause.endUs;
       const lateUs = node.nowUs - sinceUs - (isValid ? timeoutUs(limits.patience, ping) : 0);
       if (lateUs > (isValid ? TOLERANCE_US : 0)) obligations.fail(`declared ${peer} dead ${OWN_PAUSE}`);
-    } else if (ping === undefined && ruleSet.hasProgressBounds) {
+    } else if (ping === undefined) {
       obligations.fail(`declared ${peer} dead without an unanswered ping`);
     }
   });

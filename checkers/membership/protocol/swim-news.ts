@@ -1,5 +1,4 @@
 /** SWIM's news: an accused node gets the chance to refute, does so, and is believed. */
-import type { AddedObligations } from "../../design-rule.ts";
 import type { News, SwimWire } from "./boundary.ts";
 import type { NodeModel } from "./node.ts";
 
@@ -7,11 +6,11 @@ const RANK = { alive: 0, suspect: 1, dead: 2 } as const;
 const KINDS: readonly string[] = ["ping", "ack", "ping-request", "relayed-ack"];
 const SILENT_REPLIES_MAX = 2;
 
-export function swimNewsRules(node: NodeModel, ruleSet: AddedObligations): void {
+export function swimNewsRules(node: NodeModel): void {
   /** The newest news of each peer that the node has received or concluded. */
   const held = new Map<string, News>();
-  if (ruleSet.hasAddedObligations) demandAccusations(node, held);
-  if (ruleSet.hasProgressBounds) demandRefutations(node, held);
+  demandAccusations(node, held);
+  demandRefutations(node, held);
 
   node.onReceived("swim", (message, peer) => {
     for (const news of newsIn(message, peer)) {

@@ -36,7 +36,6 @@ export class VoterDuties {
     if (waitedUs > patienceUsMax(turn))
       breach("raft.elections", `has had no leader for ${waitedUs} us, but starts no election`);
     if (message !== null && isVoterOf(before.configuration, message.from)) this.#judgeResponse(turn, message);
-    if (!turn.hasProgressBounds) return;
     this.#judgeTimeout(turn);
     this.#judgeCampaign(turn);
     this.#judgeRefusal(turn);

@@ -45,13 +45,12 @@ export class LeaderDuties {
     if (turn.isResuming || this.#wasChanged) this.#steadyUs = turn.nowUs;
     this.#hasHandedOver ||= turn.sent.some(({ kind }) => kind === "timeout-now");
     if (after.role !== "leader") {
-      if (turn.hasProgressBounds) this.#judgeResignation(turn);
+      this.#judgeResignation(turn);
       return;
     }
     this.#judgeSilence(turn);
     if (this.#wasChanged) this.#admit(turn);
     for (const follower of this.followers.values()) follower.judge(turn);
-    if (!turn.hasProgressBounds) return;
     this.#judgeCommit(turn);
     this.#judgeChange(turn);
   }

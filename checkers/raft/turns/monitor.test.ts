@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { append, CURRENT, heard, OF_0_8, OF_0_9, OPTIONS, out, play, repeated, upTo } from "./turns.fixture.ts";
+import { append, heard, OPTIONS, out, play, repeated, upTo } from "./turns.fixture.ts";
 
 test("accepts a node that is elected, replicates, reads, compacts and hands over", () => {
-  for (const obligations of [OF_0_8, OF_0_9, CURRENT]) expect(play(upTo("respond"), obligations)).toEqual([]);
+  expect(play(upTo("respond"))).toEqual([]);
 });
 
 test("accepts a late timeout only after a pause, or at the end of a blocking call", () => {
@@ -21,18 +21,18 @@ function beats({ count = 40, isAnswered = true, resendsAt = -1 }) {
   return [...upTo("win"), ...repeated((i) => round(i).slice(0, isAnswered ? 2 : 1), count)];
 }
 
-test.each([OF_0_8, CURRENT])("a leader may retransmit late, but must do so", (obligations) => {
-  for (const resendsAt of [10, 30]) expect(play(beats({ resendsAt }), obligations)).toEqual([]);
-  expect(play(beats({}), obligations)).toEqual([expect.stringContaining("replication: n1 sent node 2 nothing for")]);
+test("a leader may retransmit late, but must do so", () => {
+  for (const resendsAt of [10, 30]) expect(play(beats({ resendsAt }))).toEqual([]);
+  expect(play(beats({}))).toEqual([expect.stringContaining("replication: n1 sent node 2 nothing for")]);
 });
 
-test.each([OF_0_8, CURRENT])("a leader without a quorum must resign within a generous bound", (obligations) => {
-  expect(play(beats({ count: 30, isAnswered: false }), obligations)).toEqual([]);
-  expect(play(beats({ isAnswered: false }), obligations)).toEqual([expect.stringContaining("n1 still leads")]);
+test("a leader without a quorum must resign within a generous bound", () => {
+  expect(play(beats({ count: 30, isAnswered: false }))).toEqual([]);
+  expect(play(beats({ isAnswered: false }))).toEqual([expect.stringContaining("n1 still leads")]);
 });
 
-test.each([OF_0_8, CURRENT])("a read must wait until its index is applied", (obligations) => {
-  expect(play(upTo("confirm", { confirm: { state: { applied: 0 } } }), obligations)).toEqual([
+test("a read must wait until its index is applied", () => {
+  expect(play(upTo("confirm", { confirm: { state: { applied: 0 } } }))).toEqual([
     "raft.reads: n1 served read 7 at 1, having applied 0; it was confirmed at 1.",
   ]);
 });
@@ -61,11 +61,17 @@ test.each([
   ["may lead by now", { follow: { input: { kind: "read", context: 8 }, steps: [["lease-read", 1, 8, 2]], after: {} } }],
   ["earlier leaders may have committed", { ask: { after: { lastIndex: 2 } } }],
   ["before a quorum had answered", { confirm: { input: heard("heartbeat-reply", { round: 0 }) } }],
-  [
-    "still refuses commands",
-    { follow: { afterUs: 1_100_000, input: { kind: "propose", bytes: 0, index: 0 }, after: {} } },
-  ],
-])("an obligation that repros of 0.8.0 lack says: %s", (words, changes) => {
-  expect(play(upTo("respond", changes), OF_0_9)).toEqual([expect.stringContaining(words)]);
-  expect(play(upTo("respond", changes), OF_0_8)).toEqual([]);
+])("a broken obligation is reported: %s", (words, changes) => {
+  expect(play(upTo("respond", changes))).toEqual([expect.stringContaining(words)]);
+});
+
+test("a leader that has begun to hand over must accept commands again", () => {
+  const round = (i) => [
+    { input: { kind: "tick" }, steps: [["start-round"]], sent: [out("heartbeat", { commit: 2, round: i + 2 })] },
+    { input: heard("heartbeat-reply", { round: i + 2 }) },
+  ];
+  const refusal = { input: { kind: "propose", bytes: 0, index: 0 } };
+  const refusedAfter = (rounds) => play([...upTo("transfer"), ...repeated(round, rounds), refusal]);
+  expect(refusedAfter(1)).toEqual([]);
+  expect(refusedAfter(40)).toEqual([expect.stringContaining("still refuses commands")]);
 });

@@ -5,7 +5,6 @@
  * local: they use one node's inputs and its own clock, so they hold under every fault. None of them prescribes which
  * messages a node sends, or in which order. The comparison of costs finds a node that sends too many.
  */
-import type { AddedObligations } from "../../design-rule.ts";
 import type { Listeners, Moment, Monitor, Violation } from "../../monitor.ts";
 import { objectsOf } from "../objects.ts";
 import type { RaftRecords, RaftStateRecord, RaftStepRecord, RaftTurnRecord, RaftView } from "../record.ts";
@@ -52,12 +51,7 @@ export class RaftTurnsMonitor implements Monitor<RaftRecords> {
   readonly violations: Violation[] = [];
   readonly #nodes: Map<string, NodeDuties> = new Map();
   readonly #resumedUs: Map<string, number> = new Map();
-  readonly #obligations: Required<AddedObligations>;
   #judged = 0;
-
-  constructor({ hasAddedObligations = false, hasProgressBounds = false }: AddedObligations = {}) {
-    this.#obligations = { hasAddedObligations, hasProgressBounds };
-  }
 
   judged(): number {
     return this.#judged;
@@ -83,7 +77,7 @@ export class RaftTurnsMonitor implements Monitor<RaftRecords> {
     };
     const times = { isResuming: false, resumedUs: nowUs, waitedForDiskUs: nowUs };
     const rest = { before: after, options: input.options, message: null, steps: [], breach };
-    this.#nodes.set(host, new NodeDuties({ ...record, ...times, ...rest, ...this.#obligations }));
+    this.#nodes.set(host, new NodeDuties({ ...record, ...times, ...rest }));
   }
 }
 
@@ -130,15 +124,15 @@ class NodeDuties {
 
   onTurn(record: RaftTurnRecord, isResuming: boolean): void {
     // The store may make a request in the middle of a turn, but a message arrives only between turns.
-    if (this.#last.hasProgressBounds && "from" in record.input) {
+    if ("from" in record.input) {
       this.#reader.judgeOpenReads(this.#last, this.#applied);
       this.#judgeReport(this.#last);
     }
     const turn = this.#turnOf(record, isResuming);
     this.#last = turn;
     this.#steps = [];
-    if (turn.hasAddedObligations) this.#voter.judge(turn);
-    if (turn.hasProgressBounds) this.#follower.judge(turn);
+    this.#voter.judge(turn);
+    this.#follower.judge(turn);
     this.#reader.judge(turn);
     this.#judgeLeader(turn);
   }
@@ -163,8 +157,6 @@ class NodeDuties {
       isResuming,
       resumedUs: isResuming ? nowUs : last.resumedUs,
       waitedForDiskUs: isResuming || waitsForDisk ? nowUs : last.waitedForDiskUs,
-      hasAddedObligations: last.hasAddedObligations,
-      hasProgressBounds: last.hasProgressBounds,
       breach: last.breach,
     };
   }

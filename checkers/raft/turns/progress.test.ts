@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ack, append, heard, OF_0_9, OPTIONS, out, play, repeated, upTo } from "./turns.fixture.ts";
+import { ack, append, heard, OPTIONS, out, play, repeated, upTo } from "./turns.fixture.ts";
 
 const TICK = { kind: "tick" };
 const entries = (count, length = 0) => Array.from({ length: count }, () => ({ data: { length } }));
@@ -184,10 +184,9 @@ const OBLIGATIONS = [
   ],
 ];
 
-test.each(OBLIGATIONS)("an obligation that repros of 0.9.0 lack says: %s", (words, turnsOf) => {
+test.each(OBLIGATIONS)("a broken obligation is reported: %s", (words, turnsOf) => {
   expect(play(turnsOf(false))).toEqual([]);
   expect(play(turnsOf(true))).toEqual([expect.stringContaining(words)]);
-  expect(play(turnsOf(true), OF_0_9)).toEqual([]);
 });
 
 test("a node that writes a received snapshot need neither respond nor campaign", () => {

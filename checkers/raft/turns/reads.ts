@@ -28,10 +28,10 @@ export class ReaderDuties {
     this.#confirmations += 1;
   }
 
-  judge({ input, message, nowUs, options, hasProgressBounds, breach }: Turn): void {
+  judge({ input, message, nowUs, options, breach }: Turn): void {
     if (message?.kind === "read-index-reply" && message.isConfirmed) this.confirm(message.context, message.index);
     if (input.kind !== "read") return;
-    if (hasProgressBounds && this.#open.size >= (options.readsMax ?? Number.POSITIVE_INFINITY))
+    if (this.#open.size >= (options.readsMax ?? Number.POSITIVE_INFINITY))
       breach("raft.reads", `exceeded readsMax with read ${input.context}`);
     this.#open.set(input.context, { sinceUs: nowUs, index: null, confirmationsBefore: this.#confirmations });
   }
@@ -56,7 +56,7 @@ export class ReaderDuties {
     if (read === undefined || name === "drop-read") return;
     // Several reads may share the confirmation of one of them.
     const isEarly = read.index === null ? read.confirmationsBefore === this.#confirmations : applied < read.index;
-    if (applied < index || (turn.hasProgressBounds && isEarly))
+    if (applied < index || isEarly)
       turn.breach(
         "raft.reads",
         `served read ${context} at ${index}, having applied ${applied}; it was confirmed at ${read.index}`,
@@ -92,7 +92,6 @@ export class ConfirmationDuties {
 
   judgeIndexesAndLease(turn: Turn): void {
     const { steps, sent, breach } = turn;
-    if (!turn.hasAddedObligations) return;
     const committed = this.#leader.firstIndex - 1;
     for (const { name, args } of steps)
       if ((name === "confirm-read" || name === "lease-read") && args[2]! < committed)
@@ -102,7 +101,7 @@ export class ConfirmationDuties {
     if (this.#hasHandedOver && usesLease)
       breach("raft.reads", "read under its lease, though the node that it asked to take over may lead by now");
     this.#hasHandedOver ||= sent.some(({ kind }) => kind === "timeout-now");
-    if (turn.hasProgressBounds) this.#judgeLease(turn, usesLease);
+    this.#judgeLease(turn, usesLease);
   }
 
   /** No lease may outlast the promises of a quorum, whose clocks may be fast while the leader's is slow. */
@@ -126,7 +125,7 @@ export class ConfirmationDuties {
 
   judgeRounds(turn: Turn): void {
     const { node, message, steps, nowUs } = turn;
-    if (turn.hasProgressBounds) this.#judgeDelay(turn);
+    this.#judgeDelay(turn);
     for (const { name, args } of steps) {
       const [from = 0, context = 0, index = 0] = args;
       if (name === "start-round") this.#roundsUs.push(nowUs);
@@ -153,8 +152,8 @@ export class ConfirmationDuties {
   #judgeConfirmation(turn: Turn, from: number, context: number): void {
     const at = this.#waiting.findIndex((each) => each.from === from && each.context === context);
     const [read] = at === -1 ? [] : this.#waiting.splice(at, 1);
-    const isEarly = read === undefined ? turn.hasProgressBounds : read.round >= this.#countAnswers(turn);
-    if (isEarly && turn.hasAddedObligations)
+    const isEarly = read === undefined || read.round >= this.#countAnswers(turn);
+    if (isEarly)
       turn.breach("raft.reads", `confirmed read ${context} of node ${from} before a quorum had answered a later round`);
   }
 

@@ -53,14 +53,13 @@ export class Follower {
 
   judge(turn: Turn): void {
     const { message, after, nowUs, breach } = turn;
-    if (turn.hasProgressBounds) this.#judgeContact(turn);
+    this.#judgeContact(turn);
     for (const each of turn.sent) {
       if (each.to !== this.#id || !isFromLeader(each)) continue;
       this.#contactedUs = nowUs;
       if (each.kind !== "append" && each.kind !== "snapshot-chunk") continue;
       this.#neglectedUs = null;
       this.#offeredUs = nowUs;
-      if (!turn.hasProgressBounds) continue;
       this.#judgeRepetition(turn, each);
       this.#judgeLimits(turn, each);
     }

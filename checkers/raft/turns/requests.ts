@@ -23,8 +23,7 @@ export class RequestDuties {
 
   judge(turn: Turn): void {
     const { input } = turn;
-    if (turn.hasAddedObligations) this.#judgeTransfer(turn);
-    if (!turn.hasProgressBounds) return;
+    this.#judgeTransfer(turn);
     if (input.kind === "propose") this.#judgeCommand(turn, input);
     else if (input.kind === "change") this.#judgeChange(turn, input.change, input.refusal);
     else if (input.kind === "transfer" && input.isStarted) {

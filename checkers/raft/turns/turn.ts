@@ -23,8 +23,6 @@ export type Turn = RaftTurnRecord & {
   readonly resumedUs: number;
   /** When the node last resumed or waited for its disk. No bound applies to the speed of a disk. */
   readonly waitedForDiskUs: number;
-  readonly hasAddedObligations: boolean;
-  readonly hasProgressBounds: boolean;
   /** Reports a broken obligation. `what` continues a sentence that begins with the host's name. */
   readonly breach: (property: TurnProperty, what: string) => void;
 };

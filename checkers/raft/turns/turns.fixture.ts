@@ -70,10 +70,6 @@ export const SCRIPT = {
   },
 };
 
-export const OF_0_8 = {};
-export const OF_0_9 = { hasAddedObligations: true };
-export const CURRENT = { hasAddedObligations: true, hasProgressBounds: true };
-
 /** The turns of `SCRIPT` up to the one that `last` names, with changes to some of them. */
 export function upTo(last, changes = {}) {
   const names = Object.keys(SCRIPT);
@@ -89,8 +85,8 @@ export function repeated(turnsOf, count = 40) {
 }
 
 /** The texts of the violations that these turns cause. */
-export function play(turns, obligations = CURRENT) {
-  const { listens, violations } = new RaftTurnsMonitor(obligations);
+export function play(turns) {
+  const { listens, violations } = new RaftTurnsMonitor();
   let after = BOOTED;
   let nowUs = 0;
   for (const line of turns) {

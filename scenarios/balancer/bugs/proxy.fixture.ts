@@ -30,7 +30,7 @@ export async function playProxy(root: string, exchange: Partial<Exchange>): Prom
   );
   return withNodeEngine({}, async (engine) => {
     const control = new Control({ seed: "witness", engine });
-    const monitor = new ProxyMonitor({ ...LIMITS, hasAddedObligations: true });
+    const monitor = new ProxyMonitor(LIMITS);
     listenTo(control, monitor.listens, ["proxy"]);
     let outcome = "did not end";
     const proxy = (host: Host): void => {
@@ -61,7 +61,7 @@ export async function playFailedBackend(root: string): Promise<Verdict> {
   return withNodeEngine({}, async (engine) => {
     const control = new Control({ seed: "witness", engine });
     const options = proxyOptions({ failuresMax: 1, attemptsMax: 1 });
-    const monitor = choiceMonitor(options, { hasProgressBounds: true });
+    const monitor = choiceMonitor(options);
     listenTo(control, monitor.listens, ["proxy"]);
     const backends = [
       { host: "backend", port: 9001, weight: 1 },

@@ -16,7 +16,7 @@ const LIMITS = { ...KV_SERVER_DEFAULTS, sessionTtlUs: 250_000 };
 const PUT: Write = { f: "put", key: "k", value: "1" };
 
 async function openReplica(root: string): Promise<Replica> {
-  const monitor = new KvStoreMonitor({ ...LIMITS, hasAddedObligations: true });
+  const monitor = new KvStoreMonitor(LIMITS);
   let clients = 0;
   const { commit } = await openStore(root, LIMITS, (index, result, command) =>
     monitor.applied({ host: "n1", index, command, result }),
