@@ -1,4 +1,7 @@
-/** What the seed leaves to be drawn, before a run: settings, plan and workload, each from random streams of its own. */
+/**
+ * Completes the input of a run before it starts. The settings, the fault plan and the workload are drawn from the seed
+ * unless the input gives them. Each has its own random streams.
+ */
 import { pairHitsSchema } from "../nemesis/execute/aiming.ts";
 import {
   drawPlan as drawFaults,
@@ -31,6 +34,7 @@ import { versionsOf } from "./upgrade/upgrade.ts";
 import { drawPatterns } from "../nemesis/draw/generate.ts";
 import { PATTERNS, type Pattern } from "../nemesis/draw/patterns.ts";
 
+/** An input that has its settings, its plan and its workload. */
 export type WholeInput = Required<Omit<ResolvedInput, "tape">> & Pick<RunInput, "tape"> & Switches;
 
 /** The fields of an input that choose its checks. Every variant of a failure must keep them. */
@@ -56,7 +60,7 @@ export function resolveInput(scenario: Scenario, input: RunInput): WholeInput {
   }
 }
 
-/** The plan of a run alone, without drawing a workload. It fits the settings of a run that is given this plan. */
+/** Returns only the plan of a run. It is drawn for the settings that a run has when it is given a plan. */
 export function resolvePlan(scenario: Scenario, input: RunInput): Plan {
   const removeGuards = installGuards();
   try {
@@ -67,9 +71,10 @@ export function resolvePlan(scenario: Scenario, input: RunInput): Plan {
   }
 }
 
-/** Every release has stored these settings. An input that lacks one was written by hand. */
+/** Every stored input has these settings, so an input that lacks one was written by hand. */
 const ALWAYS_STORED = ["nodes", "clients", "chaosUs", "latencyUs", "hasFaults", "healing", "ties", "isBuggified"];
 
+/** Draws the settings that the input omits. In a stored input, a setting that was added later gets its earlier value. */
 function settingsOf(scenario: Scenario, input: RunInput, hasPlan = input.plan !== undefined): Settings {
   const { seed, settings = {}, plan, workload } = input;
   if (needsProfile(scenario) && drawsFromProfile(input))
@@ -83,7 +88,7 @@ function settingsOf(scenario: Scenario, input: RunInput, hasPlan = input.plan !=
 
 export type Parts = { readonly parts: ResolvedInput; readonly error: unknown; readonly runError: RunError | null };
 
-/** As far as the scenario's functions give the parts: what one of them could not give is absent. */
+/** Like `resolveInput`, but returns an error of the scenario, together with the parts that were drawn before it. */
 export function resolveParts(scenario: Scenario, input: RunInput): Parts {
   if (input.aim !== undefined && !pairHitsSchema.safeParse(input.aim).success)
     throw new UsageError(`aim: expected counts such as { "disk sync": { kill: 1 } }, found ${quoted(input.aim)}.`);
@@ -118,7 +123,7 @@ function planOf(scenario: Scenario, input: RunInput, context: ScenarioContext): 
   }
 }
 
-/** A plan is fitted to the seed's workload, which the run then needs again. Each context belongs to one seed. */
+/** Caches the workload of a seed, which both the drawing of the plan and the run need. A context has one seed. */
 const drawnWorkloads: WeakMap<ScenarioContext, readonly PlannedOperation[]> = new WeakMap();
 
 function workloadOf(scenario: Scenario, input: RunInput, context: ScenarioContext): readonly PlannedOperation[] {
@@ -137,6 +142,7 @@ function workloadOf(scenario: Scenario, input: RunInput, context: ScenarioContex
 
 type Naming = Pick<Scenario, "nodeNames" | "nodesAreClients">;
 
+/** Returns what the scenario's functions get to know of a run: its settings, and the names of its hosts. */
 export function contextOf(settings: Settings, { nodeNames, nodesAreClients }: Naming = {}): ScenarioContext {
   if (nodeNames !== undefined && settings.nodes !== nodeNames.length)
     throw new SettingError(
@@ -153,14 +159,13 @@ export function clientHostsOf({ nodes, clients }: ScenarioContext): readonly str
   return clients.filter((name) => !nodes.includes(name));
 }
 
+/** Returns the failure domains of each node. By default, two nodes share a rack. */
 export function groupsOf(scenario: Scenario, context: ScenarioContext): { readonly [node: string]: readonly string[] } {
   if (scenario.groups !== undefined) return scenario.groups(context);
   return Object.fromEntries(context.nodes.map((node, i) => [node, [`rack${1 + Math.floor(i / 2)}`]]));
 }
 
-/**
- * What plans of this scenario may name. Targets beyond the built-in ones exist only while it runs: `watch` says which.
- */
+/** Returns the hosts, groups, targets and fault kinds that a plan of this scenario may name. */
 export function planContext(scenario: Scenario, context: ScenarioContext): Parameters<typeof parsePlan>[1] {
   return {
     hosts: [...context.nodes, ...clientHostsOf(context)],
@@ -173,7 +178,10 @@ export function planContext(scenario: Scenario, context: ScenarioContext): Param
   };
 }
 
-/** Prefers a value that the scenario draws itself, such as an odd number of nodes. */
+/**
+ * For an error message: returns the setting with which this host would exist, such as "nodes=5", or null. It prefers a
+ * value that the scenario draws itself, such as an odd number of nodes.
+ */
 function settingFor(scenario: Scenario, host: string): string | null {
   const [, letter, digits] = /^([nc])([1-9]\d*)$/.exec(host) ?? [];
   const count = Number(digits);
@@ -198,7 +206,7 @@ function drawPlan(scenario: Scenario, input: RunInput, context: ScenarioContext)
   if (scenario.plan !== undefined) return scenario.plan(random, context);
   const { hasFaults } = context.settings;
   if (!hasFaults && !scenario.faults.kinds.includes("upgrade")) return { format: 1, faults: [] };
-  // Without an upgrade the run could not pass.
+  // A test of upgrades cannot pass without one, so its runs keep that fault even when they have no other.
   if (!hasFaults) return drawFaults("swarm", random, { ...faultOptions(scenario, context), kinds: ["upgrade"] });
   return drawFaults(strategy, random, seedOptions(scenario, input, context));
 }
@@ -213,6 +221,7 @@ export function patternsOf(given: Scenario, seed: string): Pattern[] {
   return drawPatterns(random, options, PATTERNS).map(({ pattern }) => pattern);
 }
 
+/** Adds to `faultOptions` what depends on the seed, such as the times at which its workload is busy. */
 function seedOptions(scenario: Scenario, { seed, aim }: RunInput, context: ScenarioContext): GenerateOptions {
   const options = faultOptions(scenario, context);
   // Aimed faults replace half of the drawn ones, so that the system has as much time to work.
@@ -223,7 +232,7 @@ function seedOptions(scenario: Scenario, { seed, aim }: RunInput, context: Scena
   return { ...options, intensityPerMille, isLong, ...fitting, ...storm };
 }
 
-/** What the faults of a run are drawn from. */
+/** Returns the kinds, hosts and period from which the nemesis draws the faults of a run. */
 export function faultOptions(
   scenario: Scenario,
   context: ScenarioContext,

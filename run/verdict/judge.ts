@@ -1,6 +1,6 @@
 /**
- * Decides the verdict of a run. Each property gets its own verdict, and the worst one is the run's. It also counts what
- * the floors need.
+ * Decides the verdict of a run. Each property is valid, invalid or unknown. The run has failed if any property is
+ * invalid, is unknown if any is unknown, and otherwise has held. A run that tested too little is unknown too.
  */
 import { isDeparture, thin, type Verdict, withDefaults } from "../../checkers/verdict.ts";
 import { noWriteReason, writesOf } from "../../checkers/writes.ts";
@@ -34,15 +34,19 @@ export type Judgement = {
   readonly sometimes: { readonly [name: string]: boolean };
 };
 
+/** Everything that the verdict depends on. A simulated run and a run of real processes both provide it. */
 type Evidence = Checkable & {
-  /** What the checks said earlier, if the run went on after its history was complete. */
+  /** The results of the checks, if they have already run. */
   readonly checked?: Checked | undefined;
+  /** The assertions and uncaught errors of the system's programs. */
   readonly properties: Properties;
+  /** The verdict of the operations that had to succeed after healing, or null if the run did not get that far. */
   readonly liveness: Verdict | null;
   /** The verdict of each condition that had a deadline. */
   readonly eventually: readonly Verdict[];
   /** What a live run found after its faults had ended. */
   readonly recovery?: readonly Verdict[];
+  /** The limits that the run has exceeded. Each fails it. */
   readonly bounds: readonly { readonly name: string; readonly reason: string }[];
   readonly windows: readonly FaultWindow[];
   readonly validation: RunValidation | null;
@@ -53,11 +57,11 @@ type Evidence = Checkable & {
   readonly idlePlan: string | null;
   /** The unknown verdicts of the run's extensions. */
   readonly untested?: readonly Verdict[];
-  /** A single run needs a successful write. A campaign requires one of all its runs together. */
+  /** Whether this run needs a successful write to hold. A campaign instead requires one in any of its runs. */
   readonly mustWrite?: boolean;
-  /** The only property that counts where nothing fails; null for all properties. */
+  /** If nothing fails, only this property is reported. Null reports all properties. */
   readonly soleProperty: string | null;
-  /** What clients threw, for a run that is too thin. */
+  /** The errors that clients threw. They may explain why too few operations completed. */
   readonly thrown: readonly Thrown[];
   /** Further notes that may explain a run that does not hold. */
   readonly notes?: readonly string[];
@@ -65,12 +69,14 @@ type Evidence = Checkable & {
   readonly stuck?: readonly Stuck[];
   /** What the clients and programs did. Absent in a live run. */
   readonly course?: Course;
-  /** Why one of Seedbed's servers could not serve the run. No other property is checked then. */
+  /** Why the run cannot be judged. It is then unknown, and no other property is reported. */
   readonly undecided?: Undecided | undefined;
 };
 
 export function judge(evidence: Evidence): Judgement {
   const { history, watch, context } = evidence;
+
+  // Collect the verdict of each property, and the statistics. A function of the scenario that throws fails the run.
   const runErrors: RunError[] = evidence.runError === null ? [] : [evidence.runError];
   const named: NamedVerdict[] = evidence.isSpecificationAlone ? [] : collectVerdicts(evidence, runErrors);
   if (evidence.validation !== null && evidence.runError === null)
@@ -80,9 +86,11 @@ export function judge(evidence: Evidence): Judgement {
   const counts = { ...measured, ...own };
   const reached = evidence.runError === null ? catching(runErrors, () => watch.sometimes?.(endOf(evidence))) : {};
   const sometimes = { ...Object.fromEntries(evidence.properties.sometimes), ...reached };
-  // These verdicts come first, because they cause the other failures.
+  // Errors and stuck programs come first, because they cause the other failures.
   named.unshift(...runErrors.map(verdictOfError), ...stuckVerdicts(evidence, "invalid"));
   named.sort((x, y) => departureUs(x) - departureUs(y));
+
+  // A failure proves nothing if the simulator was unable to run the system as it is.
   const { soleProperty } = evidence;
   const failed = named.flatMap(({ name, verdict }) => (verdict.kind === "invalid" ? name : []));
   const hasFailed = failed.length > 0;
@@ -93,6 +101,8 @@ export function judge(evidence: Evidence): Judgement {
     const verdict = unknownVerdict(name, history.length, `${cause}\n${remedy}`);
     return { ...combineVerdicts([{ name, verdict, monitor: false }]), counts, sometimes };
   }
+
+  // A run without a failure holds only if it has tested enough.
   if (soleProperty !== null && !hasFailed)
     return { ...combineVerdicts([soleVerdict(named, soleProperty)]), counts, sometimes };
   const little = evidence.isSpecificationAlone ? null : tooLittle(evidence, named, counts["completed"]!);
@@ -113,11 +123,12 @@ export function judge(evidence: Evidence): Judgement {
   return { ...withNotes(combineVerdicts(named), notes), counts, sometimes };
 }
 
-/** Departures from the design come after all other verdicts, and the earliest one first. */
+/** The sort key that puts broken design rules (checkers/design-rule.ts) last, in the order of their times. */
 function departureUs({ verdict }: NamedVerdict): number {
   return verdict.kind === "invalid" && isDeparture(verdict) ? (verdict.evidence.timeUs ?? Number.MAX_VALUE) : -1;
 }
 
+/** Returns why the run is unknown, if its failures come from an API or an add-on that the simulator does not support. */
 function refusalBehind({ properties, course }: Evidence, failed: readonly string[]): Undecided | undefined {
   return endedByRefusal(properties) ?? (course && stalledByRefusal(properties, course, failed));
 }
@@ -126,7 +137,10 @@ function stuckVerdicts({ stuck = [] }: Evidence, kind: Verdict["kind"]): NamedVe
   return stuck.flatMap(({ verdict }) => (verdict?.kind === kind ? endVerdict(verdict, false) : []));
 }
 
-/** Adds the notes to the reason of the deciding property. Its evidence stays, because signatures are made of that. */
+/**
+ * Adds the notes to the reason of the first property that decides the verdict. Its evidence is not changed, because a
+ * campaign groups failures by their evidence.
+ */
 function withNotes<T extends Pick<Judgement, "verdict" | "properties">>(judged: T, notes: readonly string[]): T {
   const deciding = judged.properties.find(
     ({ verdict }) => verdict === (judged.verdict === "failed" ? "invalid" : "unknown"),
@@ -167,7 +181,7 @@ function verdictOfError({ property, lines, place }: RunError): NamedVerdict {
   return { name: property, verdict, monitor: false };
 }
 
-/** The reasons why a pass is vacuous: no property at all, no successful write, a plan without effect, or an unused extension. */
+/** Returns an unknown verdict for each way in which a pass would prove nothing, such as having no property at all. */
 function vacuityVerdicts(evidence: Evidence, named: readonly NamedVerdict[]): NamedVerdict[] {
   const { idlePlan, history, scenario, mustWrite, thrown } = evidence;
   const unwritten = mustWrite === true ? noWriteReason(writesOf(history, scenario.floors?.writes)) : null;
@@ -186,10 +200,13 @@ function vacuityVerdicts(evidence: Evidence, named: readonly NamedVerdict[]): Na
   ];
 }
 
-/** Without a workload, the floor also counts what the monitors checked, and each condition that came true. */
+/**
+ * Returns an unknown verdict if the run has completed fewer operations than the scenario's floor. Without a workload,
+ * the records that monitors checked and the conditions that came true count as operations.
+ */
 function tooLittle(evidence: Evidence, named: readonly NamedVerdict[], completed: number): NamedVerdict | null {
   const { scenario } = evidence;
-  // A system that does nothing has no leak either.
+  // The check for leaks does not count, because a system that does nothing passes it.
   const eventually = evidence.eventually.filter(({ checker }) => checker !== LEAK_PROPERTY);
   if (isGiven(scenario.operations)) return tooFewOperations(evidence, completed);
   const monitors = named.filter(({ monitor }) => monitor);
@@ -215,6 +232,7 @@ function firstThrown([first]: readonly Thrown[]): string {
   return `; invoke threw ${first.times === 1 ? "once" : `${first.times} times`} ${first.error}`;
 }
 
+/** Runs the checks on the history, and adds the verdicts of the monitors, the assertions and the deadlines. */
 function collectVerdicts(evidence: Evidence, runErrors: RunError[]): NamedVerdict[] {
   const { scenario, watch, runError } = evidence;
   const named: NamedVerdict[] = [];
@@ -237,7 +255,7 @@ function collectVerdicts(evidence: Evidence, runErrors: RunError[]): NamedVerdic
   return named;
 }
 
-/** A violation that is found at the end of a run and names no moment is one of liveness. */
+/** Names a verdict from the end of a run. A violation that points to no moment is classified as one of liveness. */
 function endVerdict(verdict: Verdict, monitor: boolean, name: string = verdict.checker): NamedVerdict {
   const evidence = verdict.kind === "invalid" ? verdict.evidence : undefined;
   const moment = evidence?.timeUs ?? evidence?.entry ?? evidence?.proof[0];

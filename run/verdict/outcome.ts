@@ -62,6 +62,7 @@ function outcomeOf(run: Run): RunOutcome {
 export function checkableOf(run: Run, history: Ending["history"]): Checkable {
   const { scenario, context, options, limits } = run;
   const startsUs = run.nemesis.windows({ hasActions: true }).map(({ startUs }) => startUs);
+  // A choice of the input can lose or delay a message at any time, so it counts as a fault from the start.
   const firstFaultUs = run.input.choices.length > 0 ? 0 : Math.min(...startsUs);
   return {
     scenario,
