@@ -81,7 +81,7 @@ export function environmentOf(setup: RunSetup): Omit<ControlOptions, "engine"> {
     callSite: callSites(),
     isDeepChecking: options.isDeepChecking ?? false,
     isBuggified: settings.isBuggified,
-    behaviours: carrying(options.hasEvenPace ? { ...behaviours, hastensImmediates: false } : behaviours),
+    behaviours: carrying(options.worldBehaviours ? { ...behaviours, ...options.worldBehaviours } : behaviours),
     copyingPerMillion: behaviours.copiesBuffers ? (scenario.copyingRunsPerMillion ?? 1_000_000) : 0,
     loopStepsMax: behaviours.findsStuck ? (limits.loopStepsMax ?? LOOP_STEPS_MAX) : null,
     points: pointsOf(setup),

@@ -1,6 +1,6 @@
 /**
- * The hooks through which an optional feature takes part in a run. The core calls these hooks, and knows nothing else of
- * the feature. extensions.ts lists the features, and CONTRIBUTING.md shows how to add one.
+ * The hooks through which an optional feature takes part in a run. The core calls these hooks, and knows nothing else
+ * of the feature. extensions.ts lists the features, and CONTRIBUTING.md shows how to add one.
  */
 import type { Verdict } from "../checkers/verdict.ts";
 import type { Undecided } from "../runtime/engine/undecided.ts";

@@ -25,8 +25,8 @@ const EXTENSIONS: readonly ((scenario: Scenario) => Extension | null)[] = [
   realTime,
   fittedTiming,
 
-  // The confirming reruns (reruns.ts). Each hook sees the outcome that the hooks below it have already confirmed. Do not
-  // reorder them: the order decides which simulation is returned, and so the verdicts and digests of stored repros.
+  // The confirming reruns (reruns.ts). Each hook sees the outcome that the hooks below it have already confirmed.
+  // Keep their order: it decides which simulation is returned, and so the verdicts and digests of stored repros.
   batchedValidation, // Its choice of batching must hold for every simulation that can be returned.
   usualLoops, // It repeats only a run that still fails with a loop after the reruns below.
   evenPace, // It repeats only a run that still does not hold after the two below, which can clear or fail a run.

@@ -19,6 +19,16 @@ export const OUTSIDERS = "a minority stays down";
 const REFUSAL_POLL_US = 50_000;
 const CRASHES: readonly string[] = ["kill", "power-loss"];
 
+/** With `faults.mayRefuseDamage`, a program whose disk has lasting damage may refuse to start. */
+export function allowRefusalsAfterDamage({ scenario, context, control }: Run): void {
+  const { injectsNamedDamage, excusesDamagedMembers } = behavioursOf(context.settings);
+  if (scenario.faults.mayRefuseDamage !== true || !injectsNamedDamage) return;
+  for (const { crashes, disk } of control.hosts) {
+    crashes.mayRefuse = () => disk.hasLastingHarm;
+    crashes.refusesByAnyExit = excusesDamagedMembers;
+  }
+}
+
 /** Ends all faults, but keeps the outsiders down. */
 export function healAllButOutsiders(run: Run): void {
   const hosts = chooseOutsiders(run);

@@ -113,7 +113,8 @@ function finalOperationsOf({ scenario, context, extensions }: Run): readonly Pla
 
 /**
  * A pass needs a minimum of completed operations, the scenario's floor. If the faults have kept the run below it, the
- * workload continues until it is reached. This comes after the deadlines, so that a system gets no extra time to recover.
+ * workload continues until it is reached. This comes after the deadlines, so that a system gets no extra time to
+ * recover.
  */
 async function catchUp(
   run: Run,

@@ -1,7 +1,7 @@
 /**
- * Confirming reruns. Some verdicts cannot be trusted after one simulation: a loop that began after a fault, for example,
- * may also occur without the fault. An extension that needs further simulations to decide has a `confirm` hook.
- * extensions.ts gives the order of these hooks, and its reason.
+ * Confirming reruns. Some verdicts cannot be trusted after one simulation: a loop that began after a fault, for
+ * example, may also occur without the fault. An extension that needs further simulations to decide has a `confirm`
+ * hook. extensions.ts gives the order of these hooks, and its reason.
  */
 import type { Extension } from "./extension.ts";
 import type { RunInput, RunOutcome } from "./result.ts";

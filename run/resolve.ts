@@ -74,7 +74,7 @@ export function resolvePlan(scenario: Scenario, input: RunInput): Plan {
 /** Every stored input has these settings, so an input that lacks one was written by hand. */
 const ALWAYS_STORED = ["nodes", "clients", "chaosUs", "latencyUs", "hasFaults", "healing", "ties", "isBuggified"];
 
-/** Draws the settings that the input omits. In a stored input, a setting that was added later gets its earlier value. */
+/** Draws the settings that the input omits. A stored input gets the earlier value of a setting that it lacks. */
 function settingsOf(scenario: Scenario, input: RunInput, hasPlan = input.plan !== undefined): Settings {
   const { seed, settings = {}, plan, workload } = input;
   if (needsProfile(scenario) && drawsFromProfile(input))

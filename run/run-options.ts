@@ -1,5 +1,6 @@
 /** How a run is executed and judged, besides its scenario and input. */
 import type { YieldPolicy } from "../runtime/engine/barrier.ts";
+import type { Behaviours } from "../sim/behaviours.ts";
 import type { HostDiskOptions } from "../sim/disk/host-disk.ts";
 import type { RealTimeOptions } from "./real-time/real-time.ts";
 
@@ -54,6 +55,6 @@ export type RunOptions = {
 
 /** The options of one simulation. A confirming rerun may also carry options of its extension (reruns.ts). */
 export type SimulationOptions = RunOptions & {
-  /** See guests/even-pace.ts. */
-  readonly hasEvenPace?: boolean;
+  /** Overrides behaviours that the world would take from the settings. */
+  readonly worldBehaviours?: Partial<Behaviours>;
 };

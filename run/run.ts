@@ -1,4 +1,7 @@
-/** A simulated run under way: its parts, how far it has come, and whether it goes on. phases.ts drives it. */
+/**
+ * The state of one simulated run: its parts, what it has found so far, and whether it goes on. The constructor sets the
+ * run up, and phases.ts drives it.
+ */
 import { behavioursOf } from "../sim/behaviours.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { Aiming, type PairHits } from "../nemesis/execute/aiming.ts";
@@ -20,6 +23,7 @@ import { callScenario } from "./definition/checked-scenario.ts";
 import { environmentOf } from "./environment.ts";
 import type { Extension } from "./extension.ts";
 import { designOptions } from "./monitors.ts";
+import { allowRefusalsAfterDamage } from "./outsiders.ts";
 import { enforceProductionLimits } from "./production-limits.ts";
 import { clientHostsOf, contextOf, faultOptions, groupsOf, type WholeInput } from "./resolve.ts";
 import type { SimulationOptions } from "./run-options.ts";
@@ -34,6 +38,7 @@ import type { FaultWindow } from "./result.ts";
 import { followUnplanned } from "./unplanned-faults.ts";
 import type { Checked } from "./verdict/check-history.ts";
 
+/** The defaults of a scenario's `limits`. */
 export const LIMITS: Limits = {
   eventsMax: 4_000_000,
   livenessUsMax: 15_000_000,
@@ -46,8 +51,9 @@ export const LIMITS: Limits = {
 type Provided = {
   readonly engine: Engine;
   readonly extensions: readonly Extension[];
-  /** Null for a run that no specification judges. */
+  /** Attaches the TLA+ specification. Null if the run is not validated against one. */
   readonly validate: ValidateRun | null;
+  /** Describes the bytes that a program writes to a connection. Only a traced run has it. */
   readonly describeWrite: DescribeWrite | undefined;
   readonly traffic: Traffic;
   /** Only for an aimed run, which adds faults at the points that it reaches (nemesis/execute/aiming.ts). */
@@ -57,139 +63,122 @@ type Provided = {
 
 export class Run {
   readonly scenario: Scenario;
-  /** After a script, its settings have the time that the script took. */
+  /** The input that repeats this run. An extension may replace it, to record what it has added. */
   input: WholeInput;
-  /** The input as it was at the start. */
+  /** The input as it was before the first event. */
   readonly drawn: WholeInput;
   readonly options: SimulationOptions;
   readonly extensions: readonly Extension[];
   readonly context: ScenarioContext;
   readonly limits: Limits;
+  /** The virtual time at which the run is stopped. Usually infinite. */
   readonly untilUs: number;
+  /** Whether monitors and the conditions after healing can fail the run. */
   readonly hasMonitors: boolean;
 
+  // The parts of the run.
+  /** The simulated world, with its hosts, network, disks and clocks. */
   readonly control: Control;
-  /** The nodes that are not Seedbed's own servers, whose programs have the mark `isProvided`. */
+  /** The nodes under test. It omits those whose program Seedbed provides, such as an emulated database. */
   readonly testedNodes: string[] = [];
+  /** Invokes the clients' operations, and records the history. */
   readonly workload: Workload;
+  /** Counts the messages and bytes, for the costs of the run. */
   readonly traffic: Traffic;
+  /** Guesses the order in which calls took effect, to speed a checker up. Null unless a check asks for that. */
   readonly order: CallOrder | null;
+  /** The monitors, conditions and fault targets that the scenario's `watch` has returned. */
   readonly watch: Watch;
-  /** Those that `watch` listens to. */
+  /** The kinds of observation to which the scenario's `watch` listens. */
   readonly topics: readonly Topic[];
+  /** Injects and heals the faults of the plan. */
   readonly nemesis: Nemesis;
-  readonly aiming: Aiming | null = null;
+  /** Adds faults at the points that the run reaches. Null unless the input has `aim`. */
+  readonly aiming: Aiming | null;
+  /** Finds programs that cannot restart, and loops that never wait. */
   readonly stuck: StuckPrograms;
+  /** The abstract states that the run has visited. Null unless the option `hasStates` is set. */
   readonly states: readonly StateVisit[] | null;
   readonly validation: RunValidation | null;
 
   // What the phases have found.
-  /** Null until the faults have ended. */
+  /** When healing ended, or null until then. */
   faultsEndUs: number | null = null;
   /** How long the phase of silence took. */
   silentUs = 0;
-  /** Of the liveness operations, or of the final reads if those have failed. */
+  /** The verdict of the liveness operations, or of the final reads if those have failed. */
   liveness: Verdict | null = null;
+  /** The verdict of each condition that had a deadline, by its name. */
   readonly eventually: Map<string, Verdict> = new Map();
-  /** For each deadline after healing: how long it took to meet. */
+  /** How long the system took to meet each deadline after healing. */
   readonly recoveryUs: Map<string, number> = new Map();
   readonly warnings: Set<string>;
+  /** The faults that the scenario's `watch` has injected itself, outside of the plan. */
   readonly unplanned: FaultWindow[] = [];
-  /** The nodes that healing has left down. */
+  /** The nodes that healing has left down, and since when. */
   keptDown: Omit<FaultWindow, "endUs"> | null = null;
   hasReadFinally = false;
-  /** Only if the history was checked before the end of the run. */
+  /** The results of the checks, if an extension has had to run them before the end of the run. */
   checked: Checked | undefined;
 
   // Why the run ends before its last phase.
   error: RunError | null = null;
   /** A deadline has passed. */
   isOverdue = false;
-  /** It has reached `untilUs`. */
+  /** The run has reached `untilUs`. */
   isStopped = false;
+  /** The run has reached `limits.eventsMax`. */
   isOutOfEvents = false;
   #hasViolation = false;
 
-  /** The order of these steps is part of the digest. A helper that gets `this` may read only the fields set before it. */
+  /** Sets the run up. Each step uses the parts that were made before it, and their order is part of the digest. */
   constructor(scenario: Scenario, input: WholeInput, options: SimulationOptions, provided: Provided) {
-    const { engine, validate, describeWrite, aim } = provided;
-    const context = contextOf(input.settings as Settings, scenario);
     const limits = { ...LIMITS, ...scenario.limits };
+    // A run that only looks for the violation of one check of the history needs no monitors.
     const isCheckSought = scenario.checks.some(({ name }) => name === options.soughtProperty);
-    const isAimed = aim !== undefined && context.settings.hasFaults;
     this.scenario = scenario;
     this.input = input;
     this.drawn = input;
     this.options = options;
     this.extensions = provided.extensions;
     this.warnings = provided.warnings;
-    this.context = context;
+    this.traffic = provided.traffic;
+    this.context = contextOf(input.settings as Settings, scenario);
     this.limits = { ...limits, eventsMax: Math.min(limits.eventsMax, options.eventsMax ?? limits.eventsMax) };
     this.untilUs = options.untilUs ?? Number.POSITIVE_INFINITY;
     this.hasMonitors =
       (input.hasMonitors ?? options.hasMonitors ?? true) && options.isSpecificationAlone !== true && !isCheckSought;
+    const aim = this.context.settings.hasFaults ? provided.aim : undefined;
 
     // The world, and the hosts in it.
     this.order = scenario.checks.some(({ needsInsight }) => needsInsight) ? new CallOrder() : null;
-    const setup = { scenario, input, context, options, limits: this.limits, isAimed, follower: this.order };
-    const control = callScenario(
-      "network() or disk()",
-      () => new Control({ ...environmentOf(setup), engine, describeWrite }),
-    );
-    const { world } = control;
-    this.control = control;
-    this.traffic = provided.traffic;
-    control.network.measureWith(this.traffic);
-    const behaviours = behavioursOf(context.settings);
-    if (scenario.hasProductionLimits === true) enforceProductionLimits(control);
-    if (behaviours.checksCodecs) checkCodecs(this);
+    this.control = this.#createControl(provided, aim !== undefined);
+    this.#watchNetwork();
     this.stuck = new StuckPrograms(this);
-    world.properties.agreement.onFirst = this.order?.agreed ?? null;
-    const stage = { ...simulatedClients(control, this.order), retryUsMin: () => this.stuck.retryUsMin() };
-    const isBusy = (): boolean => this.workload.waiting(true).length > 0;
-    this.workload = new Workload(options.isSerial ? oneAtATime(stage, isBusy) : stage, context.clients);
+    this.workload = this.#createWorkload();
     for (const { setUp } of this.extensions) setUp?.(this);
     this.#addHosts();
 
-    // The monitors.
+    // The observers: monitors, abstract states and the specification.
+    const { control, context } = this;
     const onViolation = options.goesOnAfterMonitors === true ? () => {} : this.stopEarly;
-    const ownTopics = world.observedTopics();
-    if (scenario.watch !== undefined && scenario.service === undefined) followUnplanned(control, this.unplanned);
-    const rules = designOptions(input, behaviours, this.warnings);
-    this.watch = scenario.watch?.(control, context, { hasMonitors: this.hasMonitors, onViolation, ...rules }) ?? {};
-    for (const { monitor } of this.extensions)
-      if (monitor) this.watch = { ...this.watch, monitors: [monitor, ...(this.watch.monitors ?? [])] };
-    this.topics = world.observedTopics().filter((topic) => !ownTopics.includes(topic));
+    const earlierTopics = control.world.observedTopics();
+    this.watch = this.#attachMonitors(onViolation);
+    this.topics = control.world.observedTopics().filter((topic) => !earlierTopics.includes(topic));
     this.states = options.hasStates === true ? followStates(control, context.nodes, this.watch.states ?? {}) : null;
     this.validation =
-      (scenario.specification && validate?.(scenario.specification, control, context, onViolation)) ?? null;
+      (scenario.specification && provided.validate?.(scenario.specification, control, context, onViolation)) ?? null;
 
     // The faults.
-    this.nemesis = new Nemesis(control, input.plan, {
-      targets: this.watch.targets ?? {},
-      nodes: context.nodes,
-      clients: clientHostsOf(context),
-      lastingHarmMax: scenario.faults.lastingHarmMax?.(context.settings) ?? 0,
-      selfQuarantined: scenario.faults.selfQuarantined ?? [],
-      spared: scenario.faults.spared,
-    });
+    this.nemesis = this.#createNemesis();
     this.stuck.limitBackOff();
-    if (isAimed) {
-      const drawing = { random: new Random(input.seed, "aim"), options: faultOptions(scenario, context) };
-      this.aiming = new Aiming(control, this.nemesis, { ...drawing, earlier: aim });
-    }
+    this.aiming = aim === undefined ? null : this.#createAiming(aim);
+    allowRefusalsAfterDamage(this);
 
-    // The system's own assertions and errors.
-    if (scenario.faults.mayRefuseDamage === true && behaviours.injectsNamedDamage)
-      for (const { crashes, disk } of control.hosts) {
-        crashes.mayRefuse = () => disk.hasLastingHarm;
-        crashes.refusesByAnyExit = behaviours.excusesDamagedMembers;
-      }
-    if (options.goesOnAfterMonitors === true || options.isSpecificationAlone === true) return;
-    world.properties.onViolation = this.stopEarly;
-    if (scenario.uncaughtIsFailure !== false) world.properties.onUncaught = this.stopEarly;
+    this.#stopAtFailedAssertions();
   }
 
+  /** False once the run has failed, has missed a deadline or has reached a limit. */
   get goesOn(): boolean {
     const hasFailed = this.#hasViolation || this.stuck.loops.isBlocked;
     return !hasFailed && !this.isOverdue && !this.isStopped && !this.isOutOfEvents;
@@ -203,11 +192,35 @@ export class Run {
     return this.goesOn;
   };
 
+  /** Ends the run after the current event. The caller has recorded why. */
   readonly stopEarly = (): void => {
     this.#hasViolation = true;
     this.control.world.pause();
   };
 
+  #createControl({ engine, describeWrite }: Provided, isAimed: boolean): Control {
+    const { scenario, input, context, options, limits, order } = this;
+    const setup = { scenario, input, context, options, limits, isAimed, follower: order };
+    return callScenario("network() or disk()", () => new Control({ ...environmentOf(setup), engine, describeWrite }));
+  }
+
+  /** Counts the traffic, and checks that production could carry the messages: their size, and their encoding. */
+  #watchNetwork(): void {
+    const { scenario, context, control } = this;
+    control.network.measureWith(this.traffic);
+    if (scenario.hasProductionLimits === true) enforceProductionLimits(control);
+    if (behavioursOf(context.settings).checksCodecs) checkCodecs(this);
+  }
+
+  #createWorkload(): Workload {
+    const { context, control, options, order } = this;
+    control.world.properties.agreement.onFirst = order?.agreed ?? null;
+    const stage = { ...simulatedClients(control, order), retryUsMin: () => this.stuck.retryUsMin() };
+    const isBusy = (): boolean => this.workload.waiting(true).length > 0;
+    return new Workload(options.isSerial ? oneAtATime(stage, isBusy) : stage, context.clients);
+  }
+
+  /** Adds a host for each node and each client, and boots them. With `nodesAreClients`, a node also runs a client. */
   #addHosts(): void {
     const { scenario, context, control, extensions } = this;
     const groups = groupsOf(scenario, context);
@@ -237,5 +250,42 @@ export class Run {
     const clientHosts = clientHostsOf(context);
     for (const name of clientHosts) control.addHost({ name, program: extended(startClient) });
     for (const name of [...context.nodes, ...clientHosts]) control.boot(name, true);
+  }
+
+  /** Calls the scenario's `watch`, which subscribes its monitors to the world, and adds the extensions' monitors. */
+  #attachMonitors(onViolation: () => void): Watch {
+    const { scenario, input, context, control, hasMonitors } = this;
+    if (scenario.watch !== undefined && scenario.service === undefined) followUnplanned(control, this.unplanned);
+    const rules = designOptions(input, behavioursOf(context.settings), this.warnings);
+    const watch = scenario.watch?.(control, context, { hasMonitors, onViolation, ...rules }) ?? {};
+    const added = this.extensions.flatMap(({ monitor }) => monitor ?? []);
+    return added.length === 0 ? watch : { ...watch, monitors: [...added, ...(watch.monitors ?? [])] };
+  }
+
+  #createNemesis(): Nemesis {
+    const { scenario, input, context, control, watch } = this;
+    return new Nemesis(control, input.plan, {
+      targets: watch.targets ?? {},
+      nodes: context.nodes,
+      clients: clientHostsOf(context),
+      lastingHarmMax: scenario.faults.lastingHarmMax?.(context.settings) ?? 0,
+      selfQuarantined: scenario.faults.selfQuarantined ?? [],
+      spared: scenario.faults.spared,
+    });
+  }
+
+  /** `earlier` counts the faults that earlier runs have injected at each point. */
+  #createAiming(earlier: PairHits): Aiming {
+    const { scenario, input, context, control, nemesis } = this;
+    const random = new Random(input.seed, "aim");
+    return new Aiming(control, nemesis, { random, options: faultOptions(scenario, context), earlier });
+  }
+
+  /** A failed assertion of the system, or an uncaught error, ends the run at once. */
+  #stopAtFailedAssertions(): void {
+    const { scenario, options, control } = this;
+    if (options.goesOnAfterMonitors === true || options.isSpecificationAlone === true) return;
+    control.world.properties.onViolation = this.stopEarly;
+    if (scenario.uncaughtIsFailure !== false) control.world.properties.onUncaught = this.stopEarly;
   }
 }

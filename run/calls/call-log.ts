@@ -109,7 +109,7 @@ export type LoggedError = ErrorFacts & {
 /** Wrappers copy a Host, but keep its `boot`. */
 const logs: WeakMap<Host["boot"] | Control, CallLog> = new WeakMap();
 
-/** Returns the log of the run that has this `Control` or this boot of a client. Undefined outside of a simulated run. */
+/** Returns the log of the run that has this `Control` or this boot of a client, or undefined outside of a run. */
 export function callLogOf(owner: Host["boot"] | Control): CallLog | undefined {
   return logs.get(owner);
 }

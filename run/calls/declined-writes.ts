@@ -8,20 +8,23 @@ import { endOperations } from "../deadlines.ts";
 import type { Extension } from "../extension.ts";
 import { type Confirm, UNCHECKED } from "../reruns.ts";
 import type { RunOptions } from "../run-options.ts";
+import type { Run } from "../run.ts";
 import { withoutFaults } from "../without-faults.ts";
 import { type Boot, type CallLog, callLogOf } from "./call-log.ts";
 
 /** The first rerun has the run's own schedule, and the others have new seeds. */
 const RERUNS = 3;
-const NOTE = `the error is expected, but the state does not explain it: in ${RERUNS} reruns without faults, a write succeeded.`;
 
 type DeclinedOptions = RunOptions & {
   /** The reruns have shown that the faults cause the errors, so `liveness` fails as usual. */
   readonly blamesDeclinedWrites?: boolean;
 };
 
+function isBlamed({ blamesDeclinedWrites }: DeclinedOptions): boolean {
+  return blamesDeclinedWrites === true;
+}
+
 export function declinedWrites(): Extension {
-  const isBlamed = (options: DeclinedOptions): boolean => options.blamesDeclinedWrites === true;
   return {
     confirm,
     async missedDeadline(run, _missed, { limit, startUs }) {
@@ -34,8 +37,14 @@ export function declinedWrites(): Extension {
       await endOperations(run);
       return true;
     },
-    findings: ({ options, liveness }) => (isBlamed(options) && liveness?.kind === "invalid" ? { notes: [NOTE] } : {}),
   };
+}
+
+export function declinedNotes({ options, liveness }: Run): string[] {
+  if (!isBlamed(options) || liveness?.kind !== "invalid") return [];
+  return [
+    `the error is expected, but the state does not explain it: in ${RERUNS} reruns without faults, a write succeeded.`,
+  ];
 }
 
 /** At the deadline of `liveness`: the writes that threw expected errors, if every stuck participant has only those. */

@@ -10,6 +10,7 @@ import { HALF_OPEN } from "../verdict/connections.ts";
 import { withCallRows } from "./account-rows.ts";
 import { callsReturn, callsSucceed, describeCalls, refusalsInBlamedCalls } from "./accounting.ts";
 import { CallLog } from "./call-log.ts";
+import { declinedNotes } from "./declined-writes.ts";
 import { type DecidedError, decideErrors, hasDoubtfulErrors, unexcusedErrors } from "./excuses.ts";
 import { writesAnswer } from "./last-writes.ts";
 import { mayBeLost } from "./lost-calls.ts";
@@ -50,7 +51,7 @@ export function loggedCalls(): Extension {
       const unexcused = unexcusedErrors(errors);
       return {
         verdicts: callsSucceed(calls, unexcused),
-        notes: [...failingStartNotes(run), ...strandingNotes(calls)],
+        notes: [...failingStartNotes(run), ...strandingNotes(calls), ...declinedNotes(run)],
         covered: abandonsConnections(calls) ? [HALF_OPEN] : [],
         refusalsInBlamed: refusalsInBlamedCalls(calls, unexcused),
       };

@@ -23,6 +23,7 @@ const confirm: Confirm = async (simulate, scenario, input, options) => {
   if (!isInDoubt || !behavioursOf(resolved.settings).confirmsHastenedRuns) return first;
   noteProgress();
   const eventsMax = scenario.limits?.eventsMax ?? EVENTS_FACTOR * events;
-  const second = await simulate(scenario, input, { ...options, eventsMax, hasEvenPace: true });
+  const worldBehaviours = { hastensImmediates: false };
+  const second = await simulate(scenario, input, { ...options, eventsMax, worldBehaviours });
   return second.outcome.result.verdict === "held" ? second : first;
 };

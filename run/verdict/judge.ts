@@ -128,7 +128,7 @@ function departureUs({ verdict }: NamedVerdict): number {
   return verdict.kind === "invalid" && isDeparture(verdict) ? (verdict.evidence.timeUs ?? Number.MAX_VALUE) : -1;
 }
 
-/** Returns why the run is unknown, if its failures come from an API or an add-on that the simulator does not support. */
+/** Returns why the run is unknown, if its failures come from an API or an add-on that cannot be simulated. */
 function refusalBehind({ properties, course }: Evidence, failed: readonly string[]): Undecided | undefined {
   return endedByRefusal(properties) ?? (course && stalledByRefusal(properties, course, failed));
 }
