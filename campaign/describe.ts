@@ -58,7 +58,8 @@ export async function describeScenario(given: Scenario): Promise<ScenarioDescrip
   const scenario = await learnTiming(given);
   const { clientKinds, spared, profile } = scenario.faults;
   const { monitors, recovery } = await watchedBy(scenario);
-  const [nodes, clients] = [boundsOf(scenario, "nodes"), boundsOf(scenario, "clients")];
+  const nodes = boundsOf(scenario, "nodes");
+  const clients = boundsOf(scenario, "clients");
   const largest = contextOf(resolveSettings(scenario, "1", { nodes: nodes.at(-1), clients: clients.at(-1) }), scenario);
   return {
     name: scenario.name,
@@ -102,7 +103,8 @@ function drawnPatterns(scenario: Scenario): string[] {
 
 /** Only `watch` knows the monitors, so a run is set up as far as that call, and then abandoned. */
 async function watchedBy(scenario: Scenario): Promise<Pick<ScenarioDescription, "monitors" | "recovery">> {
-  const [monitors, recovery] = [new Set<string>(), new Set<string>()];
+  const monitors = new Set<string>();
+  const recovery = new Set<string>();
   for (const seed of SEEDS) {
     let isSetUp = false;
     const watch: Scenario["watch"] = (...args) => {

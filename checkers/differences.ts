@@ -102,7 +102,8 @@ function differing(field: string, actual: Tree, expected: Tree): readonly Found[
 
 /** Long lists: by position if items were changed or moved, and otherwise the items that only one of them has. */
 function differingItems(field: string, actual: readonly Tree[], expected: readonly Tree[]): readonly Found[] {
-  const [extra, missing] = [without(actual, expected), without(expected, actual)];
+  const extra = without(actual, expected);
+  const missing = without(expected, actual);
   const moved = actual.flatMap((item, i) => (item.text === expected[i]?.text ? [] : [i]));
   if (actual.length === expected.length && (extra.length === 0 || moved.length === extra.length))
     return moved.flatMap((i) => differing(`${field}[${i}]`, actual[i]!, expected[i]!));

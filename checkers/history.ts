@@ -140,7 +140,8 @@ const KEYED_MICRO_OPERATIONS: ReadonlySet<PlainJson> = new Set(["r", "w", "appen
 
 /** A transaction may complete its micro-operations in another order, but only on the keys that it was invoked with. */
 function requireSameKeys(invocation: HistoryEvent, completion: HistoryEvent): void {
-  const [invoked, completed] = [microKeys(invocation.value), microKeys(completion.value)];
+  const invoked = microKeys(invocation.value);
+  const completed = microKeys(completion.value);
   if (invoked.length === 0 || invoked.includes(null) || completed.every((key, i) => key === invoked[i])) return;
   const known = new Set(invoked.map(keyOfValue));
   const other = completed.find((key) => !known.has(keyOfValue(key)));

@@ -32,7 +32,8 @@ export function canonicalText(value: PlainJson): string {
 export function compareText(left: string, right: string): number {
   const length = Math.min(left.length, right.length);
   for (let i = 0; i < length; i++) {
-    const [x, y] = [left.charCodeAt(i), right.charCodeAt(i)];
+    const x = left.charCodeAt(i);
+    const y = right.charCodeAt(i);
     if (x !== y) return codePointRank(x) - codePointRank(y);
   }
   return left.length - right.length;

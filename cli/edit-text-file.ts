@@ -27,7 +27,8 @@ function edited(bytes: Buffer, before: readonly string[], after: readonly string
   const mark = /^(\uFEFF|\xEF\xBB\xBF)?/.exec(raw)![0];
   const lines = raw.slice(mark.length).split(/(?<=\n|\r(?!\n))/);
   const common = Math.min(before.length, after.length);
-  let [head, tail] = [0, 0];
+  let head = 0;
+  let tail = 0;
   while (head < common - 1 && before[head] === after[head]) head++;
   while (head + tail < common && before.at(-1 - tail) === after.at(-1 - tail)) tail++;
   const changed = [...after.slice(head, after.length - tail), ...(tail > 0 ? [""] : [])].join(

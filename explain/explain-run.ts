@@ -111,7 +111,8 @@ export async function explainIn(
   const broken = outcome.result.properties.find(({ verdict }) => verdict === "invalid")!; // it failed
   const contrasts: Contrast[] = [];
   const faults = [...explanation.faults];
-  let [spent, passing] = [0, 0];
+  let spent = 0;
+  let passing = 0;
   const needsNoFault = await failsWithoutFaults(laboratory, as, failing, explanation);
   for (const suspect of needsNoFault ? [] : suspectsOf(explanation, recording.outcome).slice(0, CONTRASTS_MAX)) {
     if (signal.aborted) return null;

@@ -72,7 +72,9 @@ function changeIn(sent: unknown, got: unknown, parents: readonly unknown[]): str
   const changed = (): string => ` is ${shown(sent)}, but production delivers ${shown(got)}`;
   if (typeof sent !== "object" || sent === null || tagOf(sent) !== tagOf(got)) return changed();
   if (tagOf(sent) === "[object Object]") {
-    const [from, to, path] = [Object(sent), Object(got), [...parents, sent]];
+    const from = Object(sent);
+    const to = Object(got);
+    const path = [...parents, sent];
     for (const key of Object.keys(from)) {
       const change = changeIn(from[key], to[key], path);
       if (change !== null) return `.${key}${change}`;
@@ -80,7 +82,9 @@ function changeIn(sent: unknown, got: unknown, parents: readonly unknown[]): str
     const methods = from.constructor?.name === "Object" ? {} : (Object.getPrototypeOf(from) ?? {});
     return Object.getOwnPropertyNames(methods).every((name) => name in to) ? null : changed();
   }
-  const [from, to, path] = [itemsOf(sent), itemsOf(Object(got)), [...parents, sent]];
+  const from = itemsOf(sent);
+  const to = itemsOf(Object(got));
+  const path = [...parents, sent];
   if (from.length !== to.length) return changed();
   for (let i = 0; i < from.length; i++) {
     const change = changeIn(from[i], to[i], path);

@@ -41,7 +41,8 @@ export function healAllButOutsiders(run: Run): void {
 
 /** The nodes that stay down after healing. The scenario must let each of them crash. */
 function chooseOutsiders({ scenario, context, control: { world }, nemesis, watch }: Run): string[] {
-  const [{ settings }, nodes] = [context, watch.replicas ?? context.nodes];
+  const { settings } = context;
+  const nodes = watch.replicas ?? context.nodes;
   const { plan, upgrade, faults } = scenario;
   if (settings.healing !== "core" || plan !== undefined || upgrade !== undefined) return [];
   const crashes = policyOf(faults, settings).kinds.filter((kind) => CRASHES.includes(kind));

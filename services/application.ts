@@ -74,7 +74,8 @@ export function application(definition: Application): Scenario {
   const layout = new Layout(whole.hosts);
   for (const host of Object.values(whole.hosts)) if (isServer(host) && isOutside(host)) responderOf(host);
   const programs = layout.programs.map((node) => node.name);
-  const [startupUs, settleUs] = [microseconds(whole.startup ?? "3s"), microseconds(whole.settle ?? "5s")];
+  const startupUs = microseconds(whole.startup ?? "3s");
+  const settleUs = microseconds(whole.settle ?? "5s");
   const timeoutsUs = [CLIENT_TIMEOUT_MS * 1000, ...timeouts.map(microseconds)];
   const findsLostUpdates = whole.findsLostUpdates ?? Object.values(whole.hosts).some(hasOwnEngine);
   const channels = findsLostUpdates ? [ACCESS] : [];

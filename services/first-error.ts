@@ -18,7 +18,8 @@ export function excerptOf(output: readonly string[], count: number): string[] {
   const lines = output
     .flatMap((text) => stripVTControlCharacters(text).split(/[\r\n]+/))
     .filter((line, i, all) => line.trim() !== "" && !(FRAME.test(line) && FRAME.test(all[i - 1] ?? "")));
-  const [first, last] = [lines.findIndex(isErrorLine), Math.max(0, lines.length - count)];
+  const first = lines.findIndex(isErrorLine);
+  const last = Math.max(0, lines.length - count);
   const end = first + 1 + LINES_AFTER_ERROR;
   const kept =
     first < 0 || first >= last

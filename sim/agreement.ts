@@ -17,7 +17,8 @@ export class Agreement {
   conflictOf(key: string | number, value: unknown, host: string, timeUs: number): PlainData {
     if (typeof key !== "string" && typeof key !== "number")
       throw new TypeError(`agree(key, value): the key must be a string or a number, and is of type ${typeof key}.`);
-    const [about, own] = [`${key}`, { text: textOf(value), origin: `on ${host} at ${(timeUs / 1000).toFixed(3)} ms` }];
+    const about = `${key}`;
+    const own = { text: textOf(value), origin: `on ${host} at ${(timeUs / 1000).toFixed(3)} ms` };
     const first = this.firsts.get(about);
     if (first === undefined) this.firsts.set(about, own);
     else this.compared++;

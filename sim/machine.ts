@@ -244,7 +244,9 @@ export class Machine {
    * packets, observations and results wait until that time.
    */
   suspend(forUs: number, peers: readonly string[]): boolean {
-    const [point, incarnation, { world, network }] = [this.#point, this.#incarnation, this.#parts];
+    const point = this.#point;
+    const incarnation = this.#incarnation;
+    const { world, network } = this.#parts;
     if (point === null || incarnation === null) return false;
     point.pauseUs = Math.max(point.pauseUs, forUs);
     if (point.name !== CLOCK_POINT) return true;

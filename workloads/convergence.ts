@@ -79,7 +79,8 @@ function recordProblem({ add, updated }: Ledger, reports: readonly Named[]): Pro
 /** For replicas that agree. */
 function serverProblem(reports: readonly Named[]): Problem | null {
   const { items, serverItems = items } = reports[0]!; // there is at least one participant
-  const [own, server] = [countsOf(items), countsOf(serverItems)];
+  const own = countsOf(items);
+  const server = countsOf(serverItems);
   const wrong = [...new Set([...items, ...serverItems])].filter((item) => own.get(item) !== server.get(item));
   const [first, ...rest] = wrong.map((item) => JSON.stringify(item));
   if (first === undefined) return null;
@@ -104,7 +105,8 @@ function divergence({ add, remove, updated }: Ledger, reports: readonly Named[])
     const removals = remove.get(item) ?? [];
     // An update may win over a removal.
     const removed = !updated.has(item) && removals.find(({ isCertain }) => isCertain);
-    const [holders, others] = [hostsWith(item, (n) => n > 0), hostsWith(item, (n) => n === 0)];
+    const holders = hostsWith(item, (n) => n > 0);
+    const others = hostsWith(item, (n) => n === 0);
     const [having, lacking, doubling] = [holders, others, hostsWith(item, (n) => n > 1)].map((all) => all.join(", "));
     const problem = (text: string, kind: string) => ({ item: `"${item}"`, text: `"${item}" ${text}.`, kind });
     const reach =

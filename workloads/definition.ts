@@ -229,7 +229,8 @@ export function requireDefinition(workload: string, definition: Definition<never
   requireKinds(definition, complain);
   if (faults?.lastingHarmMax !== undefined && !namesDamage(faults))
     complain("faults.lastingHarmMax", 'needs a kind that causes permanent damage, such as "wipe" or "disk-rot".');
-  const [nodes, claim] = [nodesOf(definition), definition.survivesMinorityDown];
+  const nodes = nodesOf(definition);
+  const claim = definition.survivesMinorityDown;
   const named = claim === true ? nodes : claim || [];
   if (claim && nodes.filter((node) => named.includes(node)).length < Math.max(3, named.length))
     complain("survivesMinorityDown", `needs at least three of the nodes, which are ${nodes.join(", ")}.`);

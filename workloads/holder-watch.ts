@@ -92,7 +92,8 @@ export function watchHolders(
     open.delete(host);
   };
   const holder = ({ state, token, lock, caller }: Change, moment: Moment): void => {
-    const [host, { timeUs }] = [holderOf(moment.host, { caller }), moment];
+    const host = holderOf(moment.host, { caller });
+    const { timeUs } = moment;
     end(host, moment);
     if (state === "asks") asked.set(host, { askedUs: timeUs, lock });
     if (state !== "holds") return;

@@ -103,7 +103,8 @@ export function spread(usualCount: number, draw: Draw): Scenario["operations"] {
     const count = sized(context, usualCount) * loadOf(context);
     if (hasVolleys(context) && !isQuiet) return volleys(random, context, count * clients.length, draw);
     const gapUs = Math.max(2, Math.ceil(settings.chaosUs / count));
-    const [quietFromUs, quietUs] = [QUIET.fromShare * settings.chaosUs, Math.ceil(QUIET_SHARE * settings.chaosUs)];
+    const quietFromUs = QUIET.fromShare * settings.chaosUs;
+    const quietUs = Math.ceil(QUIET_SHARE * settings.chaosUs);
     const operations: PlannedOperation[] = [];
     for (const process of clients.keys()) {
       for (let atUs = 0; atUs < settings.chaosUs; ) {

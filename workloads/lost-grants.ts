@@ -36,7 +36,8 @@ export function watchLostGrants(control: Control, context: ScenarioContext, noti
   const losses: (Interval & { readonly host: string })[] = [];
   listeners.set(context, (host, step) => {
     if (step === "granted") grantedUs.set(host, control.nowUs);
-    const [startUs, endUs] = [grantedUs.get(host)!, control.nowUs];
+    const startUs = grantedUs.get(host)!;
+    const endUs = control.nowUs;
     if (step === "lost" && endUs - startUs <= noticeUs) losses.push({ host: hostOf(host), startUs, endUs });
   });
   const isProvoked = (loss: (typeof losses)[number]): boolean =>

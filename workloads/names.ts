@@ -57,7 +57,8 @@ export function withNames(noun: string, definition: Names, parts: Parts<never>["
     leftOut,
     settings: { ...parts.settings, hasTwoNames },
     operations: (random, context) => {
-      const [names, own] = [namesIn(definition, context), random.fork("names")];
+      const names = namesIn(definition, context);
+      const own = random.fork("names");
       return parts.operations(random, context).map((each) => ({ ...each, ...keyOf(own.pick(names)) }));
     },
   };

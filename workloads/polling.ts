@@ -53,7 +53,11 @@ export function polled<F>({ control, context, definition }: Stage, poll: Poll<F>
   let members: readonly string[] | null = null;
   let round: Map<string, Answer<PlainJson>> | null = null;
   let problem: Problem | null = { text: "no participant has reported yet", kinds: [UNREADABLE] };
-  let [firstUs, dueUs, trueSinceUs, isProven, isLate] = [0, 0, 0, false, false];
+  let firstUs = 0;
+  let dueUs = 0;
+  let trueSinceUs = 0;
+  let isProven = false;
+  let isLate = false;
 
   const startRound = (asked: readonly string[]): void => {
     const answers = new Map<string, Answer<PlainJson>>();

@@ -106,7 +106,8 @@ export function pubSub(definition: PubSubDefinition): Scenario {
       watch: (control, context, options) => {
         const topics = new Topics(guarantee, isOrdered);
         const { monitors } = watchMonitors(control, context.clients, options, [topics]);
-        const [names, rounds] = [namesIn(definition, context), new Map<object, number>()];
+        const names = namesIn(definition, context);
+        const rounds = new Map<object, number>();
         // A subscriber may still be reconnecting, and miss a message, so each round publishes new ones.
         const ask: Poll<PubSubFunctions>["ask"] = (participant) => {
           const round = rounds.get(participant) ?? 0;
@@ -268,7 +269,8 @@ class Topics implements Monitor<{ message: Event }> {
     }
     if (message.topic !== topic)
       violate(` on "${topic}", but it was published on "${message.topic}"`, "a message arrived on the wrong topic");
-    const [id, since] = [`${host} ${topic}`, this.#position];
+    const id = `${host} ${topic}`;
+    const since = this.#position;
     const subscriber = this.#subscribers.get(id) ?? { host, topic, since, heard: new Set(), latest: new Map() };
     this.#subscribers.set(id, subscriber);
     const publisher = `${message.by.host} ${message.by.incarnation}`;

@@ -183,7 +183,8 @@ function invoker(
     );
   return ({ key, value }) =>
     participant.write(async (functions) => {
-      const [job, queue] = [participant.unique(value), nameOf(names, key)];
+      const job = participant.unique(value);
+      const queue = nameOf(names, key);
       report(job, "offered", queue);
       const result = await functions.enqueue(job, ...argumentOf(queue));
       report(job, result === "refused" ? "refused" : "enqueued", queue);

@@ -43,7 +43,8 @@ const LIMIT_MAX = 1_000;
 /** About so many calls in a run, unless the limit needs more. */
 const CALLS = 300;
 /** How far two wall clocks differ without faults (docs/simulation/clocks.md). */
-const [OFFSET_US, DRIFT_PPM] = [100_000, 400];
+const OFFSET_US = 100_000;
+const DRIFT_PPM = 400;
 const ADMIT = { f: "admit", value: null };
 
 const WORDS = { asks: null, admitted: "is admitted", rejected: "is rejected", unknown: "gets an error from admit()" };
@@ -133,7 +134,8 @@ function admit(participant: Participant<RateLimitFunctions>): Promise<Answer<boo
 function admittedAgain(stage: Stage, quietUs: number): Eventually {
   const { control, context, definition } = stage;
   const waiting = new Set(context.clients);
-  let [dueUs, outcome] = [-1, "it has not asked yet"];
+  let dueUs = -1;
+  let outcome = "it has not asked yet";
   const ask: Poll<RateLimitFunctions>["ask"] = async (participant) => {
     const { name } = participant.host;
     if (dueUs < 0) dueUs = control.nowUs + quietUs;

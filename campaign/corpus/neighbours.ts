@@ -86,7 +86,8 @@ function withCorrections(input: RunInput, scenario: Scenario): RunInput {
 
 function movedPlan(plan: Plan, { aim, shift }: Move, random: Random, window: FaultTime): Plan {
   const drawUs = (): number => random.logarithmic(SHIFT_US_MIN, SHIFT_US_MAX) * random.pick([-1, 1]);
-  const [fromUs, togetherUs] = [timeOf(random.pick(plan.faults)), drawUs()];
+  const fromUs = timeOf(random.pick(plan.faults));
+  const togetherUs = drawUs();
   const faults = (aim === "anew" ? aimedAnew(plan) : plan).faults.map((fault, i) => {
     // The first anchored form has a time in place of the trigger, and would miss the event.
     const anchored = aim === "anchored" ? anchoredFaults(fault).slice(1) : [];

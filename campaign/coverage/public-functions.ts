@@ -48,7 +48,8 @@ export function publicFunctions({ file: entry, exports }: ImportedPackage, usage
   for (const [value, key] of names) {
     const { name = "", prototype = null } = typeof value === "function" ? value : {};
     const owner = key !== "default" ? `${key}.` : name.length > 2 ? `${name}.` : "";
-    const [members, methods] = [publicOf(value), publicOf(prototype)];
+    const members = publicOf(value);
+    const methods = publicOf(prototype);
     if (!isPublic(key)) continue;
     if (value === exports)
       addLoose("", members.length > LOOSE_FUNCTIONS_MAX ? [] : members.filter((each) => isPublic(each.name)));

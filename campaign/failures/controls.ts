@@ -97,7 +97,8 @@ export class Controls {
     // An empty plan does not remove the faults of `watch`.
     if (!canRunWithoutFaults(scenario) || unplannedIn(details).length > 0) return null;
     if (this.findings.some((each) => each.scenario === ref.name && each.disk === undefined)) return null;
-    const [{ result }, hadNone] = [details, hasNoFault(details)];
+    const { result } = details;
+    const hadNone = hasNoFault(details);
     if (!hadNone && this.#rerunWithoutFaults.has(ref.name)) return null;
     this.#rerunWithoutFaults.add(ref.name);
     const as = runsAs(ref, result);
@@ -137,7 +138,8 @@ export class Controls {
     const key = JSON.stringify([ref.name, kindsOfLine(line)]);
     if (disks.length === 0 || this.#rerunOnDisks.has(key) || this.#rerunOnDisks.size >= DISK_CONTROLS_MAX) return null;
     this.#rerunOnDisks.add(key);
-    const [{ input }, properties] = [details.result, violated(line)];
+    const { input } = details.result;
+    const properties = violated(line);
     const variants = OTHER_SEEDS.map((i) => ({ ...input, seed: `${input.seed}/disk-${i}` }));
     const as = runsAs(ref, details.result);
     const failsAlike = (run: RunSummary): boolean => violated(run).some((name) => properties.includes(name));

@@ -238,7 +238,8 @@ export function changedPrograms(
 
 /** Whether a package or the guests' own code is known to have changed. Other loaded files may only show another path. */
 export function hasEditedCode({ packages: recorded = {} }: Repro, now: Packages = {}): boolean {
-  const [before, own] = [recorded[OWN_CODE], now[OWN_CODE]];
+  const before = recorded[OWN_CODE];
+  const own = now[OWN_CODE];
   return changedPackages(recorded, now).length > 0 || (before?.files === own?.files && before?.hash !== own?.hash);
 }
 

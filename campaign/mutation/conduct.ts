@@ -109,7 +109,8 @@ class MutationTest {
 
   async #runBaseline(first: Subject): Promise<void> {
     const { store, workers, onEvent } = this.#conduct;
-    const [bench, baseline] = [this.#bench, this.#baseline];
+    const bench = this.#bench;
+    const baseline = this.#baseline;
     const tell = (isDone: boolean): void =>
       onEvent({ type: "baseline", runs: baseline.runs.size, cpuMs: baseline.cpuMs, isDone });
     const onEntry = (entry: BaselineEntry): void => {

@@ -33,6 +33,7 @@ export function formatShard({ index, count }: Shard): string {
 export function parseShard(text: string): Shard | null {
   const match = /^(\d{1,6})\/(\d{1,6})$/.exec(text);
   if (match === null) return null;
-  const [index, count] = [Number(match[1]), Number(match[2])];
+  const index = Number(match[1]);
+  const count = Number(match[2]);
   return count > 0 && index <= count ? { index: index % count, count } : null;
 }

@@ -36,7 +36,8 @@ export function aimedSeeds(base: string, length: number): SeedList {
       return isAimedAt(index) ? aimed.at(aimedBefore) : plain.at(index - aimedBefore);
     },
     indexOf: (seed) => {
-      const [inPlain, inAimed] = [plain.indexOf(seed), aimed.indexOf(seed)];
+      const inPlain = plain.indexOf(seed);
+      const inAimed = aimed.indexOf(seed);
       if (inAimed >= 0) return inAimed * PERIOD + PERIOD - 1;
       return inPlain < 0 ? -1 : inPlain + Math.floor(inPlain / (PERIOD - 1));
     },
@@ -69,7 +70,8 @@ export class PairCoverage {
   }
 
   report(): AimedReport {
-    const [kinds, points] = [[...this.#kinds].sort(), this.hits()];
+    const kinds = [...this.#kinds].sort();
+    const points = this.hits();
     const all = Object.values(points);
     const pairsHit = all.reduce((sum, hits) => sum + Object.keys(hits).length, 0);
     return { runs: this.runs, pairs: all.length * kinds.length, pairsHit, kinds, points };

@@ -73,7 +73,8 @@ function smaller<T>(all: readonly T[], selections: readonly (readonly T[])[]): (
 }
 
 const namedOperations = trying("operations", (failing) => {
-  const [called, named] = [calledIn(failing), namedIn(failing)];
+  const called = calledIn(failing);
+  const named = namedIn(failing);
   const items = called.filter((each) => isItem(each, named));
   const hasKey = ({ planned: { key } }: CalledOperation): boolean => key === undefined || named.words.has(key);
   const isOwn = ({ planned }: CalledOperation): boolean =>

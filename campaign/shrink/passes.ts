@@ -142,7 +142,8 @@ function lowerLimits(least: LeastSettings): Pass {
     (failing, place) => {
       const name = names[place]!; // place is below the count
       const { input } = failing;
-      const [now, lowest] = [Number(input.settings[name]), least[name]!];
+      const now = Number(input.settings[name]);
+      const lowest = least[name]!;
       if (calledIn(failing).length <= FEW || now <= lowest) return [];
       const between = now > 2 * lowest && now < 16 * lowest ? [Math.ceil(now / 2), Math.floor((now * 3) / 4)] : [];
       return [lowest, ...between].map((value) => withSettings(input, { [name]: value }));

@@ -93,7 +93,8 @@ export class TestedSum {
     for (const [reason, error] of Object.entries(untested?.errors ?? {}))
       addExample(this.#loops, reason, { f: reason, error, times: 1, ...run });
     for (const [f, { error, threw, duringFaults }] of Object.entries(tested?.operations ?? {})) {
-      const [times, before] = [threw && Math.max(1, threw - duringFaults), this.#failures.get(f)];
+      const times = threw && Math.max(1, threw - duringFaults);
+      const before = this.#failures.get(f);
       const isBetter = !before || (before.times - times || compareExamples(run, before)) < 0;
       if (error !== undefined && isBetter) this.#failures.set(f, { f, error, times, ...run });
     }
@@ -111,7 +112,8 @@ export class TestedSum {
     const { little, strict, failedWrites, mayHaveWritten } = this.#counts("totals");
     const loops = ranked(this.#loops).map((each) => [each.f, { ...referenceTo(each), error: each.error }]);
     const examples = loops.length > 0 && { examples: Object.fromEntries(loops) };
-    const [reasons, never] = [mostFirst(this.#counts("reasons")), this.#never()];
+    const reasons = mostFirst(this.#counts("reasons"));
+    const never = this.#never();
     return {
       ...(this.#sums.has("tested") && { tested: this.#tested() }),
       ...(little && { untested: { runs: little, reasons, isStrict: Boolean(strict), ...examples } }),
@@ -138,7 +140,8 @@ export class TestedSum {
   #never(): NeverReport {
     const inRuns = (group: string, runs = 0): string[] =>
       Object.entries(this.#counts(group)).flatMap(([name, count]) => (count === runs ? name : []));
-    const [monitors, channels] = [inRuns("monitors"), inRuns("channels")];
+    const monitors = inRuns("monitors");
+    const channels = inRuns("channels");
     const notes = Object.keys(this.#counts("notes")).slice(0, monitors.length + channels.length > 0 ? NOTES_MAX : 0);
     const applicable = this.#counts("leftOut");
     const inAll = inRuns("notTested", this.#counts("totals")["withLeftOut"]).filter((what) => applicable[what]);

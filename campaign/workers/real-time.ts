@@ -80,7 +80,8 @@ class RealTimeCrew implements Elsewhere {
         const waiting = all.filter(({ run }) => run.entry.scenario === scenario);
         const work = async (): Promise<void> => {
           while (waiting.length > 0 && this.#stopReason === null) {
-            const [task, startMs] = [waiting.shift()!, performance.now()];
+            const task = waiting.shift()!;
+            const startMs = performance.now();
             const outcome = await session.execute(task.job.input);
             const { input: _input, ...summary } = outcome.result;
             const details = summary.verdict === "held" ? null : { ...outcome, trace: [] };

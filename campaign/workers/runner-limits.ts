@@ -55,7 +55,9 @@ export function repeatMbMax(residentMbMax: number, availableMb: number = workers
 }
 
 export async function enforceLimits(runner: WatchedRunner, bytes: number, limits: RunnerLimits): Promise<void> {
-  const [{ clock }, { residentMbMax, loop }, nowMs] = [runner, limits, Date.now()];
+  const { clock } = runner;
+  const { residentMbMax, loop } = limits;
+  const nowMs = Date.now();
   const mbMax = loop === undefined ? residentMbMax : repeatMbMax(residentMbMax);
   if (bytes > mbMax * 1024 * 1024) return kill(runner, { reason: "killed: memory" });
   if (runner.isAsked === true || !clock.isOver(nowMs)) return;

@@ -113,7 +113,8 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
   /** Applies a record, and returns the rule that it breaks. */
   #step(boot: Boot, pair: Pair, record: ProxyRecord): Broken | null {
     if (!("side" in record)) return this.#stepOfConnect(boot, pair, record);
-    const [from, into] = [pair.flows[record.side], pair.flows[OTHER[record.side]]];
+    const from = pair.flows[record.side];
+    const into = pair.flows[OTHER[record.side]];
     if (record.type === "data" || record.type === "drain" || record.type === "peer-end") pair.activeUs = record.atUs;
     switch (record.type) {
       case "data":

@@ -60,7 +60,8 @@ export function firstMissing(whole: Contents, part: Contents): UpdateId | null {
     const mine = whole.get(actor) ?? [];
     let j = 0;
     for (let i = 0; i < intervals.length; i += 2) {
-      const [low, high] = [intervals[i]!, intervals[i + 1]!];
+      const low = intervals[i]!;
+      const high = intervals[i + 1]!;
       while (j < mine.length && mine[j + 1]! < low) j += 2;
       if (j >= mine.length || mine[j]! > low) return { actor, counter: low };
       // Intervals never touch, so what one of mine does not cover up to its end is missing.

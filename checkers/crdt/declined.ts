@@ -16,7 +16,8 @@ export function judgeDeclined(declined: DeclinedRecord, index: UpdateIndex, spec
   const { saw, observed, error } = declined;
   if (error === MISSING && observed !== undefined)
     return covers(saw, observed) ? tell(declined, "held every update that the call depends on") : null;
-  const [held, spoken] = [index.within(saw), index.within(observed ?? saw)];
+  const held = index.within(saw);
+  const spoken = index.within(observed ?? saw);
   if (held.unknown > 0 || spoken.unknown > 0 || !index.isClosed(saw)) return null;
   const wrong =
     spec.judgeDeclined === undefined

@@ -30,7 +30,8 @@ function tryLaws({ join, show }: Lattice, states: readonly Uint8Array[]): string
     if (!isSame(itself, a))
       return report(`the join of state ${i} with itself is a different state`, [i], { [`join(${i}, ${i})`]: itself });
     for (const [j, b] of states.entries()) {
-      const [joined, name] = [join(a, b), `join(${i}, ${j})`];
+      const joined = join(a, b);
+      const name = `join(${i}, ${j})`;
       if (i < j && !isSame(joined, join(b, a))) {
         const results = { [name]: joined, [`join(${j}, ${i})`]: join(b, a) };
         return report(`states ${i} and ${j} join to different states in different orders`, [i, j], results);
@@ -40,7 +41,8 @@ function tryLaws({ join, show }: Lattice, states: readonly Uint8Array[]): string
         return report(`joining state ${j} to ${i} twice differs from joining it once`, [i, j], results);
       }
       for (const [k, c] of states.entries()) {
-        const [left, right] = [join(joined, c), join(a, join(b, c))];
+        const left = join(joined, c);
+        const right = join(a, join(b, c));
         if (isSame(left, right)) continue;
         const results = { [`join(${name}, ${k})`]: left, [`join(${i}, join(${j}, ${k}))`]: right };
         return report(`states ${i}, ${j} and ${k} join differently when grouped differently`, [i, j, k], results);

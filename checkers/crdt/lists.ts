@@ -144,7 +144,8 @@ function judgeRuns(view: View, shown: readonly number[], promise: Interleaving):
   for (const insert of inserts) for (const element of elementsOf(insert)) makers.set(element, insert);
   const places = new Map(shown.map((element, place) => [element, place]));
   const intruder = (left: number, right: number, older: UpdateRecord): string | null => {
-    const [from, to] = [places.get(left), places.get(right)];
+    const from = places.get(left);
+    const to = places.get(right);
     if (from === undefined || to === undefined) return null;
     for (let place = from + 1; place < to; place++) {
       const maker = makers.get(shown[place]!); // place is below the length

@@ -59,7 +59,8 @@ function mapSpec(name: string, nested: NestedValue): CrdtSpec {
         const live = liveOf(list);
         return live.length === 0 ? "nothing" : JSON.stringify(nested(list, live));
       };
-      const [before, after] = [shownBy([...known]), shownBy([...known, madeOf(declined)])];
+      const before = shownBy([...known]);
+      const after = shownBy([...known, madeOf(declined)]);
       return before === after ? null : `held ${before} at key ${call.key}, which the call changes to ${after}`;
     },
   };

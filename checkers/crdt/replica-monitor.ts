@@ -45,7 +45,8 @@ export class ReplicaMonitor {
     if (twin === undefined) this.#states.set(name, step);
     else if (twin.state !== step.state) {
       const of = key === "" ? "" : ` of ${key}`;
-      const [actual, expected] = [step.inspect?.(), twin.inspect?.()];
+      const actual = step.inspect?.();
+      const expected = twin.inspect?.();
       const flaw = [actual, expected].find((each) => typeof each === "string");
       const [mine, other] = bootNames({ ...step, host: replica }, { ...twin, host: twin.replica });
       const why = flaw === undefined ? "" : `; the state of ${flaw === actual ? mine : other} is ${flaw}`;

@@ -33,6 +33,7 @@ export function judgeCaches(events: readonly HistoryEvent[]): {
 function differences(left: readonly Fields[], right: readonly Fields[]): readonly string[] {
   const textsOf = (kvs: readonly Fields[]): ReadonlyMap<string, string> =>
     new Map(kvs.map((kv) => [textOf(kv["key"]), canonicalText(kv)]));
-  const [a, b] = [textsOf(left), textsOf(right)];
+  const a = textsOf(left);
+  const b = textsOf(right);
   return [...new Set([...a.keys(), ...b.keys()])].filter((key) => a.get(key) !== b.get(key)).sort();
 }

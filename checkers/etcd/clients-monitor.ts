@@ -77,7 +77,8 @@ export class EtcdClientsMonitor implements Monitor<EtcdRecords> {
       hasSessions && !isRead && isCommand(method, plain(record.request) as Fields) && !/alarm/.test(method);
     for (const [i, attempt] of attempts.entries()) {
       const { server, hasSession, waitedUs, leader } = attempt;
-      const [before, next] = [attempts[i - 1], attempts[i + 1]];
+      const before = attempts[i - 1];
+      const next = attempts[i + 1];
       if (isRead && (waitedUs ?? 0) > attemptTimeoutUs * (1 + DRIFT)) return `waited too long for member ${server}`;
       if (hasSession && !needsSession) return "used a session needlessly";
       // A session is opened by a grant, which may fail.

@@ -114,7 +114,8 @@ export class EtcdCommandsMonitor implements Monitor<EtcdRecords> {
     const { index, kind, revision, compacted, size = null } = record;
     const refused = record.refused === null ? null : refusalIn(record.refused);
     if (refused === undefined) return `was refused with the unknown error ${JSON.stringify(record.refused)}`;
-    const [request, answer] = [fieldsIn(plain(record.request)), fieldsIn(plain(record.answer))];
+    const request = fieldsIn(plain(record.request));
+    const answer = fieldsIn(plain(record.answer));
     const entry = { kind, request, answer, refused };
     const [lease, sequence] = record.session?.split("/") ?? [];
     const recalled = lease === undefined ? null : this.#recall(lease, Number(sequence), kind);

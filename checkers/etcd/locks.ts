@@ -76,7 +76,8 @@ function judgeExclusion(holdings: readonly Holding[]): readonly Violation[] {
         fromUs < holding.untilUs,
     );
     if (other === undefined) return [];
-    const [first, second] = [holding.answer.operation, other.answer.operation];
+    const first = holding.answer.operation;
+    const second = other.answer.operation;
     const message = `two processes hold ${holding.name}: ${nameOf(first)}, and ${nameOf(second)}`;
     return [{ property: "lock", message, proof: [first, second] }];
   });

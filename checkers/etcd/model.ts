@@ -75,7 +75,8 @@ class Execution {
   #put(request: Fields): Fields {
     const key = textOf(request["key"]);
     const before = this.#get(key);
-    const [keepsValue, keepsLease] = [request["ignore_value"] === true, request["ignore_lease"] === true];
+    const keepsValue = request["ignore_value"] === true;
+    const keepsLease = request["ignore_lease"] === true;
     if ((keepsValue || keepsLease) && before === null)
       this.refused = `${key} does not exist, so its value or lease cannot be kept`;
     const kv: KeyValue = {

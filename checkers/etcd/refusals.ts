@@ -69,7 +69,9 @@ function flawsOfPut(put: Fields): Refusal[] {
 }
 
 function flawsOfTxn(txn: Fields, operationsMax: number): Refusal[] {
-  const [compare, success, failure] = [listOf(txn["compare"]), listOf(txn["success"]), listOf(txn["failure"])];
+  const compare = listOf(txn["compare"]);
+  const success = listOf(txn["success"]);
+  const failure = listOf(txn["failure"]);
   const left = operationsMax - Math.max(compare.length, success.length, failure.length);
   if (left < 0) return ["too-many-operations"];
   const flaws = [...compare.flatMap(flawsOfKey), ...[...success, ...failure].flatMap((one) => flawsOfPart(one, left))];

@@ -63,7 +63,8 @@ function isFiltered(request: Fields): boolean {
 
 function filterOf(request: Fields): (kv: KeyValue) => boolean {
   const isBetween = (name: "mod_revision" | "create_revision", kv: KeyValue): boolean => {
-    const [min, max] = [Number(request[`min_${name}`] ?? 0), Number(request[`max_${name}`] ?? 0)];
+    const min = Number(request[`min_${name}`] ?? 0);
+    const max = Number(request[`max_${name}`] ?? 0);
     return kv[name] >= min && (max === 0 || kv[name] <= max);
   };
   return (kv) => isBetween("mod_revision", kv) && isBetween("create_revision", kv);

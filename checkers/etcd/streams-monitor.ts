@@ -151,7 +151,8 @@ export class EtcdStreamsMonitor implements Monitor<EtcdRecords> {
   #create({ creations, watchers }: Stream, response: Fields, revision: number): string | null {
     const request = creations.shift();
     if (request === undefined) return "was told of a watch that it did not ask for";
-    const [id, wanted] = [numberOf(response["watch_id"]), numberOf(request["watch_id"])];
+    const id = numberOf(response["watch_id"]);
+    const wanted = numberOf(request["watch_id"]);
     const reason = reasonAgainst(request, wanted !== 0 && watchers.has(wanted));
     const isRefused = response["canceled"] === true;
     if (reason !== textOf(response["cancel_reason"]) || isRefused !== (reason !== "") || isRefused !== (id === -1))
@@ -195,7 +196,8 @@ function note(stream: Stream, { create_request: create, cancel_request: cancel, 
 
 /** Why a watch cannot be created; "": it can. */
 function reasonAgainst(request: Fields, isTaken: boolean): string {
-  const [key, end] = [textOf(request["key"]) || "\0", textOf(request["range_end"])];
+  const key = textOf(request["key"]) || "\0";
+  const end = textOf(request["range_end"]);
   if (end !== "" && end !== "\0" && end <= key) return "mvcc: watcher range is empty";
   return isTaken ? "mvcc: duplicate watch ID provided on the WatchStream" : "";
 }

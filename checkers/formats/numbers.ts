@@ -73,7 +73,8 @@ function inBase(digits: string, base: number): bigint | undefined {
 
 function ratioOf(over: bigint, under: bigint, isNegative: boolean): number | string | undefined {
   if (under === 0n) return undefined;
-  let [left, right] = [over, under];
+  let left = over;
+  let right = under;
   while (right !== 0n) [left, right] = [right, left % right];
   if (under === left) return integer(over / left, isNegative);
   return marked(`${isNegative ? "-" : ""}${over / left}/${under / left}`);

@@ -7,7 +7,8 @@ import type { Demand } from "./properties.ts";
 import { type Call, type Event, type Hooks, isAllowing, isDelivered, promisedBy, type Traffic } from "./traffic.ts";
 
 export function checkDeliveries({ store, events, limits }: Traffic, demand: Demand): Hooks {
-  const [called, arrived] = [new Set<string>(), new Set<string>()];
+  const called = new Set<string>();
+  const arrived = new Set<string>();
   const once = (seen: Set<string>, name: string, verb: string): void => {
     demand("at-most-once", !seen.has(name), () => `Event ${name} ${verb} twice.`);
     seen.add(name);

@@ -74,7 +74,8 @@ export function compete(a: Entry, b: Entry): boolean {
   if (!isExclusive(a) || !isExclusive(b) || a.space !== b.space || keyOf(a) === keyOf(b)) return false;
   if (a.fields.eventType !== b.fields.eventType || a.fields.method !== b.fields.method) return false;
   // If any path matches both, so does a prefix of the one that takes each fixed segment from either.
-  const [x, y] = [segmentsOf(a.fields.path!), segmentsOf(b.fields.path!)];
+  const x = segmentsOf(a.fields.path!);
+  const y = segmentsOf(b.fields.path!);
   const length = Math.max(x.length, y.length);
   const merged = Array.from({ length }, (_, i) => [x[i], y[i]].find((part) => /^[^:*]/.test(part ?? "")) ?? "any");
   const paths = Array.from({ length: length + 1 }, (_, i) => `/${merged.slice(0, i).join("/")}`);

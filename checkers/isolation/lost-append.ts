@@ -29,13 +29,15 @@ export function lostAppendIn(
   const elementsOf = (reads: readonly number[]): Set<unknown> => new Set(reads.flatMap((op) => listOf(records, op)));
   const isInProof = (op: number): boolean => proof.includes(opRow[op]!);
   for (const ops of byKey.values()) {
-    const [reads, appends] = [ops.filter((op) => opKind[op] === READ), ops.filter((op) => opKind[op] === APPEND)];
+    const reads = ops.filter((op) => opKind[op] === READ);
+    const appends = ops.filter((op) => opKind[op] === APPEND);
     if (reads.length === 0 || appends.length === 0) continue;
     const final = opRow[reads.reduce((x, y) => (invokedAt[opRow[y]!]! > invokedAt[opRow[x]!]! ? y : x))]!;
     // A history that ends amid its writes has no final read.
     if (opKind.subarray(records.opsStart[final], records.opsEnd[final]).includes(APPEND)) continue;
     const isEarlier = (op: number): boolean => completedAt[opRow[op]!]! < invokedAt[final]!;
-    const [kept, seen] = [elementsOf(reads.filter((op) => !isEarlier(op))), elementsOf(reads.filter(isInProof))];
+    const kept = elementsOf(reads.filter((op) => !isEarlier(op)));
+    const seen = elementsOf(reads.filter(isInProof));
     for (const op of appends.filter(isEarlier)) {
       const element = scalarOf(records, op);
       if (kept.has(element) || !(isInProof(op) || seen.has(element))) continue;

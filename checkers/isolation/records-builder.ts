@@ -318,7 +318,8 @@ export class RecordsBuilder {
   #growEvents(): void {
     const length = this.#rowAt.length * 2;
     this.#rowAt = grown(this.#rowAt, length);
-    const [indexAt, timeUsAt] = [new Float64Array(length), new Float64Array(length)];
+    const indexAt = new Float64Array(length);
+    const timeUsAt = new Float64Array(length);
     indexAt.set(this.#indexAt);
     timeUsAt.set(this.#timeUsAt);
     this.#indexAt = indexAt;

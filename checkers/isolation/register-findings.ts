@@ -92,7 +92,8 @@ export function findSecondInitial({ records, seen, unwritten }: RegisterIndex, f
   for (const { key, code, firstRead } of unwritten.values()) {
     if (wasNil[key] === 0) continue;
     const row = records.opRow[firstRead]!;
-    const [value, name] = [records.values.decode(code), records.keys[key]!];
+    const value = records.values.decode(code);
+    const name = records.keys[key]!;
     addFinding(findings, "garbage-read", () => ({
       sentence: `${title(records, row)} read ${show(value)} in key ${show(name)}, which no transaction wrote, nor can it be the initial value, as the key was also read as nil.`,
       transactions: [row],

@@ -90,7 +90,8 @@ export class SerialRelation {
 
   /** Is it known that the first node comes before the second? */
   isBefore(from: number, to: number): boolean {
-    const [left, right] = [this.#rankOfNode(from), this.#rankOfNode(to)];
+    const left = this.#rankOfNode(from);
+    const right = this.#rankOfNode(to);
     if (left === right) return from < to;
     if (right >= this.high[left]!) return true;
     if (right < this.low[left]! || this.#rows === undefined) return false;
@@ -172,11 +173,14 @@ export class SerialRelation {
   #note(from: number, to: number): void {
     const rows = this.#rows;
     if (rows === undefined) return;
-    const [left, right] = [this.#rankOfNode(from), this.#rankOfNode(to)];
-    const [leftBase, rightBase] = [this.#base[left]!, this.#base[right]!];
+    const left = this.#rankOfNode(from);
+    const right = this.#rankOfNode(to);
+    const leftBase = this.#base[left]!;
+    const rightBase = this.#base[right]!;
     const first = Math.max(leftBase, rightBase);
     const end = Math.min(leftBase + this.#wordsOf(left), rightBase + this.#wordsOf(right));
-    const [leftRow, rightRow] = [this.#row(from) - leftBase, this.#row(to) - rightBase];
+    const leftRow = this.#row(from) - leftBase;
+    const rightRow = this.#row(to) - rightBase;
     for (let word = first; word < end; word += 1) rows[leftRow + word]! |= rows[rightRow + word]!;
     const own = to >>> 5;
     if (own >= leftBase && own < leftBase + this.#wordsOf(left)) rows[leftRow + own]! |= 1 << (to & 31);
@@ -206,7 +210,8 @@ export class SerialRelation {
   }
 
   #firstInvokedAfter(moment: number): number {
-    let [low, high] = [0, this.byRank.length];
+    let low = 0;
+    let high = this.byRank.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       if (this.problem.transactions[this.byRank[middle]!]!.invokedAt > moment) high = middle;

@@ -56,7 +56,9 @@ function addRealtime(relation: SerialRelation, meter: Meter): void {
   const byCompletion = relation.byRank
     .filter((number) => transactions[number]!.completedAt !== Number.POSITIVE_INFINITY)
     .toSorted((a, b) => transactions[a]!.completedAt - transactions[b]!.completedAt);
-  let [first, end, latest] = [0, 0, -1];
+  let first = 0;
+  let end = 0;
+  let latest = -1;
   for (const after of relation.byRank) {
     const { invokedAt } = transactions[after]!;
     for (; end < byCompletion.length && transactions[byCompletion[end]!]!.completedAt < invokedAt; end += 1)
@@ -149,11 +151,13 @@ function placeRead(
     if (writer < 0) {
       isAny = relation.add(relation.start(reader), relation.commit(other), { kind: "initial", key }) || isAny;
     } else if (relation.isBefore(relation.start(writer), relation.commit(other))) {
-      const [from, to] = [relation.start(reader), relation.commit(other)];
+      const from = relation.start(reader);
+      const to = relation.commit(other);
       if (!relation.isBefore(from, to))
         isAny = relation.add(from, to, { kind: "unseen", key, reader, other: writer }) || isAny;
     } else if (relation.isBefore(relation.commit(other), relation.start(reader))) {
-      const [from, to] = [relation.commit(other), relation.start(writer)];
+      const from = relation.commit(other);
+      const to = relation.start(writer);
       if (!relation.isBefore(from, to))
         isAny = relation.add(from, to, { kind: "overwritten", key, reader, other: writer }) || isAny;
     }
@@ -165,7 +169,8 @@ function placeRead(
 
 /** The first writer whose rank is not below the bound. */
 function firstFrom(writers: readonly number[], rankOf: Int32Array, bound: number): number {
-  let [low, high] = [0, writers.length];
+  let low = 0;
+  let high = writers.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (rankOf[writers[middle]!]! < bound) low = middle + 1;

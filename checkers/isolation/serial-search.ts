@@ -116,7 +116,8 @@ class SerialSearch {
     const order = this.#relation.byRank
       .map((_, rank) => rank)
       .toSorted((a, b) => {
-        const [left, right] = [this.#ofRank(a).completedAt, this.#ofRank(b).completedAt];
+        const left = this.#ofRank(a).completedAt;
+        const right = this.#ofRank(b).completedAt;
         return left < right ? -1 : left > right ? 1 : a - b;
       });
     const priority = new Int32Array(this.#placed.length);
@@ -146,7 +147,8 @@ class SerialSearch {
   /** Where the node is, or would be, among those that are ready. */
   #placeOf(node: number): number {
     const ready = this.#ready;
-    let [low, high] = [0, ready.length];
+    let low = 0;
+    let high = ready.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       if (this.#priority[ready[middle]!]! < this.#priority[node]!) low = middle + 1;
@@ -282,7 +284,8 @@ class SerialSearch {
     const bits = this.#bits;
     while (bits[this.#firstWord] === 0xffff) this.#firstWord += 1;
     while (this.#endWord > this.#firstWord && bits[this.#endWord - 1] === 0) this.#endWord -= 1;
-    const [first, end] = [this.#firstWord, this.#endWord];
+    const first = this.#firstWord;
+    const end = this.#endWord;
     this.#meter.spend(1 + ((end - first) >> 2));
     let key = `${first} `;
     for (let word = first; word < end; word += 4096)

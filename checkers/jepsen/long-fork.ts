@@ -94,7 +94,8 @@ function findForks(group: readonly GroupRead[], violations: Violation[]): void {
   const sizeOf = ({ values }: GroupRead): number => [...values.values()].filter((value) => value !== null).length;
   const sorted = [...group].sort((left, right) => sizeOf(left) - sizeOf(right) || left.call.id - right.call.id);
   for (let i = 1; i < sorted.length; i += 1) {
-    const [smaller, larger] = [sorted[i - 1]!, sorted[i]!];
+    const smaller = sorted[i - 1]!;
+    const larger = sorted[i]!;
     const missed = firstSeenOnlyBy(smaller, larger);
     const other = firstSeenOnlyBy(larger, smaller);
     if (missed === undefined || other === undefined) continue;

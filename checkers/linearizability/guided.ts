@@ -79,7 +79,8 @@ export function followHint<S>({ problem, model, states, meter }: Tables<S>, hint
     // An operation that changes nothing is seldom in the way of another.
     const idle = due.find((each) => !isPending(each) && statesAfter(each)[0] === state);
     if (idle !== undefined) yield* [after(prefix, idle, state, passedOver), DEVIATION_COST];
-    let [skipped, count] = [passedOver, 0];
+    let skipped = passedOver;
+    let count = 0;
     for (const operation of due) {
       for (const next of statesAfter(operation))
         yield* [after(prefix, operation, next, skipped), count++ === 0 ? DEVIATION_COST : Number(isPowerOfTwo(count))];
@@ -119,7 +120,8 @@ export function followHint<S>({ problem, model, states, meter }: Tables<S>, hint
   function improve(from: Prefix): Prefix {
     const seen = new Set<string>();
     const queues = deviationsFrom(from, seen);
-    let [best, attempts] = [from, 0];
+    let best = from;
+    let attempts = 0;
     for (let cost = 0; cost < queues.length && best === from; cost++) {
       const queue = queues[cost] ?? [];
       while (queue.length > 0 && attempts < patience && best.at < returns) {
@@ -144,7 +146,8 @@ export function followHint<S>({ problem, model, states, meter }: Tables<S>, hint
     const failing = returning[from.at]!;
     const distanceOf = (state: number): number =>
       model.distance?.(states.stateOf(state), operations[failing]!, meter) ?? 0;
-    let [end, distance] = [from, distanceOf(from.state)];
+    let end = from;
+    let distance = distanceOf(from.state);
     for (const operation of inTurns(from.open)) {
       if (operation === failing) continue;
       if (f !== undefined && (operations[operation]!.f !== f || !isPending(operation))) continue;

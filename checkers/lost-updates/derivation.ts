@@ -56,7 +56,8 @@ function rule(name: Rule["name"], explainsChange: Rule["explains"]): Rule {
 
 /** The distance between two numbers, or between two texts that differ in one number, such as JSON documents. */
 function stepOf(from: string, to: string): number | null {
-  const [left, right] = [wordsOf(from), wordsOf(to)];
+  const left = wordsOf(from);
+  const right = wordsOf(to);
   const differing = left.flatMap((word, i) => (word === right[i] ? [] : [Number(right[i]) - Number(word)]));
   if (left.length !== right.length || differing.length !== 1 || !Number.isFinite(differing[0])) return null;
   return Number(Math.abs(differing[0]!).toFixed(STEP_DIGITS));

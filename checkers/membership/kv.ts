@@ -170,7 +170,8 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     for (const host of others) {
       const held = this.#heldBy(host);
       for (const key of new Set([...reference.keys(), ...held.keys()])) {
-        const [a, b] = [reference.get(key), held.get(key)];
+        const a = reference.get(key);
+        const b = held.get(key);
         if (a?.hash === b?.hash && a !== undefined) continue;
         return `${first} and ${host} differ in key ${JSON.stringify(key)}: ${told(a?.clock)} and ${told(b?.clock)}`;
       }

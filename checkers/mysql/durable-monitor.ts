@@ -75,7 +75,8 @@ export class DurableMonitor implements Monitor<MysqlRecords> {
     if (pool === undefined) return;
     const rows = this.#fleet.servers.get(pool.primary)?.rows;
     for (const [id, writes] of this.#acknowledged) {
-      const [last, found] = [writes.at(-1), rows?.get(id)];
+      const last = writes.at(-1);
+      const found = rows?.get(id);
       if (last === undefined || !contains(pool.range, id) || this.#rank(found) >= this.#rank(last.value)) continue;
       const has = found === undefined ? "no such row" : `the older value ${found}`;
       const message = `${last.value} was acknowledged for id ${id}, but the primary ${pool.primary} has ${has}.`;

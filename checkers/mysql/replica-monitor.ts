@@ -7,7 +7,8 @@ import type { MysqlRecords, ServerRecord } from "./record.ts";
 export function differenceOf(replica: ServerRecord, source: ServerRecord): string | null {
   const end = endOf(replica);
   if (end > endOf(source)) return `it is at transaction ${end}, and its source at ${endOf(source)}`;
-  const [own, other] = [replica.log.at(-1), source.log[end - source.start - 1]];
+  const own = replica.log.at(-1);
+  const other = source.log[end - source.start - 1];
   if (own !== undefined && other !== undefined && own !== other && JSON.stringify(own) !== JSON.stringify(other))
     return `its transaction ${end} is another one`;
   if (replica.committed !== source.committed) return null;
@@ -37,7 +38,8 @@ export class ReplicaMonitor implements Monitor<MysqlRecords> {
   #check(timeUs: number, only: string | null): void {
     const { topology, servers } = this.#fleet;
     const compare = (host: string, source: string): void => {
-      const [replica, primary] = [servers.get(host), servers.get(source)];
+      const replica = servers.get(host);
+      const primary = servers.get(source);
       if ((only ?? host) !== host || replica === undefined || primary === undefined) return;
       this.#judged++;
       const difference = differenceOf(replica, primary);

@@ -42,7 +42,8 @@ export class OrganizerMonitor implements Monitor<OrganizerRecords> {
   #view(view: View, moment: Moment): void {
     this.#latest.set(moment.host, view.have);
     this.#demand(moment, moment.host, view.have, this.#owed.get(moment.host), "saved-edits-survive");
-    const [key, notes] = [keyOf(view.have), JSON.stringify(view.notes)];
+    const key = keyOf(view.have);
+    const notes = JSON.stringify(view.notes);
     const first = this.#firstViews.get(key);
     if (first === undefined) {
       this.#firstViews.set(key, notes);

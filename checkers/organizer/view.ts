@@ -36,7 +36,8 @@ function checkText({ text }: ShownNote, own: readonly Intent[]): string | null {
   const isRemoved = (word: string, add: Intent): boolean =>
     own.some(({ removed, base, seen }) => removed?.includes(word) && includes(base ?? seen, add));
   const words = own.flatMap((add) => (add.added ?? []).filter((word) => !isRemoved(word, add)));
-  const [expected, found] = [words.sort().join(" "), (text.match(/\S+/g) ?? []).sort().join(" ")];
+  const expected = words.sort().join(" ");
+  const found = (text.match(/\S+/g) ?? []).sort().join(" ");
   return expected === found ? null : `has the words "${found}", not "${expected}"`;
 }
 

@@ -32,11 +32,9 @@ export type Accesses = {
 
 /** `operations` are in order of invocation, and their shapes have been checked by a register model. */
 export function accessesOf(operations: readonly Operation[], init: PlainJson): Accesses {
-  const [keys, numbers, processNumbers] = [
-    new Map<string, number>(),
-    new Map<string, number>(),
-    new Map<number, number>(),
-  ];
+  const keys = new Map<string, number>();
+  const numbers = new Map<string, number>();
+  const processNumbers = new Map<number, number>();
   const values: PlainJson[] = [];
   const initial: number[] = [];
   const processes: Access[][] = [];

@@ -9,7 +9,8 @@ export type ClientStep =
 export function snapshotMonitor(): Monitor<{ readonly "sql.client": ClientStep }> {
   const violations: Violation[] = [];
   /** When each client's snapshot was known to exist, and when each item's COMMIT was not yet sent. */
-  const [snapshots, commits] = [new Map<string, number>(), new Map<number, number>()];
+  const snapshots = new Map<string, number>();
+  const commits = new Map<number, number>();
   return {
     name: "snapshots-see-no-later-commit",
     violations,

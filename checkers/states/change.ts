@@ -18,9 +18,11 @@ export type Change = {
 const texts = new WeakMap<Row, string>();
 
 export function changeOf(before: State, after: State, span?: Span): Change {
-  const [old, now] = [byName(before), byName(after)];
+  const old = byName(before);
+  const now = byName(after);
   const changed = [...new Set([...old.keys(), ...now.keys()])].flatMap((name): Changed[] => {
-    const [was, is] = [old.get(name), now.get(name)];
+    const was = old.get(name);
+    const is = now.get(name);
     if (was === is) return [];
     const [added, removed] = unmatched(is?.rows ?? [], was?.rows ?? [], textOf);
     return added.length + removed.length === 0 ? [] : [{ collection: (is ?? was)!, added, removed }];

@@ -32,7 +32,8 @@ export type Difference = { readonly extra: Effect; readonly missing: Effect };
 const LINKS_MAX = 2;
 
 export function effectOf({ before, after, changed, span }: Change, { noise, isIgnored }: Masks): Effect {
-  const [old, now] = [byName(before), byName(after)];
+  const old = byName(before);
+  const now = byName(after);
   const oldValues = new Map<string, Set<string>>();
   const wasThere = ({ name }: Collection, place: string, value: PlainJson): boolean => {
     if (!oldValues.has(name)) {

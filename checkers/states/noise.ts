@@ -67,7 +67,8 @@ export class Noise {
   observe({ changed, span }: Change): void {
     for (const { collection, added } of changed)
       for (const [field, value] of added.flatMap((row) => Object.entries(row))) {
-        const [place, ms] = [`${collection.name}.${field}`, timeOf(value, span)];
+        const place = `${collection.name}.${field}`;
+        const ms = timeOf(value, span);
         if (ms !== undefined && !this.clocks.has(place) && isDuring(ms, span!)) this.#addClock(place, place);
       }
   }
@@ -129,7 +130,8 @@ export class Noise {
     const places = new Set<string>();
     const compare = (x: PlainJson | undefined, y: PlainJson | undefined, place: string, column: string): void => {
       if (x === y) return;
-      const [xMs, yMs] = [timeOf(x, other), timeOf(y, other)];
+      const xMs = timeOf(x, other);
+      const yMs = timeOf(y, other);
       if (xMs !== undefined && yMs !== undefined) {
         this.#addClock(place, column);
         if (one === undefined || agree([xMs, one], [yMs, other!]) || agree([yMs, other!], [xMs, one])) return;
@@ -138,7 +140,8 @@ export class Noise {
       } else if (Array.isArray(x) && Array.isArray(y) && x.length === y.length) {
         for (const [i, each] of x.entries()) compare(each, y[i], `${place}[]`, column);
       } else if (isObject(x) && isObject(y) && Object.keys(x).length === Object.keys(y).length) {
-        const [own, others] = [Object.keys(x), Object.keys(y)];
+        const own = Object.keys(x);
+        const others = Object.keys(y);
         if (own.some((key) => !Object.hasOwn(y, key))) this.keys.add(place);
         if (this.keys.has(place)) this.columns.set(column, "generated");
         for (const [i, key] of own.entries())

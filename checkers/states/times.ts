@@ -6,7 +6,8 @@ export type Span = { readonly sinceMs: number; readonly startMs: number; readonl
 
 const TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(?:Z|([+-]\d\d):?(\d\d)?)?$/;
 const NEAR_MS = 20 * 365 * 86_400_000;
-const [SECOND_MS, MINUTE_MS] = [1_000, 60_000];
+const SECOND_MS = 1_000;
+const MINUTE_MS = 60_000;
 
 /** What the value is in milliseconds, if it can be a time: ISO 8601, or seconds or milliseconds since 1970. */
 export function timeOf(value: PlainJson | undefined, span: Span | undefined): number | undefined {
@@ -26,7 +27,8 @@ export function isDuring(ms: number, { startMs, endMs }: Span): boolean {
 export function agree([found, own]: readonly [number, Span], [expected, other]: readonly [number, Span]): boolean {
   if (found === expected || (isDuring(found, own) && expected < other.endMs)) return true;
   const from = own.sinceMs === other.sinceMs ? "startMs" : "sinceMs";
-  const [shiftMs, slackMs] = [found - expected, Math.min(roundingOf(found), roundingOf(expected))];
+  const shiftMs = found - expected;
+  const slackMs = Math.min(roundingOf(found), roundingOf(expected));
   return shiftMs > own[from] - other.endMs - slackMs && shiftMs < own.endMs - other[from] + slackMs;
 }
 

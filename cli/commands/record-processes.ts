@@ -14,7 +14,8 @@ type Arguments = Omit<RecordArguments, "port"> & LaunchArguments & { readonly po
 export async function recordEither({ port: given, ...args }: Arguments): Promise<number> {
   if (!hasStart(args, { port: given, env: args.env, files: args.files })) return recordCommand(args);
   const port = given === undefined ? undefined : integerOf("--port", given, 1, 65_535);
-  const [launch, terminal] = [launchOf(args), makeTerminal(args)];
+  const launch = launchOf(args);
+  const terminal = makeTerminal(args);
   checkedFile(launch.root, args);
   const prepared = await withProgress(terminal, (onProgress) =>
     prepare(launch, { isIsolated: args.isolation, onProgress }),

@@ -133,7 +133,8 @@ export async function recordThrough(target: RecordTarget, args: RecordArguments)
     const command = isClicking ? null : commandWithoutSecrets(words.map(shellWord).join(" "), new Placeholders());
     const clicked = clickedFlows(proxy.exchanges, `localhost:${target.port}`, command ?? "clicks");
     const responses = proxy.exchanges.map(({ response }) => response.text);
-    const [flows, notices] = [clicked.flows.map((flow) => keeper.ofFlow(flow, responses)), clicked.notices];
+    const flows = clicked.flows.map((flow) => keeper.ofFlow(flow, responses));
+    const notices = clicked.notices;
     const { length } = proxy.exchanges;
     say(["", ...endings, length === 0 ? `no request reached ${url}` : `recorded ${counted(length, "request")}`]);
     say([...proxy.omissions.lines, ...notices, ...keptLines(flows)]);

@@ -25,7 +25,8 @@ export function scriptTasks({ script, verifier, env, files }: CrashJob): Tasks {
   // Reports a syntax error before any simulation starts.
   programOf(verifier, "");
   const workload: Task = async (host, context) => {
-    let [rest, printed] = ["", 0];
+    let rest = "";
+    let printed = 0;
     await runToExit(host, context, writer, (stream, text) => {
       printed += text.length;
       if (stream !== "stdout") return;

@@ -66,7 +66,8 @@ export function nearestOf(failing: RunOutcome, variants: readonly Variant[]): Co
 
 function compared(failing: RunOutcome, variant: Variant): Measured | null {
   if (!isMended(failing, variant.holding)) return null;
-  const [trace, other] = [failing.trace.filter(isOfHost), variant.holding.trace.filter(isOfHost)];
+  const trace = failing.trace.filter(isOfHost);
+  const other = variant.holding.trace.filter(isOfHost);
   const same = sameLength(trace, other);
   const part = (records: readonly TraceRecord[]): TraceRecord[] => records.slice(same, same + RECORDS_SHOWN);
   return { ...variant, here: part(trace), there: part(other), same };

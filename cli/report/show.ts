@@ -111,7 +111,8 @@ function indexes(trace: readonly TraceRecord[]): number[] {
  */
 export function diffLines(first: readonly TraceRecord[], second: readonly TraceRecord[]): readonly string[] | null {
   const isSameAt = (i: number): boolean => {
-    const [left, right] = [first[i], second[i]];
+    const left = first[i];
+    const right = second[i];
     return left === undefined || right === undefined ? left === right : isSame(left, right);
   };
   const length = Math.max(first.length, second.length);

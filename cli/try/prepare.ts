@@ -95,7 +95,8 @@ export function prepare(
   const environment = new Environment(project.root, flagged);
   const programs = programsOf(project, args, environment);
   const entries = project.launches.map(({ entry }) => entry);
-  const [file, own] = [`${stem}.scenario.mjs`, `${stem}.client.mjs`];
+  const file = `${stem}.scenario.mjs`;
+  const own = `${stem}.client.mjs`;
   const scenario = path.relative(process.cwd(), file);
   const say = (lines: readonly string[]): void => terminal.out(lines.map((line) => `${line}\n`).join(""));
 

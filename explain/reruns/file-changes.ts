@@ -30,7 +30,8 @@ export function followFiles({ world, hosts }: Control, names: ReadonlySet<string
   const changes: FileChange[] = [];
   const callers = new Map<string | undefined, Caller>();
   const locate = (): string => {
-    const [code, stack] = [world.callSite(), libraryCalls(true)];
+    const code = world.callSite();
+    const stack = libraryCalls(true);
     const site = `${code} ${stack.map(({ key }) => key)}`;
     const source = code?.split(" < ").find((place) => !place.includes("node_modules/"));
     if (!callers.has(site)) callers.set(site, { source: source?.replace(/^\/app\//, ""), stack });

@@ -144,7 +144,8 @@ function followSites(
   Object.assign(world, { callSite: () => (hasSite() ? callSite() : undefined) });
   const add = (report: Report | null, label: string, known?: unknown, stack?: readonly LibraryCall[]): void => {
     if (!hasSite()) return;
-    const [at, found] = [world.traceRecords.length - (report === null ? 0 : 0.5), stack ?? libraryCalls()];
+    const at = world.traceRecords.length - (report === null ? 0 : 0.5);
+    const found = stack ?? libraryCalls();
     if (found.length > 0 && !calls.has(at)) calls.set(at, found);
     const code = known ?? world.callSite();
     const callers = typeof code === "string" ? code.split(" < ") : [];

@@ -139,7 +139,8 @@ export function otherFaultsSentence(
   const effective = others.filter((part) => !idle.includes(part));
   const needed = effective.filter(({ isNeeded }) => isNeeded);
   const untold = effective.filter((part) => !part.isNeeded && !isTelling(part.with, part.without));
-  const [tried, open] = [untold.filter((part) => part.failsWithout), untold.filter((part) => !part.failsWithout)];
+  const tried = untold.filter((part) => part.failsWithout);
+  const open = untold.filter((part) => !part.failsWithout);
   const any = tried.length > 1 ? "any one of" : "the";
   const spare = effective.filter((part) => !needed.includes(part) && !untold.includes(part));
   return [

@@ -20,7 +20,8 @@ export function destroysData({
 export function unsyncedAt(trace: readonly TraceRecord[], at: number, isWanted?: IsWanted): string {
   const timeOf = (i: number): string => `${(trace[i]!.timeUs / 1000).toFixed(3)} ms`;
   const texts = unsyncedBefore(trace, at, isWanted).map((change) => {
-    const [first, last] = [timeOf(change.firstAt), timeOf(change.at)];
+    const first = timeOf(change.firstAt);
+    const last = timeOf(change.at);
     return `${change.verb} of ${change.path} at ${last}${first === last ? "" : ` and others since ${first}`}`;
   });
   return texts.length === 0 ? "" : ` (not synced: ${texts.join(", ")})`;

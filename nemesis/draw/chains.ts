@@ -121,7 +121,8 @@ export function drawDamage(shared: Random, { damage = [] }: FaultChains, stage: 
   const kinds = damage.filter((kind) => stage.kinds.includes(kind) && stage.kinds.includes("kill"));
   if (kinds.length === 0 || !random.chance(DAMAGE_PER_MILLION)) return null;
   const { startUs, endUs } = stage;
-  const [kind, hosts] = [random.pick(kinds), [random.pick(stage.nodes)]];
+  const kind = random.pick(kinds);
+  const hosts = [random.pick(stage.nodes)];
   const faults: Fault[] = [];
   // Without its disk, a node can tell its boots apart only by its clock.
   if (kind === "wipe" && stage.kinds.includes("clock-backward") && random.chance(500_000))

@@ -48,8 +48,10 @@ export function interruptedWork(random: Random, { timing, kinds, nodes, points, 
   const programs = timing?.hosts ?? nodes;
   const canKill = kinds.includes("kill") && points.message.length > 0;
   const faults = Array.from({ length: canKill ? random.between(1, KILLS_MAX) : 0 }, (): Fault => {
-    const [target, name] = [random.pick(programs), random.pick(points.message)];
-    const [count, afterUs] = [random.between(1, BUSY_MESSAGES_MAX), startUs + random.below(halfUs)];
+    const target = random.pick(programs);
+    const name = random.pick(points.message);
+    const count = random.between(1, BUSY_MESSAGES_MAX);
+    const afterUs = startUs + random.below(halfUs);
     const forUs = random.logarithmic(DOWN_US.min, DOWN_US.max);
     return { kind: "kill", hosts: [target], when: { on: "message", name, target, count, afterUs }, forUs };
   });

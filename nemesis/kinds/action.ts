@@ -83,7 +83,8 @@ export function runningActions(control: Control): ActionCall[] {
 function begin(control: Control, machine: Machine, name: string, active: ActiveFault, retries: number): void {
   const { world } = control;
   // The selector has found the host up, with this action.
-  const [owner, action] = [machine.incarnation!, actionsOf(machine).get(name)!];
+  const owner = machine.incarnation!;
+  const action = actionsOf(machine).get(name)!;
   const presumed = machine.offers.filter(({ actionsAre }) => actionsAre === "presumed");
   const isPresumed = actionsOf({ offers: presumed }).has(name);
   const call: ActionCall = { name, owner, startUs: world.nowUs, isPresumed };

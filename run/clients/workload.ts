@@ -237,7 +237,8 @@ export class Workload {
   #expectLate(slot: Slot, call: Call, said: "fail" | "info", late: Promise<Outcome>): void {
     const invocation = this.#events.findLast(({ type, process }) => type === "invoke" && process === call.process)!;
     const timedOut = { host: slot.host, invocation, timeout: this.#events.at(-1)! };
-    const [isInterrupted, uncaught] = [this.#stage.interruptionOf?.(slot.host), this.#stage.uncaughtOf(slot.host)];
+    const isInterrupted = this.#stage.interruptionOf?.(slot.host);
+    const uncaught = this.#stage.uncaughtOf(slot.host);
     this.late.expect(timedOut);
     const take = (answer: Outcome): void => {
       const outcome = requireOutcome(answer, `client().invoke(${call.operation.f}).late`);

@@ -279,7 +279,8 @@ function floorsOf(all: readonly Part[]): Floors {
     }),
     gap: (whole, counts) => {
       for (const [i, part] of parts.entries()) {
-        const [history, { gap, writes }] = [part.history(whole), floors[i]!];
+        const history = part.history(whole);
+        const { gap, writes } = floors[i]!;
         const reason =
           noWriteReason(writesOf(history, writes)) === null ? gap?.(history, counts) : "no write succeeded";
         if (typeof reason === "string") return `${part.name}: ${reason}`;

@@ -27,7 +27,8 @@ export function composeFaults(parts: readonly Part[], values?: Settings): FaultP
   const some = (field: keyof FaultPolicy): true | undefined => policies.some((it) => it[field]) || undefined;
   const every = (field: keyof FaultPolicy): true | undefined => policies.every((it) => it[field]) || undefined;
   const named = (role: "nodes" | "clients"): FaultKind[] => policies.flatMap((it) => namedKindsOf(it, role));
-  const [nodes, clients] = [named("nodes"), named("clients")];
+  const nodes = named("nodes");
+  const clients = named("clients");
   const allBut = (others: FaultKind[]): FaultKind[] => KNOWN_KINDS.filter((kind) => !others.includes(kind));
   // A silent connection is the only condition that claims more than the kinds do.
   const conditions = CONDITIONS.filter((name) =>

@@ -29,7 +29,8 @@ export function composeSettings(
 
 function intersect(a: Setting, b: Setting): Setting | null {
   if (a.kind === "integer" && b.kind === "integer") {
-    const [min, max] = [Math.max(a.min, b.min), Math.min(a.max, b.max)];
+    const min = Math.max(a.min, b.min);
+    const max = Math.min(a.max, b.max);
     return min <= max ? { ...a, min, max } : null;
   }
   if (a.kind === "integer") return intersect(b, a);

@@ -49,7 +49,8 @@ function dataFate(change: DataChange, data: FileData, { unsynced }: CrashStates,
   if (item?.kind !== "length") return "kept";
   const length = item.lengths[fates[index]!]!;
   if (change.verb === "truncate") return fates[index] === LOST ? "lost" : "kept";
-  const [from, to] = [change.offset, Math.min(change.offset + change.bytes.length, data.size)];
+  const from = change.offset;
+  const to = Math.min(change.offset + change.bytes.length, data.size);
   if (from >= to) return "kept";
   if (from >= length) return "lost";
   const found = new Set(to > length ? [LOST] : []);

@@ -85,7 +85,8 @@ function coverageText({ crashPoints, crashPointsVisited, checks, isExhaustive }:
 
 function operationLines(operations: readonly CrashOperation[]): string[] {
   const lines: string[] = [];
-  let [omitted, damaged] = [0, 0];
+  let omitted = 0;
+  let damaged = 0;
   for (const [i, { boot, text, fate, site }] of operations.entries()) {
     const isDamaged = fate === "lost" || fate === "partial" || fate === "torn";
     const isRestart = i > 0 && boot !== operations[i - 1]!.boot;

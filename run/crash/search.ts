@@ -56,7 +56,9 @@ export class Search {
     const total = this.#count(recording, positions, budget);
     const point = new CrashPoint(recording, this.#options.sectorBytes);
     const end = tally.checks + Math.min(total, budget);
-    let [notesKey, noteCount, remaining] = [firstNotesKey, point.notes.length, Math.min(total, budget)];
+    let notesKey = firstNotesKey;
+    let noteCount = point.notes.length;
+    let remaining = Math.min(total, budget);
     tally.crashPoints += positions.length;
     for (const [i, position] of positions.entries()) {
       // An equal share of what is left, rounded at random so that small shares add up.

@@ -17,7 +17,9 @@ async function shrinkCrash(options: SearchOptions, found: Finding, index: number
   const crash = found.crashes[index]!;
   if (crash.fates === null) return found;
   const point = new CrashPoint(crash.recording, options.sectorBytes).moveTo(crash.position);
-  let [best, fates, recoveries] = [found, crash.fates, 0];
+  let best = found;
+  let fates = crash.fates;
+  let recoveries = 0;
   const recover: SearchOptions["recover"] = (start) => {
     recoveries++;
     return options.recover(start);

@@ -21,7 +21,8 @@ export function acceptsGap(scenario: Scenario, kind: GapKind, subject?: string):
 
 /** In a ready workload, each operation that does not write is a read. Elsewhere its name decides. */
 export function readTest(scenario: Scenario): (f: string) => boolean {
-  const [names, writes] = [readyOperations(scenario), scenario.floors?.writes];
+  const names = readyOperations(scenario);
+  const writes = scenario.floors?.writes;
   return names && writes ? (f) => names.includes(f) && !writes.includes(f) : isNamedRead;
 }
 

@@ -73,7 +73,8 @@ export function learnedProfile(scenario: Scenario): Profile | undefined {
 
 async function learn({ script: _, ...scenario }: Scenario, execute: Execute): Promise<Profile> {
   const chaosUs = scenario.settings?.["chaosUs"] === undefined ? LENGTH_US.max : boundsOf(scenario, "chaosUs").at(-1)!;
-  const [nodes, clients] = [boundsOf(scenario, "nodes"), boundsOf(scenario, "clients")];
+  const nodes = boundsOf(scenario, "nodes");
+  const clients = boundsOf(scenario, "clients");
   const settings = { nodes: nodes.at(-1)!, clients: clients[clients.length >> 1]!, chaosUs, isBuggified: false };
   const input = { seed: SEED, settings: { ...settings, ...calmSettings(scenario) }, plan: { format: 1, faults: [] } };
   const workload = workloadOf(scenario, input);

@@ -38,7 +38,8 @@ export function parseLivePlan(json: unknown, source: string, nodes: readonly str
     const refuse = (field: string, what: string, next: string): never => {
       throw new PlanError(source, `faults[${i}].${field}`, what, next);
     };
-    const [kind, hosts] = [valueAt(fault, ["kind"]), valueAt(fault, ["hosts"])];
+    const kind = valueAt(fault, ["kind"]);
+    const hosts = valueAt(fault, ["hosts"]);
     if (typeof kind === "string" && isFaultKind(kind) && !isLiveKind(kind)) refuse("kind", cannotApply(kind), APPLIED);
     if (valueAt(fault, ["when"]) !== undefined)
       refuse("when", "a real process reports no points for a trigger.", 'Give a time with "atUs".');

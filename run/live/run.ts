@@ -105,7 +105,9 @@ export class LiveRun {
     this.#workload.assign([], { mustSucceed: false });
     this.#nemesis.healAll();
     await this.#faults.settled;
-    const [history, trace, endUs] = [[...this.history], [...this.#clock.records], this.#clock.nowUs()];
+    const history = [...this.history];
+    const trace = [...this.#clock.records];
+    const endUs = this.#clock.nowUs();
     await this.#cluster.stop();
     return this.#outcome({ history, trace, endUs, runError });
   }

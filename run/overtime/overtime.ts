@@ -90,7 +90,8 @@ export class Overtime {
   }
 
   #amended(evidence: Evidence, cause: string | null): Evidence {
-    const [isCut, cut] = [cause !== null, `${cause} ended the run`];
+    const isCut = cause !== null;
+    const cut = `${cause} ended the run`;
     if (this.#unmet !== null) {
       const { tookUs, reason, kinds } = this.#unmet;
       const end = isCut ? `, when ${cut}` : "";

@@ -79,7 +79,9 @@ export function faultsOf(run: Run, steps: Steps): FaultVerbs {
 }
 
 function holdOf({ control }: Run, steps: Steps, filter: Filter, begin: (start: StartFault) => () => void): Hold {
-  const [held, returned, types] = [new Set<HeldMessage & OfferedMessage>(), new Set<HeldMessage>(), new Set<string>()];
+  const held = new Set<HeldMessage & OfferedMessage>();
+  const returned = new Set<HeldMessage>();
+  const types = new Set<string>();
   const waiting: (() => void)[] = [];
   const matches: Filter = (message) => {
     types.add(message.type);

@@ -38,7 +38,8 @@ export function statementAt({ file, line, column }: Frame): string {
 function statementsUpTo(source: string, offset: number): Statement[] {
   const outer: Statement[] = [];
   let [all, found]: [Statement[], Statement[] | undefined] = [[], undefined];
-  let [end, isNewLine] = [0, false];
+  let end = 0;
+  let isNewLine = false;
   let current: Statement | undefined;
   for (const { type, value } of tokensOf(source, false)) {
     end += value.length;

@@ -112,7 +112,8 @@ export class Steps {
     if (this.verdict !== null) return;
     const { world } = this.#run.control;
     // An error from deep in the system is reported at the step that led to it.
-    const [own, called] = [lineOf(error), lineOf(step?.site)];
+    const own = lineOf(error);
+    const called = lineOf(step?.site);
     const line = called === undefined || fileOf(own) === fileOf(called) ? own : called;
     const [message = "", ...details] = messageOf(error).split("\n").filter(Boolean);
     // Its await may be missing, or may come later.

@@ -62,7 +62,9 @@ function lookForHangs(run: Run): Look {
   const { world } = control;
   const { prepareStackTrace, stackTraceLimit } = Error;
   let last = { event: -1, observerCall: 0, cpuMs: 0, wallMs: 0 };
-  let [spentMs, baseBytes, stacks] = [0, 0, [] as Error[]];
+  let spentMs = 0;
+  let baseBytes = 0;
+  let stacks = [] as Error[];
   let hasAskedPromise = false;
   // A chain of promise reactions may always be interrupted between two of them, where it has no stack.
   const sampleNextPromise = (): "wait" => {
@@ -79,7 +81,8 @@ function lookForHangs(run: Run): Look {
     if (!isWatched(run)) return "ignore";
 
     const { user, system } = process.cpuUsage();
-    const [before, { eventCount: event, observerCall }] = [last, world];
+    const before = last;
+    const { eventCount: event, observerCall } = world;
     last = { event, observerCall, cpuMs: (user + system) / 1000, wallMs: process.uptime() * 1000 };
     // A monitor runs within the event that it observes.
     const isMonitor = observerCall !== 0 && observerCall === before.observerCall;

@@ -28,7 +28,8 @@ export function denialNotes({ denials }: Properties, calls: readonly CallFate[] 
   const distinct = (kind: string): string[] => [
     ...new Set(relevant.filter((denial) => denial.kind === kind).map(({ what }) => what)),
   ];
-  const [refused, names] = [distinct("refused"), distinct("unresolved")];
+  const refused = distinct("refused");
+  const names = distinct("unresolved");
   const more = (all: readonly string[]): number => all.length - SHOWN_MAX;
   const list = `${names
     .slice(0, SHOWN_MAX)
@@ -46,7 +47,8 @@ export function denialNotes({ denials }: Properties, calls: readonly CallFate[] 
  * error of another kind stays a failure: many packages catch the refusal of an add-on, and work without it.
  */
 export function endedByRefusal({ denials, uncaught, violations }: Properties): Undecided | undefined {
-  const [[crash], [violation]] = [uncaught, violations];
+  const [crash] = uncaught;
+  const [violation] = violations;
   for (const { refusal, what, host, eventIndex } of [...denials.values()].toReversed()) {
     if (refusal === undefined) continue;
     // A package may copy the message into an error of its own, without a cause.

@@ -70,7 +70,9 @@ function endsAnyOf({ proof }: Evidence, { type, process, timeUs }: HistoryEvent)
 }
 
 function bisect(history: readonly HistoryEvent[], whole: Evidence, judge: (length: number) => Verdict): FirstWrong {
-  let [right, wrong, evidence] = [0, history.length, whole];
+  let right = 0;
+  let wrong = history.length;
+  let evidence = whole;
   while (wrong - right > 1) {
     const middle = (right + wrong) >> 1;
     const found = judge(middle);

@@ -22,7 +22,9 @@ const POLL_MS = 50;
 const POLLS_MAX = 100;
 /** A runner that is not stuck ends by itself in this time, and cleans up. */
 const GRACE_MS = 1_000;
-const [IDLE, ASKED, ABANDON] = [0, 1, 2];
+const IDLE = 0;
+const ASKED = 1;
+const ABANDON = 2;
 
 /** A termination that the look itself asked for would end only the look. */
 const WATCHER = `

@@ -65,7 +65,8 @@ export function positionOf(text: string, offset: number): Omit<JsonProblem, "cau
 /** Where the field or item at `path` begins in valid JSON. If it is absent, where its nearest parent does. */
 export function offsetOf(text: string, path: readonly PropertyKey[]): number {
   const open: (string | number)[] = [];
-  let [offset, previous] = [endOf(SPACE, text, 0), ""];
+  let offset = endOf(SPACE, text, 0);
+  let previous = "";
   for (const { 0: token, index } of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[\w.+-]+|\S/g)) {
     if (token === "]" || token === "}") open.pop();
     else if (["[", "{", ","].includes(previous)) {

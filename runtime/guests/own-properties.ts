@@ -67,7 +67,8 @@ export class OwnProperties {
   }
 
   switchTo(boot: HostGlobals): void {
-    const [own, next] = [this.#own, this.#ofBoots.get(boot) ?? new Map()];
+    const own = this.#own;
+    const next = this.#ofBoots.get(boot) ?? new Map();
     if (own === next) return;
     this.#ofBoots.set(boot, next);
     this.#collect();
@@ -150,7 +151,8 @@ export function changedKeys(before: Properties, object: object): PropertyKey[] {
   const changed: PropertyKey[] = [];
   let kept = 0;
   for (const key of ownKeys(object)) {
-    const [old, now] = [before.get(key), getOwnPropertyDescriptor(object, key)!];
+    const old = before.get(key);
+    const now = getOwnPropertyDescriptor(object, key)!;
     if (old !== undefined) kept++;
     if (old === undefined || (old.get === undefined && !is(old.value, now.get ?? now.value))) changed.push(key);
   }

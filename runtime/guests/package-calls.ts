@@ -12,7 +12,8 @@ const HELPER = /^(?:step|fulfilled|rejected|__awaiter|__generator|asyncGenerator
 export function packageCallsIn(stacks: readonly string[]): LibraryCall[] {
   return stacks.flatMap((stack) =>
     [...stack.matchAll(FRAME)].flatMap(([, given = "", file = "", line, column]) => {
-      const [library, name] = [IN_PACKAGE.exec(file)?.[1] ?? OWN, given.replace(NOISE, "")];
+      const library = IN_PACKAGE.exec(file)?.[1] ?? OWN;
+      const name = given.replace(NOISE, "");
       if (library === "seedbed" || HELPER.test(name)) return [];
       const text = (): string => {
         const place = placeInPackage(file, Number(line), Number(column)).replace(IN_PACKAGE, "");

@@ -14,7 +14,8 @@ import type { Internals } from "./internals.ts";
 /** From here on, promises are looked at more closely. That is too slow for ordinary events. */
 const CLOSELY_STEPS = 50_000;
 /** Chains of pending promises take memory, and rejections take time, so loops of them must reach the limit sooner. */
-const [PENDING_STEPS, REJECTION_STEPS] = [8, 40];
+const PENDING_STEPS = 8;
+const REJECTION_STEPS = 40;
 const REJECTED = 2;
 /** Only one in so many promises is asked for its state. A prime, so that it fits the length of few loops. */
 const SAMPLED_ONE_IN = 23;
@@ -61,7 +62,9 @@ export function countSteps(watch: LoopWatch, internals: Internals): void {
 /** Returns the function that stops it. */
 function lookAtPromises({ internalBinding }: Internals): () => void {
   const { getPromiseDetails } = internalBinding("util");
-  let [pending, pendingMax, settledCount] = [0, 0, 0];
+  let pending = 0;
+  let pendingMax = 0;
+  let settledCount = 0;
   /** The state of a promise changes only after the hook has heard of it. */
   let last: object | null = null;
   const init = (): void => {

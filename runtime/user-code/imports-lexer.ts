@@ -22,7 +22,8 @@ export function specifiersOf(text: string, { mayHaveJsx }: { readonly mayHaveJsx
   const modes = mayHaveJsx && JSX_TAG_END.test(text) ? [true, false] : [false];
   const found = new Set<string>();
   for (const jsx of modes) {
-    let [beforeLast, last] = ["", ""];
+    let beforeLast = "";
+    let last = "";
     for (const { type, value } of tokensOf(text, jsx)) {
       if (INSIGNIFICANT.has(type)) continue;
       const isStatic = type === "StringLiteral" && (last === "from" || last === "import");

@@ -85,7 +85,8 @@ function withObservedPackets(host: Host): Host {
     return (peer, packet) => channel.publish({ host: origin.host, incarnation: origin.incarnation, peer, packet });
   };
   const handled = host.channel<Origin>("balancer.handled");
-  const [received, sent] = [observer("balancer.received"), observer("balancer.sent")];
+  const received = observer("balancer.received");
+  const sent = observer("balancer.sent");
   return withSockets(host, { received, sent, handled: () => handled.publish(origin) });
 }
 

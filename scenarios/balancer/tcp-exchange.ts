@@ -64,7 +64,8 @@ class Reader {
   }
 
   take(bytes: Uint8Array): void {
-    const [stream, offset] = [this.#stream, this.#offset];
+    const stream = this.#stream;
+    const offset = this.#offset;
     let isIntact = offset + bytes.length <= this.#length;
     for (let i = 0; i < bytes.length; i++) isIntact &&= bytes[i] === byteAt(stream, offset + i);
     this.#host.always(isIntact, "proxy-bytes-intact", () => ({ stream, offset }));
@@ -95,7 +96,11 @@ function headerOf({ id, mode, upBytes, downBytes, backendStallUs }: Exchange): U
 function readHeader(bytes: Uint8Array): Exchange | null {
   const reader = new ByteReader(bytes);
   const next = (): number => reader.u32("a field");
-  const [id, mode, upBytes, downBytes, backendStallUs] = [next(), next(), next(), next(), next()];
+  const id = next();
+  const mode = next();
+  const upBytes = next();
+  const downBytes = next();
+  const backendStallUs = next();
   if (next() !== crc32(bytes.subarray(0, HEADER_BYTES - 4))) return null;
   return { id, mode: MODES[mode]!, upBytes, downBytes, backendStallUs, clientStallUs: 0 };
 }

@@ -57,7 +57,8 @@ export const balancerTcp: Scenario = scenario({
   operations,
   livenessOperations: (process, { settings }) =>
     (["after-end", "at-once"] as const).map((mode, i) => {
-      const [id, bytes] = [1_000_000 + 2 * process + i, 3 * settings.bufferBytes];
+      const id = 1_000_000 + 2 * process + i;
+      const bytes = 3 * settings.bufferBytes;
       const value = { id, mode, upBytes: bytes, downBytes: bytes, clientStallUs: 0, backendStallUs: 0 };
       return { process, afterUs: 0, f: "exchange", value };
     }),

@@ -88,7 +88,8 @@ function findOrderFlaw({ type, show }: Service<unknown, unknown>, payloads: read
     return state;
   };
   const compare = (actual: unknown, expected: unknown): void => {
-    const [value, expectedValue] = [show(actual), show(expected)];
+    const value = show(actual);
+    const expectedValue = show(expected);
     const hasEqualBytes = equalBytes(encodeState(type, actual), encodeState(type, expected));
     if (hasEqualBytes && JSON.stringify(value) === JSON.stringify(expectedValue)) return;
     const [here, there] = (hasEqualBytes ? [value, expectedValue] : [actual, expected]).map((it) => plainState(it));

@@ -15,7 +15,9 @@ export function awkwardCalls(
   { settings }: CrdtContext,
   kind: StoreKind,
 ): (call: PlannedCall) => PlannedCall {
-  const [shift, emptyNumber, longTurn] = [random.below(INFIXES.length), random.below(5), random.below(40)];
+  const shift = random.below(INFIXES.length);
+  const emptyNumber = random.below(5);
+  const longTurn = random.below(40);
   const edge = random.pick([0x8000_0000, 0x1_0000_0000]);
   // The elements of a text go from high to low surrogates, so edits form and split pairs.
   const firstElement = (settings.type.endsWith("-text") ? 0xdc00 - FIRST_UNIT : edge) - 90;

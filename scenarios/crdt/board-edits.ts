@@ -45,7 +45,8 @@ const TEXTS = ["a", "- a\n", "😀", "\ude00"];
 
 /** Chooses one area, so that the edits of one step often meet. */
 export function drawOrdinaryEdit(random: HostRandom): Edit {
-  const [key, position] = [random.pick(KEYS), random.below(3)];
+  const key = random.pick(KEYS);
+  const position = random.below(3);
   return random.pick<Edit>([
     ({ title }, draws) => editText(title, draws),
     ({ title }, draws) => editText(title, draws),
@@ -69,7 +70,8 @@ export function editLastingly(board: Editors, random: HostRandom): void {
     text.insert(random.between(0, text.length), STAMP);
     facts.push([{ kind: "stamp", of }]);
   };
-  const [action, key] = [random.below(8), random.pick(KEYS)];
+  const action = random.below(8);
+  const key = random.pick(KEYS);
   const id = cards.length === 0 ? null : cards.idAt(random.below(cards.length));
   if (action === 0) stamp(title, "title");
   else if (action < 4) stamp(notes.add(key), `note ${key}`);

@@ -115,7 +115,8 @@ export class BoardUser {
     for (const [i, at] of path.entries()) {
       const method = i < 2 ? "undo" : "redo";
       this.#call(() => this.#history[method]());
-      const [actual, expected] = [this.#board.read(), values[at]!];
+      const actual = this.#board.read();
+      const expected = values[at]!;
       this.#host.always(
         isSame(actual, expected),
         "document-undo",

@@ -65,7 +65,9 @@ function checkOrders(events: readonly Change[], create: Create): Violation[] {
     const mixed = [...updates, ...events.filter(() => random.chance(150_000))];
     for (const [name, all] of Object.entries({ reverse: updates.toReversed(), random: random.shuffle(mixed) })) {
       order = `in ${name} order`;
-      const [receiver, peer, arrived] = [create(), create(), new Set<string>()];
+      const receiver = create();
+      const peer = create();
+      const arrived = new Set<string>();
       for (const { bytes, news } of all) {
         receiver.receive(bytes);
         for (const each of news) arrived.add(each);

@@ -164,7 +164,8 @@ function failInside(
 
 function check(host: Host, document: crdt.CrdtDocument<typeof TYPE.fields>): void {
   const { updates, text, counts, open } = document.read();
-  const [ids, closed] = [new Set(updates.map(({ id }) => id)), new Set(updates.flatMap(({ after }) => after ?? []))];
+  const ids = new Set(updates.map(({ id }) => id));
+  const closed = new Set(updates.flatMap(({ after }) => after ?? []));
   const missing = [...closed].filter((id) => !ids.has(id));
   host.always(missing.length === 0, "document-causal", () => ({ missing }));
   const actual = {

@@ -49,7 +49,8 @@ export class Exchanges {
     if (step.kind === "handled")
       return deeds.length === 0 ? [] : [this.#say(step, host, [`finishes ${what}`, ...deeds])];
 
-    const [isStale, isMerged] = [this.isStale, this.#payloads !== null];
+    const isStale = this.isStale;
+    const isMerged = this.#payloads !== null;
     const isRefused = step.after.refusedCount > step.before.refusedCount;
     if (isSpoiled && step.after.heldBackCount > 0) this.#holdingSpoiled.add(host);
     // Correct replicas never contradict each other, so the sender or the receiver is wrong.

@@ -42,7 +42,8 @@ export function canonical(value: unknown): string {
 
 /** Shows two values around their first difference. */
 export function difference(found: unknown, wanted: unknown): string {
-  const [actual, expected] = [canonical(found), canonical(wanted)];
+  const actual = canonical(found);
+  const expected = canonical(wanted);
   let at = 0;
   while (at < actual.length && actual[at] === expected[at]) at += 1;
   const near = (text: string): string => text.slice(Math.max(0, at - 40), at + 40);

@@ -27,7 +27,9 @@ export async function runSecondReplica(host: Host, { isKeyed }: { readonly isKey
 
   const [added, nested]: [string[], Promise<unknown>[]] = [[], []];
   for (let i = 0; i < 3; i++) {
-    const [outer, inner, throws] = [`outer ${boot}.${i}`, `inner ${boot}.${i}`, host.random.chance(400_000)];
+    const outer = `outer ${boot}.${i}`;
+    const inner = `inner ${boot}.${i}`;
+    const throws = host.random.chance(400_000);
     const call = add(outer, () => {
       nested.push(add(inner));
       if (throws) throw new Error("This callback throws on purpose.");

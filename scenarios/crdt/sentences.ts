@@ -98,7 +98,8 @@ class Replicas {
 
   changed(record: ReplicaRecord): Wording {
     const { host, key, cause } = record;
-    const [seen, synced] = [contentsOfCounts(key, record.seen), contentsOfCounts(key, record.durable)];
+    const seen = contentsOfCounts(key, record.seen);
+    const synced = contentsOfCounts(key, record.durable);
     const before = this.#synced.get(`${host} ${key}`) ?? new Map();
     this.#synced.set(`${host} ${key}`, synced);
     const values = {
@@ -123,10 +124,12 @@ class Replicas {
     values: Sentence["values"],
   ): Wording {
     const { host, key, cause, trimmed } = record;
-    const [holds, before] = [contentsOfCounts(key, record.seen), this.#audit.latest(host, key)];
+    const holds = contentsOfCounts(key, record.seen);
+    const before = this.#audit.latest(host, key);
     const news = added(holds, cause === "start" ? undefined : before?.holds);
     const live = cause === "start" ? record.decoded!() : probe.stateOf(key);
-    const [value, state] = [probe.service.show(live) as PlainJson, plainState(live)];
+    const value = probe.service.show(live) as PlainJson;
+    const state = plainState(live);
     const { all, isNew } = cause === "merge" ? this.exchanges.payloadsOf(input()!, probe) : { all: [], isNew: false };
     const deed = {
       start: () => `loads ${describeContents(holds)} from its disk, where it had synced ${describeContents(synced)}`,

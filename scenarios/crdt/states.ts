@@ -129,7 +129,8 @@ function runTexts<R extends Run>(
     else groups.push([run]);
   }
   return groups.map((group) => {
-    const [first, last] = [group[0]!, group.at(-1)!];
+    const first = group[0]!;
+    const last = group.at(-1)!;
     const end = last.counter + last.length - 1;
     const elements = first.isLive ? group.flatMap(({ content }) => elementsOf(content)).join(" ") : "deleted";
     const id = `${actors[first.actor]}:${first.counter}${end === first.counter ? "" : `-${end}`}`;

@@ -29,7 +29,8 @@ export class Updates {
   hasBegun = false;
 
   add(record: UpdateRecord, remark: string): Sentence {
-    const [name, words] = [nameOf(record.id), callText(record.call, record.told)];
+    const name = nameOf(record.id);
+    const words = callText(record.call, record.told);
     const subjects = subjectsIn(words);
     this.hasBegun = true;
     const text = `makes ${name}: ${words}, ${seenText(record)}${remark}`;

@@ -178,7 +178,8 @@ class StoreWatch {
       state: stateHash,
       inspect: () => plainDecoded(record.decoded),
     };
-    const [holds, kept] = [contentsOfCounts(key, seen), contentsOfCounts(key, durable)];
+    const holds = contentsOfCounts(key, seen);
+    const kept = contentsOfCounts(key, durable);
     this.#steps.observe({ ...step, holds, durable: kept });
     this.#durability.observe({ kind: "durable", replica: host, holds: kept });
   }

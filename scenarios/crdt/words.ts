@@ -94,7 +94,8 @@ function detailsOf(message: Message, sender: string, receiving: string): readonl
       return [`hashes of the objects [${keys.flat().join(" ")}]`];
     }
     default: {
-      const [carried, all] = [updatesIn(message, sender), new Map<string, readonly number[]>()];
+      const carried = updatesIn(message, sender);
+      const all = new Map<string, readonly number[]>();
       for (const each of carried) uniteInto(all, each);
       // Few operations are listed in their order.
       return (carried.length > LISTED_MAX ? [all] : carried).map(describeContents);

@@ -147,7 +147,8 @@ async function list(
 ): Promise<{ readonly revision: number; readonly kvs: readonly Fields[] }> {
   const kvs: Fields[] = [];
   const range_end = endOfPrefix(prefix);
-  let [from, revision] = [prefix, 0];
+  let from = prefix;
+  let revision = 0;
   for (;;) {
     const page = await requests.ask("kv/range", { key: from, range_end, limit, revision });
     if (revision === 0) revision = Number((page["header"] as Fields)["revision"]);

@@ -24,7 +24,8 @@ export class ObservedClient extends EtcdClient {
     const { clock } = this.#host;
     const startUs = clock.monotonicUs();
     const outcome = await super.call(method, fields, server);
-    const [elapsedUs, attempts] = [clock.monotonicUs() - startUs, this.#attempts.splice(0)];
+    const elapsedUs = clock.monotonicUs() - startUs;
+    const attempts = this.#attempts.splice(0);
     this.#host.observe("etcd.called", (): EtcdCalledRecord => {
       const request = make(METHODS[method][0], fields as object);
       return { method, request, isPinned: server !== undefined, elapsedUs, attempts, outcome };

@@ -29,7 +29,9 @@ export const subscription = (
 ): Change => record("subscriptions", { type, eventType, functionId, method, path });
 const inB = (change: Change): Change => ({ ...change, space: "b" });
 
-const [F, G, SPARE] = [fn("f"), fn("g"), fn("spare")] as const;
+const F = fn("f");
+const G = fn("g");
+const SPARE = fn("spare");
 const ORDERS = subscription("async", "order", "f");
 const GUARDED = subscription("async", "refund", "f");
 const CORS = record("cors", { method: "POST", path: "/", allowedOrigins: [ORIGIN] });
@@ -55,7 +57,8 @@ type Race = { readonly before?: readonly Step[]; readonly racing: readonly Step[
 
 function drawRace(random: Random): Race {
   const user = random.pick([subscription("async", "order", "spare"), eventType("spare", { authorizerId: "spare" })]);
-  const [one, other] = [random.pick(SYNC), random.pick(SYNC)];
+  const one = random.pick(SYNC);
+  const other = random.pick(SYNC);
   const changed = random.pick([...ASYNC, ...ASYNC, random.pick(SYSTEM), SPARE, CORS]);
   const [parent, child] = random.pick([
     [SPARE, user],
@@ -181,7 +184,8 @@ export function drawOperations(random: Random, clients: number, endUs: number, i
     const pace = stretches.find(({ fromUs, toUs }) => sinceUs >= fromUs && sinceUs < toUs)?.kind;
     if (pace === "sparse" && random.chance(800_000)) continue;
     // Neighbours ask different instances, because the changes of one instance take turns.
-    const [first, at] = [random.below(RACERS), random.below(6)];
+    const first = random.below(RACERS);
+    const at = random.below(6);
     const add = (step: Step, i: number, timeUs: number): void =>
       void operations.push(operationOf((first + i) % RACERS, step, at + i, timeUs));
     if (pace === undefined) {

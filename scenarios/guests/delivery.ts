@@ -43,7 +43,8 @@ function violationsOf(read: HistoryEvent, adds: readonly HistoryEvent[], guarant
   for (const value of new Set([...outcomes.keys(), ...listOf(read)])) {
     const times = listOf(read).filter((each) => each === value).length;
     const outcome = outcomes.get(value) ?? "fail";
-    const [who, what] = [`process ${read.process}`, JSON.stringify(value)];
+    const who = `process ${read.process}`;
+    const what = JSON.stringify(value);
     if (times > 0 && outcome === "fail") lines.push(`${who} got ${what}, which was never added.`);
     else if (times > timesMax) lines.push(`${who} got ${what} ${times} times.`);
     else if (times === 0 && outcome === "ok" && !mayLose)

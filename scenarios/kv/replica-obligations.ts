@@ -116,7 +116,8 @@ class GroupMonitor implements Monitor<RaftRecords & RosterRecords> {
     for (const [host, running] of this.#ledger.running) {
       const status = this.#ledger.statusOf(host);
       for (const notices of status === undefined ? [] : running.notices) {
-        const [last, present] = [JSON.stringify(notices.at(-1)), JSON.stringify(status)];
+        const last = JSON.stringify(notices.at(-1));
+        const present = JSON.stringify(status);
         if (last !== present)
           return `the last notice of a listener on ${host} is ${last}, but the status is ${present}`;
         const isNoticed = (led: number): boolean => notices.some(({ role, term }) => role === "leader" && term === led);

@@ -102,7 +102,8 @@ async function insideQuery(replica: Replica<State, Command, Outcome>, call: () =
 }
 
 export function replicaClient(host: Host, { nodes, settings }: KvContext): Client {
-  let [count, place] = [0, host.random.below(nodes.length)];
+  let count = 0;
+  let place = host.random.below(nodes.length);
   let onReply = (_: Message): void => {};
   const socket = host.net.open({ port: 0, codec, onMessage: (reply) => onReply(reply) });
   return {

@@ -69,7 +69,8 @@ export function withModelledCommits(host: LsmHost, disk: Disk): LsmHost {
 export function readerOf(lsm: Lsm, options: ReadOptions = {}): Reader {
   return {
     async get(space, key) {
-      const [family, bytes] = [lsm.family(space), dataOf(key)];
+      const family = lsm.family(space);
+      const bytes = dataOf(key);
       const cached = key.length % 2 === 0 ? family.getCached(bytes, options) : null;
       const reading = cached === null ? family.get(bytes, options) : cached;
       if (typeof bytes !== "string") bytes.fill(0x3f);

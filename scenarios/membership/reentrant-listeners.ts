@@ -22,11 +22,13 @@ export function listenReentrantly(host: Host, membership: Membership, flushUs: n
     return (peer) => (host.random.chance(200_000) && calls++ < CALLS_MAX ? call(peer) : undefined);
   };
 
-  const [onNeighbour, onReach] = [occasionally(callBack), occasionally(callBack)];
+  const onNeighbour = occasionally(callBack);
+  const onReach = occasionally(callBack);
   overlay.onChange(({ peer }) => onNeighbour(peer));
   routes.onReach(({ added, removed }) => onReach(added[0] ?? removed[0]!));
 
-  const [onRecord, onMessage] = [occasionally(callBack), occasionally(callBack)];
+  const onRecord = occasionally(callBack);
+  const onMessage = occasionally(callBack);
   gm.onChange(({ after }) => onRecord(after?.node ?? host.name));
   multicast.subscribe(MEMBERSHIP_TOPIC, ({ origin }) => onMessage(origin));
 

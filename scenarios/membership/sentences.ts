@@ -32,7 +32,8 @@ export function membershipSentences(): Sentences<ProtocolRecords> & Sentences {
       if (sentence === null || (name !== "sent" && name !== "received")) return sentence;
       if (data.layer !== "ping" && data.layer !== "swim") return sentence;
       const { kind, sequence } = data.message as Wires["ping" | "swim"];
-      const [probes, key] = [probesOf(host, data.peer), `${host} ${data.peer}`];
+      const probes = probesOf(host, data.peer);
+      const key = `${host} ${data.peer}`;
       const isFirst = name === "sent" && kind === "ping" && !unanswered.has(key);
       if (isFirst) unanswered.set(key, sequence);
       const values = isFirst ? { [probes]: `no answer accepted after its ping ${sequence}` } : {};
@@ -42,8 +43,10 @@ export function membershipSentences(): Sentences<ProtocolRecords> & Sentences {
       const last = views.get(host);
       const before = last?.incarnation === view.incarnation ? last : { active: [], passive: [] };
       views.set(host, view);
-      const [added, dropped] = [without(view.active, before.active), without(before.active, view.active)];
-      const [met, forgotten] = [without(view.passive, before.passive), without(before.passive, view.passive)];
+      const added = without(view.active, before.active);
+      const dropped = without(before.active, view.active);
+      const met = without(view.passive, before.passive);
+      const forgotten = without(before.passive, view.passive);
       const clauses = Object.entries({
         "adds neighbour": added,
         "drops neighbour": dropped,

@@ -21,7 +21,8 @@ function candidatesOf(host: Host, topology: mysql.Topology, chosen: mysql.Pool):
   const count = host.random.pick([0, 1, 1, 1]);
   const canGrow = (children: number): boolean =>
     child === undefined && parent === null && spares.length >= children * (1 + count) && (count > 0 || !isSemiSync);
-  const [first, second] = [range.min + host.random.pick([0, 0, 0, 1]), range.min + host.random.pick([0, 1, 4, 8])];
+  const first = range.min + host.random.pick([0, 0, 0, 1]);
+  const second = range.min + host.random.pick([0, 1, 4, 8]);
   const children = [first, second].map((min, half) => ({ name: `${pool}${half}`, min }));
   const isDivided = first === range.min && second > first && second <= (range.max ?? second);
   const isLast = range.max === null && range.min < CUTOVER_ID;

@@ -158,7 +158,8 @@ async function repair(
 
 export function operatorOf(context: MysqlContext): Program {
   return async (host) => {
-    const [ordered, desk] = [deskOf(host, context), deskOf(host, context)];
+    const ordered = deskOf(host, context);
+    const desk = deskOf(host, context);
     const inTurn = queue();
     const orders: Console = {
       order: (order, pick) =>

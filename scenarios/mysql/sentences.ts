@@ -31,7 +31,8 @@ export function mysqlSentences(): Sentences<MysqlRecords & Marks> {
   let running: readonly string[] = [];
   return {
     "mysql.server": ({ isReadOnly, start, log }, host) => {
-      const [before, end] = [ends.get(host) ?? 0, start + log.length];
+      const before = ends.get(host) ?? 0;
+      const end = start + log.length;
       ends.set(host, end);
       const mode = news(host, isReadOnly ? "is read-only" : "takes writes", host);
       return [

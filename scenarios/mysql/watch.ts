@@ -35,7 +35,8 @@ export function watchMysql(
   mustFailOver = false,
 ): Watch {
   const fleet = new Fleet();
-  const [durable, routing] = [new DurableMonitor(fleet), new RoutingMonitor()];
+  const durable = new DurableMonitor(fleet);
+  const routing = new RoutingMonitor();
   const monitors: Monitor<MysqlRecords>[] = [fleet, durable, new ReplicaMonitor(fleet), routing, new ReportMonitor()];
   if (mustFailOver && settings.hasFaults) monitors.push(failoverMonitor(fleet, chaosEndUs(settings)));
   const pending = (): string | null => {

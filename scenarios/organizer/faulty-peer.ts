@@ -11,7 +11,8 @@ import { ROOT } from "../../systems/organizer/outline.ts";
 export const FAULTY_ACTOR = "faulty";
 
 const LINGER_US = 20_000;
-const [NEW, UNKNOWN] = ["0000000000", "1111111111"];
+const NEW = "0000000000";
+const UNKNOWN = "1111111111";
 const CREATE: TreeEdit = {
   kind: "create",
   note: NEW,

@@ -218,7 +218,8 @@ export class User {
     if (actor === undefined || sequence === undefined) return notes;
     notes.forEach((id, i) => {
       const { text, status } = this.#outline.get(id)!;
-      const [before, after] = [wordsOf(texts[i] ?? ""), wordsOf(text)];
+      const before = wordsOf(texts[i] ?? "");
+      const after = wordsOf(text);
       const words = {
         added: after.filter((word) => !before.includes(word)),
         removed: before.filter((word) => !after.includes(word)),

@@ -75,7 +75,8 @@ export function recoveryPlan(
   }
   // Late, because the monitors do not read a damaged disk.
   if (endUs >= SETUP_US + ROUND_US && random.chance(500_000)) {
-    const [host, atUs] = [random.pick(nodes), endUs - random.between(ROUND_US / 2, ROUND_US)];
+    const host = random.pick(nodes);
+    const atUs = endUs - random.between(ROUND_US / 2, ROUND_US);
     const pathPrefix = random.pick(random.pick([[engine], others]));
     faults.push({ kind: "disk-rot", hosts: [host], pathPrefix, atUs, forUs: 1, sectors: 8, bits: 8 });
     crash(host, { atUs: atUs + (pathPrefix === engine ? random.pick([1, 400_000]) : 1) });

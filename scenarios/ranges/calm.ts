@@ -36,7 +36,8 @@ export const rangesCalm: Scenario = rangesScenario({
     resultUs: { kind: "choice", of: [5_000_000], about: "how long results are kept for retries" },
   },
   client: (host, router, context) => {
-    const [kv, admin] = [KV.client(host, router, context), adminClient(host, router, context)];
+    const kv = KV.client(host, router, context);
+    const admin = adminClient(host, router, context);
     const probe = async (): Promise<Outcome> => {
       const failed = await failedProbes(host, router, routerOptions(context));
       host.always(failed.length === 0, "calls-end-as-documented", () => failed);

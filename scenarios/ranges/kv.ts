@@ -117,7 +117,8 @@ export function kvOperations(
   const asRead = ({ key = hot }: PlannedOperation) => ({ f: "get", key, value: null });
   return plannedOperations(random, context, { weights, asRead }, (f, unique) => {
     if (f === "scan") {
-      const [start, end] = [random.pick(["", ...keys]), random.pick([null, null, ...keys])];
+      const start = random.pick(["", ...keys]);
+      const end = random.pick([null, null, ...keys]);
       return { value: { start, end, limit: random.pick([1, 3, keys.length]) } };
     }
     const key = random.chance(300_000) ? hot : random.pick(keys);

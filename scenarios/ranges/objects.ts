@@ -75,7 +75,8 @@ function objectClient(host: Host, router: Router, { settings }: Context): Client
   const putSlowly = async (name: string, value: string): Promise<Outcome> => {
     const upload = await objects.upload(name);
     const steps = [() => upload.write(value.slice(0, 5)), () => upload.write(value.slice(5)), () => upload.commit()];
-    const [isGivingUp, pauseAt] = [host.random.chance(500_000), host.random.between(1, 2)];
+    const isGivingUp = host.random.chance(500_000);
+    const pauseAt = host.random.between(1, 2);
     for (const [i, step] of steps.entries()) {
       if (i === pauseAt && isGivingUp) return { type: "fail", error: "given up" };
       if (i === pauseAt) await host.timers.sleep(settings.uploadUs + host.random.between(-60_000, 60_000));

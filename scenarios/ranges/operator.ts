@@ -60,7 +60,8 @@ export function operate(
     if (canSplit && (turn === "split" || ranges.length < 3)) return split(random.pick(splitKeys));
     if (turn !== "race" || ranges.length < 3) return merge(key);
     const right = random.between(2, ranges.length - 1);
-    const [from, to] = [ranges[right - 1]!.start, ranges[right]!.start];
+    const from = ranges[right - 1]!.start;
+    const to = ranges[right]!.start;
     const inside = splitKeys.filter((each) => each > from && each < to);
     const isSplit = inside.length > 0 && (right === 2 || random.chance(500_000));
     return Promise.all([isSplit ? split(random.pick(inside)) : merge(from), merge(to)]);

@@ -27,7 +27,8 @@ export function firstApplications(): (host: string, range: number, index: number
 
 /** `hasRows`: also reads and writes, which a service with its own sentences describes better. */
 export function rangeSentences(hasRows = true): Sentences<Records> {
-  const [isNewStep, isNewWrite] = [firstApplications(), firstApplications()];
+  const isNewStep = firstApplications();
+  const isNewWrite = firstApplications();
   const terms = new Map<string, number>();
   const of = (range: number, text: string, ...more: string[]): Sentence => ({
     text,

@@ -30,7 +30,8 @@ export async function createSchema(session: Session, { tables, setUp }: Schema):
 export function drawSchemaChange(random: Random, { tables }: Schema, hasRenames: boolean): string[] {
   const { name: table, indexes } = random.pick(tables.filter((each) => each.indexes.length > 0));
   if (hasRenames && random.chance(400_000)) return drawRename(random, table);
-  const [index, column] = [random.below(indexes.length), random.between(1, 3)];
+  const index = random.below(indexes.length);
+  const column = random.between(1, 3);
   const name = `${table}_${index}`;
   const create = `CREATE INDEX ${name} ON ${table} ${indexes[index]}`;
   const add = `ALTER TABLE ${table} ADD COLUMN ${ADDED}${column} int NOT NULL DEFAULT ${column}`;
@@ -39,7 +40,8 @@ export function drawSchemaChange(random: Random, { tables }: Schema, hasRenames:
 
 /** Names change back within the transaction, so no other client may notice. */
 function drawRename(random: Random, table: string): string[] {
-  const [type, column] = [`${table}_grade`, `${ADDED}0`];
+  const type = `${table}_grade`;
+  const column = `${ADDED}0`;
   const andBack = (what: (from: string, to: string) => string, name: string) => [
     what(name, `${name}_old`),
     what(`${name}_old`, name),

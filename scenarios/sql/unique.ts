@@ -14,7 +14,8 @@ import type { Planned, Workload } from "./workload.ts";
 
 type Statement = (transaction: Transaction, name: string, value: never) => Promise<Outcome>;
 
-const [FOREIGN_KEY_VIOLATION, UNIQUE_VIOLATION] = ["23503", "23505"];
+const FOREIGN_KEY_VIOLATION = "23503";
+const UNIQUE_VIOLATION = "23505";
 const TAKEN = "sql: a unique index refuses a row";
 const REFERENCED = "sql: a foreign key refuses a change";
 const OK: Outcome = { type: "ok" };
@@ -154,7 +155,8 @@ export const UNIQUE: Workload = {
     const kinds = KINDS.flatMap((kind) => new Array<string>(random.between(1, 4)).fill(kind));
     const latest = new Map<string, number>();
     return (id): Planned => {
-      const [f, key] = [random.pick(kinds), random.pick(namesOf(context))];
+      const f = random.pick(kinds);
+      const key = random.pick(namesOf(context));
       if (f === "ticket") return { f, value: { entry: id } };
       if (f === "seat") return { f, key, value: random.below(3) };
       if (f === "renumber") return { f, key, value: id };

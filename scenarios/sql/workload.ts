@@ -33,7 +33,8 @@ const COMMON = ["audit", "schema", "probe"];
 
 export function drawOperations(random: Random, context: SqlContext, workload: Workload): PlannedOperation[] {
   const { settings, clients } = context;
-  const [draw, schema] = [workload.operations(random, context), workload.schema(context)];
+  const draw = workload.operations(random, context);
+  const schema = workload.schema(context);
   const drawAny = (id: number): Planned => {
     if (random.chance(settings.schemaChangesPerMille * 1000))
       return { f: "schema", value: drawSchemaChange(random, schema, settings.hasRenames) };

@@ -85,7 +85,8 @@ export class Calls {
     const isReverse = range.reverse;
     const first = range.gte ?? (range.gt === undefined ? "" : `${range.gt}\0`);
     const end = range.lte === undefined ? (range.lt ?? null) : `${range.lte}\0`;
-    let [from, to] = [first, end];
+    let from = first;
+    let to = end;
     for (const { pauseUs, count, seek } of steps) {
       if (pauseUs > 0) await this.host.timers.sleep(pauseUs);
       if (seek !== undefined) {

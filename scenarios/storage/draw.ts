@@ -95,7 +95,8 @@ export class Draw {
 
   change(): ChangeSpec {
     const type = this.random.chance(this.#deletesPerMillion) ? "delete" : this.random.pick(this.#shape.changeTypes);
-    const [space, key] = [this.space(), this.key()];
+    const space = this.space();
+    const key = this.key();
     if (type === "delete") return { type, space, key };
     if (type !== "delete-range") return { type, space, key, value: this.value() };
     const end = this.#keys[this.#keys.indexOf(key) + this.random.logarithmic(1, this.#keys.length)];

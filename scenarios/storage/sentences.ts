@@ -50,7 +50,8 @@ export function storageSentences(): Sentences<StorageRecords> {
         case "flushed":
           return `reports a flush as durable, after commit ${log.length}`;
         case "recovered": {
-          const [{ position, differing }, total] = [log.closest(call.contents), log.length];
+          const { position, differing } = log.closest(call.contents);
+          const total = log.length;
           log.truncate(position);
           const wrong = differing.map(({ versions, found: value }) =>
             found("recovers", versions.space, versions.key, value),

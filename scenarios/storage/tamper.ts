@@ -16,7 +16,8 @@ export class Tamperer {
   async beforeOpening(calls: Calls, directory: string): Promise<void> {
     if (this.#perMillion === 0 || this.#tampered.has(directory)) return;
     const { host } = calls;
-    const [root, copy] = [`${directory}/${this.#rootFile}`, `${directory}.copy`];
+    const root = `${directory}/${this.#rootFile}`;
+    const copy = `${directory}.copy`;
     try {
       const names = await host.disk.list(directory);
       if (!names.includes(this.#rootFile)) return;

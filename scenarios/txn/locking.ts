@@ -96,7 +96,8 @@ class LockingOperations implements Operations {
   async lockInSession(session: Session): Promise<void> {
     const { random } = this.#host;
     await this.#trying(async (waiting) => {
-      const [key, mode] = [random.pick(this.#keys), random.pick(MODES)];
+      const key = random.pick(this.#keys);
+      const mode = random.pick(MODES);
       if (await session.lock(key, mode, waiting)) this.wanted.push({ key, mode, isOfSession: true });
     });
   }

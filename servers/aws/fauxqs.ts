@@ -92,7 +92,8 @@ export class Fauxqs {
   }
 
   #connection(port: number): Connection {
-    const [local, ignore] = [{ host: this.#host.name, port }, (): void => {}];
+    const local = { host: this.#host.name, port };
+    const ignore = (): void => {};
     const write = (bytes: Uint8Array): boolean => {
       this.#responses.add(bytes);
       this.#onBytes();

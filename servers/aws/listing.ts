@@ -8,11 +8,9 @@ const compare = (x: string, y: string): number => Buffer.compare(Buffer.from(x),
 
 /** `objects` has the response to a GET of each key. */
 export function listing(bucket: string, objects: ReadonlyMap<string, Response>, query: URLSearchParams): Response {
-  const [prefix, delimiter, token] = [
-    query.get("prefix") ?? "",
-    query.get("delimiter"),
-    query.get("continuation-token"),
-  ];
+  const prefix = query.get("prefix") ?? "";
+  const delimiter = query.get("delimiter");
+  const token = query.get("continuation-token");
   const asked = query.get("max-keys") ?? String(KEYS_MAX);
   if (!/^\d+$/.test(asked)) return errorResponse(400, "InvalidArgument", "max-keys must be a non-negative integer.");
   const isSecond = query.get("list-type") === "2";

@@ -62,7 +62,8 @@ export class S3 {
     for (const bucket of new Set([...wanted.keys(), ...this.buckets.keys()])) {
       this.#deleted.delete(bucket);
       await this.#open(bucket);
-      const [was, is] = [wanted.get(bucket) ?? new Map<string, Response>(), this.buckets.get(bucket)!];
+      const was = wanted.get(bucket) ?? new Map<string, Response>();
+      const is = this.buckets.get(bucket)!;
       for (const key of new Set([...was.keys(), ...is.keys()])) {
         const object = was.get(key);
         if (summary(object) === summary(is.get(key))) continue;
@@ -95,7 +96,8 @@ export class S3 {
 
   async #onObject({ method, bucket, key, query, headers: given, body }: Call): Promise<Response> {
     const isWrite = method !== "GET" && method !== "HEAD";
-    const [etag, wanted] = [this.buckets.get(bucket)!.get(key)?.headers["etag"], given["if-match"]];
+    const etag = this.buckets.get(bucket)!.get(key)?.headers["etag"];
+    const wanted = given["if-match"];
     if (isWrite && wanted !== undefined && etag === undefined)
       return errorResponse(404, "NoSuchKey", "The specified key does not exist.");
     if (method === "DELETE" && wanted !== undefined && ![etag, `"*"`].includes(`"${wanted.replaceAll('"', "")}"`))

@@ -46,7 +46,8 @@ export class Service {
 
   #accept(connection: Connection, faults: Faults): ConnectionHandlers {
     const input = new Messages();
-    let [isBusy, isGone] = [false, false];
+    let isBusy = false;
+    let isGone = false;
     const hasLeft = (): boolean => isGone || this.#boot !== faults.host;
     const next = async (): Promise<void> => {
       while (!isBusy) {

@@ -29,7 +29,8 @@ export class DataDirectory {
   }
 
   #restore(image: string, folder: string): void {
-    const [from, to] = [image + folder, this.path + folder];
+    const from = image + folder;
+    const to = this.path + folder;
     const entries = this.#listings.get(folder) ?? fs.readdirSync(from, { withFileTypes: true });
     this.#listings.set(folder, entries);
     if (fs.mkdirSync(to, { recursive: true, mode: 0o700 }) !== undefined) this.#give(to);

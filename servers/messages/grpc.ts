@@ -8,8 +8,14 @@ import { headerDecoder } from "./hpack.ts";
 
 export const PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
-const [DATA, HEADERS, RESET, GO_AWAY, CONTINUATION] = [0, 1, 3, 7, 9];
-const [END_HEADERS, PADDED, PRIORITY] = [4, 8, 32];
+const DATA = 0;
+const HEADERS = 1;
+const RESET = 3;
+const GO_AWAY = 7;
+const CONTINUATION = 9;
+const END_HEADERS = 4;
+const PADDED = 8;
+const PRIORITY = 32;
 const DEPTH_MAX = 8;
 const ETCD = /^\/(?:etcdserver|v3lock|v3election)pb\./;
 
@@ -30,7 +36,10 @@ function frames(paths: Map<number, string>, isClient: boolean): Parser<Message> 
       return { length: PREFACE.length };
     }
     if (bytes.length < 9 || bytes.length < 9 + bytes.readUIntBE(0, 3)) return undefined;
-    const [length, type, flags, stream] = [9 + bytes.readUIntBE(0, 3), bytes[3]!, bytes[4]!, bytes.readUInt32BE(5)];
+    const length = 9 + bytes.readUIntBE(0, 3);
+    const type = bytes[3]!;
+    const flags = bytes[4]!;
+    const stream = bytes.readUInt32BE(5);
     const isPadded = type <= HEADERS && (flags & PADDED) !== 0;
     const payload = isPadded ? bytes.subarray(10, length - bytes.readUInt8(9)) : bytes.subarray(9, length);
     const path = paths.get(stream) ?? "";

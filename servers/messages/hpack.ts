@@ -63,7 +63,8 @@ export function headerDecoder(): (block: Buffer) => ReadonlyMap<string, string> 
 function huffmanText(bytes: Buffer): string {
   let text = "";
   // `rank`: the bits so far, less the first code of their length.
-  let [rank, bits] = [0, 0];
+  let rank = 0;
+  let bits = 0;
   for (let i = 0; i < bytes.length * 8; i++) {
     rank = 2 * rank + ((bytes[i >> 3]! >> (7 - (i & 7))) & 1);
     const symbols = SYMBOLS[++bits] ?? "";

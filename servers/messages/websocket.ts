@@ -3,7 +3,9 @@ import { constants, inflateRawSync } from "node:zlib";
 import { messageText } from "../../runtime/text/message-text.ts";
 import type { Message, Parser, Protocol } from "../kit/reader.ts";
 
-const [CLOSE, PING, PONG] = [8, 9, 10];
+const CLOSE = 8;
+const PING = 9;
+const PONG = 10;
 /** A message that is larger when inflated shows only its size. */
 const INFLATED_BYTES_MAX = 1 << 20;
 const WINDOW_BYTES = 1 << 15;
@@ -11,7 +13,8 @@ const WINDOW_BYTES = 1 << 15;
 /** The parsers of HTTP, which read frames after the response 101. */
 export function upgradable(http: Protocol): { readonly request: Parser<Message>; readonly response: Parser<Message> } {
   let isUpgraded = false;
-  const [sent, received] = [frames(), frames()];
+  const sent = frames();
+  const received = frames();
   return {
     request: (bytes) => (isUpgraded ? sent : http.request)(bytes),
     response: (bytes) => {
@@ -29,7 +32,9 @@ function frames(): Parser<Message> {
   const inflate = inflater();
   return (bytes) => {
     if (bytes.length < 2) return undefined;
-    const [opcode, size, isMasked] = [bytes[0]! & 15, bytes[1]! & 127, bytes[1]! > 127];
+    const opcode = bytes[0]! & 15;
+    const size = bytes[1]! & 127;
+    const isMasked = bytes[1]! > 127;
     if (bytes[0]! & 0x30 || (opcode & 7) > 2) throw new RangeError("no WebSocket frame");
     const start = (size === 127 ? 10 : size === 126 ? 4 : 2) + (isMasked ? 4 : 0);
     if (bytes.length < start) return undefined;

@@ -45,7 +45,8 @@ export function decode(bytes: Buffer, levels: number = Number.POSITIVE_INFINITY,
   if (end < 4 || bytes[end] !== 0 || depth > DEPTH_MAX) throw new RangeError("invalid BSON document");
   const fields: Document = new Map();
   for (let at = 4; at < end; ) {
-    const [type, start] = [bytes[at]!, bytes.indexOf(0, at + 1) + 1];
+    const type = bytes[at]!;
+    const start = bytes.indexOf(0, at + 1) + 1;
     const next = start + sizeOf(type, bytes, start);
     if (!(next >= start && next <= end)) throw new RangeError("invalid BSON element");
     const raw = { type, bytes: bytes.subarray(start, next) };

@@ -59,7 +59,8 @@ export function mongodb(): Protocol {
   const response: Parser<Response> = (bytes) => {
     const length = lengthOf(bytes);
     if (length === undefined) return undefined;
-    const [command, { body }] = [waiting.shift() ?? document({}), parse(bytes.subarray(0, length))];
+    const command = waiting.shift() ?? document({});
+    const { body } = parse(bytes.subarray(0, length));
     const name = nameOf(command);
     const failed = isOk(body) ? documentsIn(body.get("writeErrors"))[0] : body;
     const error = failed && (ERRORS[numberOf(failed.get("code"))] ?? "other");

@@ -56,7 +56,8 @@ export class MongodbStore implements Store<Collections> {
   /** A collection that is new stays, empty: the program will not create its indexes again. */
   async restore(wanted: Collections, now: Collections): Promise<void> {
     const changes = [...new Map([...now.contents, ...wanted.contents])].flatMap(([path, { dumped }]) => {
-      const [was, is] = [wanted.contents.get(path)?.documents ?? [], now.contents.get(path)?.documents ?? []];
+      const was = wanted.contents.get(path)?.documents ?? [];
+      const is = now.contents.get(path)?.documents ?? [];
       if (!now.contents.has(path)) return [dumped];
       // All after the first difference are inserted again, so that their natural order is restored too.
       const same = sharedStart(was, is);
@@ -77,7 +78,9 @@ export class MongodbStore implements Store<Collections> {
   }
 
   #contentsOf(dumped: Document): Contents {
-    const [path, word, documents] = [pathOf(dumped), dumped.get("name") as string, dumped.get("documents") as Raw[]];
+    const path = pathOf(dumped);
+    const word = dumped.get("name") as string;
+    const documents = dumped.get("documents") as Raw[];
     const last = this.#last.get(path);
     const same = sharedStart(last?.documents ?? [], documents);
     if (same === documents.length && same === last?.documents.length) return last;
@@ -87,7 +90,8 @@ export class MongodbStore implements Store<Collections> {
     const expiring = (jsonOf(dumped.get("indexes")!) as Row[])
       .filter((index) => "expireAfterSeconds" in index && !("partialFilterExpression" in index))
       .map((index) => Object.keys(index["key"] as Row)[0]!.split("."));
-    const [isExpiring, lasting] = [expiring.length > 0, this.#lasting];
+    const isExpiring = expiring.length > 0;
+    const lasting = this.#lasting;
     for (const [i, { bytes }] of isExpiring ? documents.entries() : [])
       if (!expiring.some((field) => hasDate(decode(bytes), field))) lasting.add(rows[i]!);
     return {

@@ -64,7 +64,9 @@ export class Framer {
 
 /** `bytes` is one whole message, and `levels` as for `decode`. Throws RangeError if it is invalid. */
 export function parse(bytes: Buffer, levels?: number): Message {
-  const [id, op, flags] = [bytes.readInt32LE(4), bytes.readInt32LE(12), bytes.readInt32LE(16)];
+  const id = bytes.readInt32LE(4);
+  const op = bytes.readInt32LE(12);
+  const flags = bytes.readInt32LE(16);
   if (op === OP.reply) return { id, isLegacy: true, wantsReply: false, body: decode(bytes.subarray(36), levels) };
   if (op === OP.query) {
     const end = bytes.indexOf(0, 20);
@@ -119,7 +121,8 @@ function bodyOf(sections: Buffer, levels?: number): Document {
     if (size < 5 || section.length < size || sections[at]! > 1) throw new RangeError("invalid section");
     if (sections[at] === 0) body = decode(section, levels);
     else {
-      const [end, documents] = [section.indexOf(0, 4), [] as Document[]];
+      const end = section.indexOf(0, 4);
+      const documents = [] as Document[];
       for (let i = end + 1; i < size; i += section.readInt32LE(i)) documents.push(decode(section.subarray(i)));
       sequences.push([section.toString("utf8", 4, end), documents]);
     }

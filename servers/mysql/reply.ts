@@ -78,7 +78,9 @@ export class Reply {
       this.#ends = 2;
       return false;
     } else if (this.#command === COMMAND.prepare) {
-      const [id, columns, parameters] = [fields.integer(4), fields.integer(2), fields.integer(2)];
+      const id = fields.integer(4);
+      const columns = fields.integer(2);
+      const parameters = fields.integer(2);
       result.prepared = { id, parameters };
       this.#ends = Math.sign(columns) + Math.sign(parameters);
       return this.#ends === 0;
@@ -92,7 +94,8 @@ function columnIn(payload: Buffer): Column {
   const [, schema, , , name] = Array.from({ length: 5 }, () => fields.string().toString());
   // MariaDB may put more between the names and these.
   const tail = payload.subarray(-12);
-  const [isBinary, isUnsigned] = [tail.readUInt16LE(0) === BINARY_COLLATION, (tail.readUInt16LE(7) & UNSIGNED) !== 0];
+  const isBinary = tail.readUInt16LE(0) === BINARY_COLLATION;
+  const isUnsigned = (tail.readUInt16LE(7) & UNSIGNED) !== 0;
   const isJson = tail[6] === TYPE.json || payload.subarray(-19, -13).toString("latin1") === "\x01\x04json";
   return { schema: schema!, name: name!, type: tail[6]!, isUnsigned, isBinary, isJson };
 }

@@ -36,7 +36,8 @@ function dialectOf(escapes: boolean): Dialect {
   return { token: new RegExp(token, "gs"), special };
 }
 
-const [ESCAPED, PLAIN] = [dialectOf(true), dialectOf(false)];
+const ESCAPED = dialectOf(true);
+const PLAIN = dialectOf(false);
 
 /** `escapes`: whether a backslash escapes a quote, as the server's status says. */
 export function mysqlStatement(sql: string, escapes = true): Statement {

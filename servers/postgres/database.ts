@@ -248,7 +248,8 @@ export function quoted(name: string): string {
 /** The result of each statement, or the message of an error. Undefined until the server is ready again. */
 function resultsIn(bytes: Buffer): Result[] | string | undefined {
   const results: Result[] = [];
-  let [from, error] = [0, undefined as string | undefined];
+  let from = 0;
+  let error = undefined as string | undefined;
   for (const [type, start, end] of messagesIn(bytes)) {
     if (type === "E") error = /(?:^|\0)M([^\0]*)/.exec(bytes.toString("utf8", start, end))?.[1] ?? "unknown error";
     if (type === "C") results.push({ bytes: bytes.subarray(from, end) });

@@ -77,7 +77,9 @@ export function postgres(): Protocol {
   let code: string | undefined;
   let executes = false;
   /** The Parse of the unnamed statement. `isEarlier`: the client has waited for its reply. */
-  let [unnamed, isEarlier, lost] = [[] as Buffer[], false, [] as Buffer[]];
+  let unnamed = [] as Buffer[];
+  let isEarlier = false;
+  let lost = [] as Buffer[];
 
   const request: Parser<Request> = (bytes) => {
     if (!isStarted) {

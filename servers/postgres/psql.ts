@@ -23,8 +23,12 @@ const ESCAPES: { readonly [letter: string]: string } = { n: "\n", t: "\t", r: "\
 
 /** The caller may change `variables` between two commands. */
 export function* commandsOf(script: string, variables: ReadonlyMap<string, string>): Generator<Command> {
-  let [sql, words, depth, end] = ["", [] as string[], 0, 0];
-  let [line, counted] = [1, 0];
+  let sql = "";
+  let words = [] as string[];
+  let depth = 0;
+  let end = 0;
+  let line = 1;
+  let counted = 0;
   const read = (pattern: RegExp, at: number): RegExpExecArray => {
     pattern.lastIndex = at;
     const found = pattern.exec(script)!; // each caller knows that it matches

@@ -125,7 +125,8 @@ class Loader {
     const data = rows === undefined ? [] : [message("d", Buffer.from(rows, "latin1")), message("c")];
     const [reply] = await this.line.ask(Buffer.concat([message("Q", sql), ...data]), repliesIn);
     if (reply!.error === undefined) return reply;
-    const [{ code, text }, stops] = [reply!.error, this.#variables.get("ON_ERROR_STOP")];
+    const { code, text } = reply!.error;
+    const stops = this.#variables.get("ON_ERROR_STOP");
     const isHarmless = isOfDatabase || DUPLICATE.test(code) || (UNDEFINED.test(code) && OPTIONAL.test(words));
     if (!(stops === undefined ? isHarmless && reply!.isIdle : OFF.test(stops))) throw new UsageError(text);
     process.stderr.write(`${path.basename(file)}: line ${line}: ignored, as by psql: ${text}\n`);

@@ -13,7 +13,8 @@ import { bootGuest } from "../../runtime/guests/realm.ts";
 import { withTls } from "../../runtime/guests/tls-terminator.ts";
 
 /** The channels of systems/sql/records.ts for what the engine cannot do. */
-const [REFUSED, INTERNAL] = ["sql.refused", "sql.internal"];
+const REFUSED = "sql.refused";
+const INTERNAL = "sql.internal";
 const TEXT_MAX = 120;
 const PORT_MAX = 65_535;
 const USE_PGLITE = 'Use engine: "pglite" for this server. Its transactions never overlap.';

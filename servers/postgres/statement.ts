@@ -81,7 +81,8 @@ function usesOf(root: Node): Statement {
     [],
     [],
   ];
-  let [locks, isUnknown] = [false, false];
+  let locks = false;
+  let isUnknown = false;
   const lastOf = (path: readonly Node[] = []): string[] =>
     path.slice(-1).flatMap((part) => ("String" in part ? [part.String.sval!] : []));
   const pending: object[] = [root];

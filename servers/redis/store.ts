@@ -65,7 +65,8 @@ export class RedisStore implements Store<Keys> {
         (TYPES[types[i]!]?.[0] ?? [types[i] === "none" ? "EXISTS" : "GET"]).toSpliced(1, 0, name);
       const replies = await this.#ask(names.flatMap((name, i) => [readOf(name, i), ["PTTL", name]]));
       for (const [i, name] of names.entries()) {
-        const [value, ttlMs] = [replies[2 * i]!, replies[2 * i + 1] as number];
+        const value = replies[2 * i]!;
+        const ttlMs = replies[2 * i + 1] as number;
         // It may have gone meanwhile, and a poller may have created it again.
         if (ttlMs !== -2 && types[i] !== "none")
           keys.set(`${db} ${name}`, { db: db!, name, type: types[i]!, ttlMs, value });
@@ -77,7 +78,8 @@ export class RedisStore implements Store<Keys> {
 
   async restore(wanted: Keys, now: Keys): Promise<void> {
     const commands = [...new Set([...now.keys.keys(), ...wanted.keys.keys()])].flatMap((id) => {
-      const [was, is] = [wanted.keys.get(id), now.keys.get(id)];
+      const was = wanted.keys.get(id);
+      const is = now.keys.get(id);
       const summary = (key?: Key): string => JSON.stringify(key && [key.type, key.value, key.ttlMs < 0]);
       return summary(was) === summary(is) ? [] : [["SELECT", (was ?? is)!.db], ...restoring(was, is)];
     });
@@ -86,7 +88,8 @@ export class RedisStore implements Store<Keys> {
 
   async repeat(server: string, request: string): Promise<void> {
     if (server !== this.#server) return;
-    const [words, all] = [request.split(" "), [...this.#last.values()]];
+    const words = request.split(" ");
+    const all = [...this.#last.values()];
     await this.#ask([["SELECT", (all.find(({ name }) => name === words[1]) ?? all[0])?.db ?? "0"], words]);
   }
 
@@ -100,7 +103,8 @@ export class RedisStore implements Store<Keys> {
   async #ask(commands: readonly (readonly string[])[]): Promise<PlainJson[]> {
     if (commands.length === 0) return [];
     const replies: PlainJson[] = [];
-    let [at, error] = [0, undefined as string | undefined];
+    let at = 0;
+    let error = undefined as string | undefined;
     await this.#line.ask(
       Buffer.from(commands.map((words) => commandOf(words, "latin1")).join(""), "latin1"),
       (bytes) => {

@@ -43,7 +43,8 @@ function converse(
 ): ConnectionHandlers {
   let rest = "";
   let isInMessage = false;
-  let [recipients, message] = [[] as string[], ""];
+  let recipients = [] as string[];
+  let message = "";
   /** The replies to the remaining lines of a login. */
   let login: string[] = [];
   const replyTo = (line: string): string | undefined => {

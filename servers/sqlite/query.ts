@@ -13,7 +13,8 @@ import { type Executed, type Parameter, ROWS_MAX, type Row, type Selected } from
 
 /** Runs a script on the database of this host, at once and durably. */
 export function executeOnSqlite(host: Host, database: string, sql: string): { readonly error?: string } {
-  const [{ fileSystem }, file] = [systemCallsOf(host.disk), path.posix.resolve(GUEST_ROOT, database)];
+  const { fileSystem } = systemCallsOf(host.disk);
+  const file = path.posix.resolve(GUEST_ROOT, database);
   return orError(() => {
     const image = new ImageReader(host).changed(file, imageOf(fileSystem, file), (to) => atOnce(to.executing(sql)));
     replace(fileSystem, file, image, null);
@@ -30,7 +31,8 @@ export function runOnSqlite(
   sql: string,
   params: readonly Parameter[],
 ): Executed {
-  const [file, running] = [path.posix.resolve(GUEST_ROOT, database), sqliteOn(system).databases];
+  const file = path.posix.resolve(GUEST_ROOT, database);
+  const running = sqliteOn(system).databases;
   if (running?.vfs.isLocked(file)) throw new Error("the database is locked");
   const values = params.map((each) => (typeof each === "boolean" || Number.isSafeInteger(each) ? BigInt(each!) : each));
   const rows: Row[] = [];

@@ -78,7 +78,9 @@ export class SqliteStore implements Store<Databases> {
 
   #collectionsOf(select: Select, suffix: string): Collection[] {
     return select(TABLES).rows.flatMap(([table, kind]): Collection[] => {
-      const [word, name, quoted] = [String(table), `${table}${suffix}`, quotedName(String(table))];
+      const word = String(table);
+      const name = `${table}${suffix}`;
+      const quoted = quotedName(String(table));
       if (kind === "virtual" && !isReadable(select, quoted)) {
         this.#context.onGap(name, `the virtual table cannot be read, and is not compared`);
         return [];

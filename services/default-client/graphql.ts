@@ -27,7 +27,9 @@ export function operationsIn(document: string): GraphqlOperation[] {
   if (!document.includes("{")) return [];
   const tokens = (document.match(TOKEN) ?? []).filter((token) => !token.startsWith("#"));
   const all: GraphqlOperation[] = [];
-  let [braces, parentheses, isOpen] = [0, 0, false];
+  let braces = 0;
+  let parentheses = 0;
+  let isOpen = false;
   for (const [i, token] of tokens.entries()) {
     const next = tokens[i + 1] ?? "";
     if (!isOpen) {

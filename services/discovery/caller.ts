@@ -69,7 +69,9 @@ export function callerOf(probe: Probe, host: Host, to: Address): Call {
     probe.tables.takeErrors();
     probe.refusals.take();
     const earlierJobs = probe.refusals.awaitsLateWork ? probe.jobs.pending() : null;
-    const [headersRead, hmacs, measure] = [[] as string[], [] as Computed[], probe.measureWork()];
+    const headersRead = [] as string[];
+    const hmacs = [] as Computed[];
+    const measure = probe.measureWork();
     probe.headersRead = isWatched ? headersRead : undefined;
     const unwatch = isWatched && request.sign !== undefined ? watchHmacs(hmacs) : undefined;
     const [response, reads] = await watchingReads(

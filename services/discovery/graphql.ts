@@ -62,10 +62,8 @@ export function graphqlRoutes(endpoint: string, schema: Foreign): Route[] {
     const used = (args as Foreign[]).filter((each) => fields.some(({ path }) => path[0] === each.name));
     const list = (text: (each: Foreign) => string): string =>
       used.length === 0 ? "" : `(${used.map(text).join(", ")})`;
-    const [declared, passed] = [
-      list((each) => `$${each.name}: ${typeText(each.type)}`),
-      list((each) => `${each.name}: $${each.name}`),
-    ];
+    const declared = list((each) => `$${each.name}: ${typeText(each.type)}`);
+    const passed = list((each) => `${each.name}: $${each.name}`);
     const object = [type, ...membersOf(type).map((each) => each.type)].find((each) =>
       membersOf(each).some((member) => member.name === "id"),
     );

@@ -55,7 +55,8 @@ export class Guess {
   /** The other members of the enumerations that it sends, by path. */
   get choices(): [string, PlainJson[]][] {
     return this.#sent().flatMap((slot): [string, PlainJson[]][] => {
-      const [name, value] = [slot.path.findLast((part) => part !== "0") ?? "", this.#valueOf(slot)!];
+      const name = slot.path.findLast((part) => part !== "0") ?? "";
+      const value = this.#valueOf(slot)!;
       if (typeof value !== "string" || !/^[\w -]+$/.test(value)) return [];
       const all = slot.hint.choices ?? this.#likely(name).choices ?? this.#supply.choicesOf(name, false);
       const others = all.filter((each) => each !== value).slice(0, CHOICES_MAX);

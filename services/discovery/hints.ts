@@ -50,7 +50,8 @@ export function hintIn(whole: string): Hint {
   const text = whole.replace(/,? (?:but )?(?:received|got|provided)\b.*/i, "");
   const format = FORMATS.find(([pattern]) => pattern.test(text))?.[1];
   const type = format === undefined ? TYPES.find(([pattern]) => pattern.test(text))?.[1] : "string";
-  const [exact, above] = [EXACT.exec(text)?.[1], ABOVE.exec(text)?.[1]];
+  const exact = EXACT.exec(text)?.[1];
+  const above = ABOVE.exec(text)?.[1];
   const min = exact ?? MIN.exec(text)?.[1] ?? (above === undefined ? undefined : Number(above) + 1);
   const max = exact ?? MAX.exec(text)?.[1];
   const choices = choicesIn(CHOICES.exec(text)?.[1] ?? "");

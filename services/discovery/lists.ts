@@ -14,7 +14,8 @@ export function withPairs(body: PlainJson, optionsOf: (path: readonly string[]) 
         Object.entries(value).map(([key, each]) => [key, copy(each, [...path, key], isSecond)]),
       );
     if (!isSecond) return value;
-    const [options, isItem] = [optionsOf(path), path.at(-1) === "0"];
+    const options = optionsOf(path);
+    const isItem = path.at(-1) === "0";
     if (options.includes(value) && (isItem || isReference(value)))
       return options.find((each) => each !== value) ?? value;
     if (typeof value === "number") return isItem || REFERRING.test(path.at(-1)!) ? value + 1 : value;

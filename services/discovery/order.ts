@@ -64,7 +64,8 @@ export function roleOf({ method, path: given }: Pick<Route, "method" | "path">):
 /** Parents are created before their children, and deleted after them. Otherwise the order of the declarations stays. */
 export function ordered<R extends Pick<Route, "method" | "path">>(routes: readonly R[]): R[] {
   const keyOf = (route: R): number[] => {
-    const [role, depth] = [roleOf(route), parametersOf(route.path).length];
+    const role = roleOf(route);
+    const depth = parametersOf(route.path).length;
     const index = routes.indexOf(route);
     // Later resources tend to refer to earlier ones. What deletes all of a kind comes last.
     if (role === "delete") return [ROLES.indexOf(role), -depth, -route.path.split("/").length, -index];

@@ -33,7 +33,8 @@ export async function replay(
   for (const written of flow.steps) {
     const given = isDraft ? withFittingFields(written, bodies) : written;
     const step = isSetup(given) ? given : { ...given, route: routeAmong(routes, given) };
-    const [request, call] = [session.requestOf(step), callOf(step)];
+    const request = session.requestOf(step);
+    const call = callOf(step);
     const isWrite = isWriteStep(step) && (step.status ?? 200) < 400;
     const head = { isWrite, route: namesOf(step)[0] ?? routeOfStep(step), method: methodOf(step), path: pathOf(step) };
     if ("missing" in request || call === undefined) {

@@ -214,7 +214,8 @@ export class Tour {
       if (isAccepted(second.outcome)) this.#explorer.optional.add(step);
     } else if (needsPeer && !this.#works(route)) await this.#visit(route, { hasPeer: true });
     // It may be meant for the other party, as accepting an invitation is.
-    const [account, about] = [accounts.find(({ name }) => name === OTHER), target.filled.entities.at(-1)];
+    const account = accounts.find(({ name }) => name === OTHER);
+    const about = target.filled.entities.at(-1);
     if (!this.#works(route) && account !== undefined && (outcome.response.status ?? 500) < 500)
       await this.#visit(route, { account, ...(about ? { about } : {}) });
   }

@@ -27,7 +27,8 @@ export function writesIn(sources: readonly string[]): string[] {
 
 /** Whether `route` may be the declared one, under some prefix and with values for its parameters. */
 export function endsAs(route: string, declared: string): boolean {
-  const [[method, ...given], [wanted, ...own]] = [partsOf(route), partsOf(declared)];
+  const [method, ...given] = partsOf(route);
+  const [wanted, ...own] = partsOf(declared);
   const last = given.slice(given.length - own.length);
   return (
     method === wanted && given.length >= own.length && own.every((part, i) => part.includes(":") || part === last[i])

@@ -79,7 +79,8 @@ export function valuesOf(path: readonly string[], hint: Hint, likely: Hint, supp
     (x, y) => Number(/admin/i.test(String(y))) - Number(/admin/i.test(String(x))),
   );
   const numbers = [Math.min(both.max ?? 100, Math.max(both.min ?? 1, STOCK.test(wordsOf(name)) ? 100 : 1)), "$n"];
-  const [named, texts] = [byName(name, both, supply), textsOf(name, both, supply.tag)];
+  const named = byName(name, both, supply);
+  const texts = textsOf(name, both, supply.tag);
   const all = [
     ...choices,
     ...nested,

@@ -147,7 +147,8 @@ function hasEarlyJob(all: readonly Message[], relevant: readonly Message[]): boo
   const rest = all.slice(all.indexOf(write));
   const isInside = ({ connection }: Message): boolean => connection === write.connection;
   const during = rest.slice(0, rest.findIndex((each) => isInside(each) && endsTransaction(each.statement)) + 1);
-  const [writes, outside] = [during.filter(isInside).filter(isWriting), during.filter((each) => !isInside(each))];
+  const writes = during.filter(isInside).filter(isWriting);
+  const outside = during.filter((each) => !isInside(each));
   const job = outside.find(({ who, statement }) => who === "A" && statement.writes.length > 0);
   if (job === undefined || [job, ...writes].some((each) => relevant.includes(each))) return false;
   const after = outside.slice(outside.indexOf(job));

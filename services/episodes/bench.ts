@@ -97,7 +97,8 @@ export class Bench {
 
   /** Does work that also waits for what is late in `partner`, or with `boots` boots for every execution. */
   with<T>(needs: { readonly partner?: Profile; readonly boots?: true }, work: () => Promise<T>): Promise<T> {
-    const [isLate, alwaysBoots] = [this.#isLate, this.#alwaysBoots];
+    const isLate = this.#isLate;
+    const alwaysBoots = this.#alwaysBoots;
     [this.#isLate, this.#alwaysBoots] = [isLate || needs.partner?.isLate === true, alwaysBoots || needs.boots === true];
     return work().finally(() => ([this.#isLate, this.#alwaysBoots] = [isLate, alwaysBoots]));
   }
@@ -208,7 +209,8 @@ export class Bench {
       if (statusesOf(first) === statusesOf(second)) this.noise.learn(first.change, second.change);
       this.#references.set(each.key, second);
     }
-    const [whole, serious] = [await compare(isIgnored), await compare(isExcused)];
+    const whole = await compare(isIgnored);
+    const serious = await compare(isExcused);
     if (whole !== null && serious === null) onMinor(whole);
     return whole && serious;
   }
@@ -261,7 +263,8 @@ export class Bench {
   async #executeOnce(script: Script): Promise<Execution> {
     const { lab } = this;
     const point = await this.#begin();
-    const [crashed, startMs] = [lab.crashes.length, lab.nowMs];
+    const crashed = lab.crashes.length;
+    const startMs = lab.nowMs;
     lab.tap.begin();
     const sent = await script(point.session);
     lab.tap.holdAt = null;
@@ -269,7 +272,8 @@ export class Bench {
     lab.tap.release();
     for (const each of sent) await lab.responseOf(each);
     await this.settle();
-    const [log, undecoded] = [lab.tap.end(), new Map(lab.tap.undecoded)];
+    const log = lab.tap.end();
+    const undecoded = new Map(lab.tap.undecoded);
     if (await lab.jobSteps?.catchUp(sent)) await this.settle();
     const leak = (await lab.untilClosed()) ? undefined : lab.tap.transactions.find((each) => log.includes(each));
     if (leak !== undefined) await lab.kill(lab.programs);

@@ -25,7 +25,8 @@ export function errorOf(
   victim: number,
 ): Pick<Finding, "cause" | "title" | "remedy"> {
   const [failed, rival] = victim === 0 ? [a, b] : [b, a];
-  const [route, rivalRoute] = [routeOfStep(failed), routeOfStep(rival)];
+  const route = routeOfStep(failed);
+  const rivalRoute = routeOfStep(rival);
   const { status } = execution.sent[victim]!.response!;
   const what = execution.crashes.length > 0 ? "ends the program" : status === null ? "hangs" : `gets ${status}`;
   const title = `${route} ${what} when it overlaps ${route === rivalRoute ? "itself" : rivalRoute}`;

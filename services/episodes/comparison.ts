@@ -55,7 +55,8 @@ export function comparisonAfter(event: Event, context: Context): Comparison {
       const { extra, missing } = nearestOf(mismatch).difference;
       for (const { collection, row } of [...extra, ...missing])
         for (const field of excuse(collection, null) === null ? Object.keys(row) : [null]) {
-          const [place, reason] = [placeOf(collection.name, field), excuse(collection, field)];
+          const place = placeOf(collection.name, field);
+          const reason = excuse(collection, field);
           if (reason !== null) onNote(`${place} differs after ${event}, but ${reason}. ${choiceFor([place])}`);
         }
     },

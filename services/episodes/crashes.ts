@@ -101,7 +101,9 @@ async function isExplainedByRestart(
   execution: Execution,
   when: "before" | "after",
 ): Promise<boolean> {
-  const [{ bench }, restart, comparison] = [context, restartOf(context, when), comparisonAfter("a fault", context)];
+  const { bench } = context;
+  const restart = restartOf(context, when);
+  const comparison = comparisonAfter("a fault", context);
   // Learning the noise of a restart takes time, and most restarts change nothing.
   const plain = bench.lab.pace.rules.triesPlainRestart && (await bench.reference(restart));
   if (plain && (await bench.mismatchOf(plain, [bench.once], comparison)) === null) return false;
@@ -139,7 +141,8 @@ async function killMidway(context: Context, point: CrashPoint): Promise<void> {
       bench.profiles[i]!.change.changed.length === 0 &&
       (bench.profiles[i]!.status ?? 500) < 500,
   );
-  let [isUp, broken] = [true, [] as [Step, Sent][]];
+  let isUp = true;
+  let broken = [] as [Step, Sent][];
   const execution = await bench.execute(async (session) => {
     const killed = await sendAndKill(context, session, point);
     isUp = killed.isUp;

@@ -9,7 +9,8 @@ const WRITE_WEIGHT = 6;
 export function aroundTurns(log: Tap["log"]): Tap["log"] {
   if (log.length <= STEPS_MAX) return log;
   const turns = [...log.keys()].filter((i) => {
-    const [each, before] = [log[i]!, log[i - 1]];
+    const each = log[i]!;
+    const before = log[i - 1];
     // The last remark only counts what was left out.
     if (typeof each === "string") return i < log.length - 1;
     return each.error !== undefined || (typeof before === "object" && before.who !== each.who);

@@ -66,7 +66,8 @@ async function lose(context: Context, number: number, loss: "reset" | 500): Prom
   const mismatch = await bench.mismatchOf(execution, references, comparisonAfter("a fault", context));
   if (mismatch === null) return true;
   const call = callRoute(seen[number].call);
-  const [repeated, absent] = [repeatedCallIn(mismatch, bench.step), absentRowsIn(mismatch)];
+  const repeated = repeatedCallIn(mismatch, bench.step);
+  const absent = absentRowsIn(mismatch);
   if (repeated === undefined && absent === undefined) {
     context.onNote(`after ${event} to ${call}, ${route} leaves other data in ${placesOf(mismatch)}`);
     return false;

@@ -93,7 +93,8 @@ export async function profilesOf(
 ): Promise<Profile[]> {
   const { tap } = lab;
   const profiles: Profile[] = [];
-  let [snapshots, session] = [initial, new Session(NUMBER)];
+  let snapshots = initial;
+  let session = new Session(NUMBER);
   let madeUs = lab.nowUs;
   for (const [i, step] of flow.steps.entries()) {
     let point: Point = { snapshots, session, boots: lab.boots, madeUs };
@@ -117,7 +118,8 @@ export async function profilesOf(
       });
     const answered = tap.messages;
     await lab.untilQuiet();
-    const [early, { activity, version }] = [await lab.peek(), tap];
+    const early = await lab.peek();
+    const { activity, version } = tap;
     await lab.observe(!isWriteStep(step));
     const { messages } = tap;
     // In a program that never rests, what follows the response may be the work of a timer.

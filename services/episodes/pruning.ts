@@ -59,7 +59,8 @@ export function prune(
 ): Holds & { readonly isIndependent: boolean } {
   const { route, solo, alone, isExhaustive, isRival, sharesMemory, cost, suspects } = pairing;
   const maySkip = !isExhaustive && !sharesMemory && (cost !== null || !isRival) && areTransparent(solo, alone);
-  const [messages, all] = [messagesOf(solo), holdsIn(pairing)];
+  const messages = messagesOf(solo);
+  const all = holdsIn(pairing);
   // Messages do not show what rivals share in memory, so a skipped hold can hide their race.
   const reason = cost && `suspensions that can differ only in memory were skipped, because ${WHY_SKIPPED[cost]}`;
   const skipped: Gap[] = isRival && reason ? [{ subject: route, kind: "memory", reason }] : [];

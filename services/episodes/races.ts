@@ -194,7 +194,9 @@ async function interleave(
   const { lab } = bench;
   const { tap } = lab;
   const usual = messagesOf(await bench.reference(alone));
-  let [held, hasWaited, timeout] = [null as Held | null, false, null as string | null];
+  let held = null as Held | null;
+  let hasWaited = false;
+  let timeout = null as string | null;
   const execution = await bench.execute(async (session) => {
     tap.instead = instead ?? null;
     const a = at === null ? lab.send(bench.step, session) : await bench.sendHeld(session, at);

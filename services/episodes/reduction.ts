@@ -55,7 +55,8 @@ export function equalsPreviousHold(messages: readonly Message[], holdAt: number,
 
 /** Whether A sends nothing more until this message has its reply. Concurrent messages overtake one that is held. */
 export function isAwaited(messages: readonly Message[], at: number): boolean {
-  const [{ answeredAt }, next] = [messages[at]!, messages[at + 1]];
+  const { answeredAt } = messages[at]!;
+  const next = messages[at + 1];
   return next === undefined || (answeredAt !== undefined && answeredAt < next.sentAt);
 }
 

@@ -65,7 +65,8 @@ export function overwrittenValue(context: Context, execution: Execution, serial:
 
 /** In turn, the state gives each request its own response, such as a ticket number. At once, both get the same. */
 export function isResponseShared({ solo }: Context, execution: Execution, serial: Execution): boolean {
-  const [[a, b], [first, second]] = [textsOf(execution), textsOf(serial)];
+  const [a, b] = textsOf(execution);
+  const [first, second] = textsOf(serial);
   return serial.sent.every(hasSucceeded) && a === b && first !== second && first === textsOf(solo)[0];
 }
 

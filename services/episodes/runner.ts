@@ -194,7 +194,8 @@ export class Runner {
     if (value.with !== undefined && [...found.values()].some(({ check }) => check === "as-if-serial"))
       this.#racing.add(routesOf(bench.step, flow.steps[value.with]!));
     for (const what of leftOutBy(bench.noise, this.#rules.ignore)) this.tally.leftOut.add(what);
-    const [isCut, count] = [this.#hasEnough(station), this.#findings.length];
+    const isCut = this.#hasEnough(station);
+    const count = this.#findings.length;
     const wanted = [...found.keys()].filter((key) => !this.#judged.has(key));
     const accepted = acceptedIn(found, this.#rules.accept);
     if (this.#rules.searchesStates) noteRecurrences(this.#findings, found);

@@ -8,7 +8,8 @@ const INCREMENT = /^(?:INCR \S+|INCRBY \S+ 1|HINCRBY \S+ \S+ 1)$/;
 
 /** Whether the execution has the effect of A after one of its counters has skipped an id. */
 export async function isOfSkippedId(context: Context, execution: Execution): Promise<boolean> {
-  const [{ bench }, comparison] = [context, comparisonAfter("a fault", context)];
+  const { bench } = context;
+  const comparison = comparisonAfter("a fault", context);
   const effectOf = async (reference: Reference): Promise<ReturnType<typeof bench.effectOf>> =>
     bench.effectOf((await bench.reference(reference)).change, comparison.isIgnored);
   for (const { to, text } of bench.profile.requested.filter((each) => INCREMENT.test(each.text))) {

@@ -96,7 +96,8 @@ export class TappedConnection {
 
   /** Lets the held statement run, once it is whole and if it is alone on the connection, and holds its commit instead. */
   #holdCommit(): void {
-    const [wrapping, message] = [this.#decoder?.wrapping, this.#tap.held?.message];
+    const wrapping = this.#decoder?.wrapping;
+    const message = this.#tap.held?.message;
     if (wrapping === undefined || message?.statement.wrappable === undefined || this.transaction !== null) return;
     if (this.#partial !== null || this.#waiting.length !== 1 || this.#rewrite !== null) return;
     this.#rewrite = { reply: wrapping.reply, received: Buffer.alloc(0) };

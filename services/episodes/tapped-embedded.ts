@@ -55,7 +55,8 @@ export class TappedEmbedded implements Watcher<Message, Who | undefined> {
   }
 
   gate(text: string, site: string | undefined, who: Who | undefined, pass: () => void): Message | undefined {
-    const [tap, host] = [this.#tap, this.#host];
+    const tap = this.#tap;
+    const host = this.#host;
     const draft = draftOf(text);
     const message = draft && tap.send(host, { ...draft, site, who, embedded: {} }, pass);
     if (message === undefined || tap.held?.message !== message) pass();
@@ -95,7 +96,8 @@ export class TappedEmbedded implements Watcher<Message, Who | undefined> {
   }
 
   #sendAtOnce(draft: Draft): Message {
-    const [tap, host] = [this.#tap, this.#host];
+    const tap = this.#tap;
+    const host = this.#host;
     const atUs = tap.eventUs();
     const earlier = this.#last !== null && tap.log.includes(this.#last.message) ? this.#last : null;
     // The statements of one event belong to one request. Two requests that were sent at once take turns.

@@ -64,7 +64,9 @@ export function walker(lab: Lab, { flows, ignore }: Rules, takeLog: () => string
 }
 
 function reportOf(step: Step, sent: Sent, profile: Profile, ignored: readonly string[]): Omit<StepReport, "log"> {
-  const [{ request }, response, error] = [sent, sent.response!, errorOf(step, sent, profile)];
+  const { request } = sent;
+  const response = sent.response!;
+  const error = errorOf(step, sent, profile);
   const changes = profile.change.changed.map(({ collection: { name, key = [] }, ...rows }) => ({ name, key, ...rows }));
   const isEffective = !isWriteStep(step) || changes.some(({ name }) => !ignored.includes(name));
   const strays = JSON.stringify(step)

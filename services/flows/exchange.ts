@@ -25,7 +25,8 @@ export function exchange(
   const { response, abort } = sendHttp(host, to, whole, timeoutUs);
   if (!layout.canSendMail) return { response, abort };
   const { mails, calls } = supervisor.outbox;
-  const [firstMail, firstCall] = [mails.length, calls.length];
+  const firstMail = mails.length;
+  const firstCall = calls.length;
   const outgoing: Outgoing = {
     mail: () => {
       const all = mails.slice(firstMail);

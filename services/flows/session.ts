@@ -150,7 +150,8 @@ function lookUp(
   if (parts === undefined) return { why: `the step ${name} has failed` };
   const keys = (part === "headers" ? path.toLowerCase() : path).split(".").slice(1);
   const whole = parts[part as keyof Parts] ?? null;
-  let [value, place] = [(typeof whole === "function" ? whole(use) : whole) as PlainJson, `${name}.${part}`];
+  let value = (typeof whole === "function" ? whole(use) : whole) as PlainJson;
+  let place = `${name}.${part}`;
   if (part === "mail" && value === null) return { why: `no mail has followed the step ${name}` };
   while (keys.length > 0) {
     const fields = typeof value === "object" && value !== null ? (value as Texts) : {};

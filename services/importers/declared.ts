@@ -56,7 +56,8 @@ export function declaredFlows(
   source: string,
   placeholders?: Placeholders,
 ): Sourced {
-  const [secrets, omissions] = [new Secrets(placeholders), new Omissions()];
+  const secrets = new Secrets(placeholders);
+  const omissions = new Omissions();
   for (const { credential } of requests) if (credential !== undefined) secrets.declare(credential);
   const all = expandedSteps(requests, new Variables(secrets), omissions);
   const origin = mainOrigin(all.map(({ origin, step }) => ({ origin, isWrite: isWrite(step) })));

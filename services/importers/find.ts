@@ -129,7 +129,8 @@ function variablesFor(
 /** Breadth first and sorted. It follows no links. */
 function filesBelow(root: string): string[] {
   const files: string[] = [];
-  let [folders, count] = [[root], 0];
+  let folders = [root];
+  let count = 0;
   for (let level = 0; level <= LEVELS_MAX; level++)
     folders = folders.flatMap((folder) => {
       const entries = count < ENTRIES_MAX ? entriesOf(folder).slice(0, ENTRIES_MAX - count) : [];

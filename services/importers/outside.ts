@@ -38,7 +38,8 @@ export function writeOutside(
   const counts = new Map(earlier.map((each) => [kindOf(each), VARIANTS_MAX]));
   const seen = new Set<string>();
   const added = usable.filter((each) => {
-    const [count, request] = [counts.get(kindOf(each)) ?? 0, JSON.stringify([each.request, each.sent, each.status])];
+    const count = counts.get(kindOf(each)) ?? 0;
+    const request = JSON.stringify([each.request, each.sent, each.status]);
     if (count >= VARIANTS_MAX || seen.has(request)) return false;
     counts.set(kindOf(each), count + 1);
     return seen.add(request);

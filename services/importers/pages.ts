@@ -46,7 +46,8 @@ export class Pages {
         !pages.slice(0, i).some((page) => !page.isScript && page.text.includes(text));
       const isCreation = isWrite(plain) && !isLogin(plain);
       for (const field of fieldsOf(plain)) {
-        const [key, text] = [keyOf(field, plain), String(field.value)];
+        const key = keyOf(field, plain);
+        const text = String(field.value);
         if (this.#firstUses.has(key)) continue;
         this.#firstUses.set(key, i);
         const isLabel =
@@ -172,10 +173,8 @@ export class Pages {
       const own = matches.find((match) => match.at === at && match.value === value);
       if (own === undefined) return [];
       const values = distinct(matches);
-      const [index, near] = [
-        matches.findIndex((match) => match.value === value),
-        this.#labelOf(text, matches, own, values.length > 1 && !type),
-      ];
+      const index = matches.findIndex((match) => match.value === value);
+      const near = this.#labelOf(text, matches, own, values.length > 1 && !type);
       return {
         capture: { ...base, ...(near && { near }), ...(index > 0 && { index }) },
         doubt: near ? -1 / values.length : values.length,

@@ -84,7 +84,8 @@ export function postmanFlows(
   demandDocument(collection, given, source, EXPORT);
   const visit = (items: readonly Item[], outer: readonly Item[], place: string): Declared[] =>
     items.flatMap((each, i) => {
-      const [levels, here] = [[...outer, each], `${place}item[${i}]`];
+      const levels = [...outer, each];
+      const here = `${place}item[${i}]`;
       return each.request?.url ? declaredOf(each.request, levels, here) : visit(each.item ?? [], levels, `${here}.`);
     });
   const root = collection.parse(given);
@@ -190,7 +191,8 @@ function credentialsOf(given: z.infer<typeof auth>): {
     return header(`${of("headerPrefix").trim() || "Bearer"} ${of("accessToken") || "{{accessToken}}"}`);
   if (type === "basic") return header(`Basic ${of("username")}:${of("password")}`);
   if (type !== "apikey") return { headers: [], obstacle: `with authentication of the type ${type}` };
-  const [credential, value] = [of("key"), of("value") || "placeholder"];
+  const credential = of("key");
+  const value = of("value") || "placeholder";
   if (of("in") !== "query") return { credential, headers: [[credential, value]] };
   return { credential, headers: [], query: `${credential}=${value.replace(/[&#]/g, encodeURIComponent)}` };
 }

@@ -97,7 +97,8 @@ export class RecordingProxy {
   }
 
   async #forward(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
-    const [method, target] = [request.method!, this.#inward(request.url!)];
+    const method = request.method!;
+    const target = this.#inward(request.url!);
     // A 304 would hide the page that later requests take their values from.
     const isDropped = (name: string): boolean =>
       HOP_HEADER.test(name) || (method === "GET" && /^if-(?:none-match|modified-since)$/.test(name));

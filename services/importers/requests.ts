@@ -32,7 +32,8 @@ const INCIDENTAL_HEADER =
 export function stepOf({ method, target, headers: list, body: given }: RawRequest): Step | string {
   const headers = new Map<string, string>();
   for (const [key, text] of list) {
-    const [name, value] = [key.trim().toLowerCase(), text.replace(/[\r\n\0]/g, " ").trim()];
+    const name = key.trim().toLowerCase();
+    const value = text.replace(/[\r\n\0]/g, " ").trim();
     if (!/^[\w!#$%&'*+.^`|~-]+$/.test(name) || INCIDENTAL_HEADER.test(name) || value === "") continue;
     if (name === "accept" && value.startsWith("*/*")) continue;
     headers.set(name, name === "cookie" && headers.has(name) ? `${headers.get(name)}; ${value}` : value);

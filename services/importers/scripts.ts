@@ -33,7 +33,8 @@ export function assignmentsIn(script: string, step: string): Assignment[] {
     if (token === "(") {
       const first = expressionAt(tokens, i + 1);
       if (!SETTER.test(before.replace(/\s/g, "")) || tokens[i + 1 + first.length] !== ",") continue;
-      const [name, template] = [valueAt(i + 1), valueAt(i + 2 + first.length)];
+      const name = valueAt(i + 1);
+      const template = valueAt(i + 2 + first.length);
       if (name !== null && template !== null) assignments.push({ name, template });
       continue;
     }
@@ -55,7 +56,8 @@ export function expectsRefusal(script: string): boolean {
 
 /** The tokens up to the end of the statement or argument. */
 function expressionAt(tokens: readonly string[], start: number): string[] {
-  let [depth, end] = [0, start];
+  let depth = 0;
+  let end = start;
   for (; end < Math.min(tokens.length, start + TOKENS_MAX); end++) {
     const token = tokens[end]!;
     const isLastOfLine = token === "\n" && end > start && !/^(?:\??\.|\+|\|\|)$/.test(tokens[end + 1] ?? "");

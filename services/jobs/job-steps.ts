@@ -21,7 +21,8 @@ export function isJob({ route }: Pick<Step, "route">): boolean {
 /** One run holds the job, and another one holds each write from there on. */
 export function jobRunsOf(job: Job, flows: readonly Flow[]): JobRun[] {
   const { steps } = flows.find(({ name }) => name === job.flow) ?? flows[0]!;
-  const [route, after] = [routeOfJob(job), Math.min(job.after ?? steps.length, steps.length)];
+  const route = routeOfJob(job);
+  const after = Math.min(job.after ?? steps.length, steps.length);
   const step = { request: route, route, ...(job.on && { to: job.on }) };
   const held = { name: route, steps: steps.toSpliced(after, 0, step) };
   const last = { name: `${route}, last`, steps: [...steps, step] };
@@ -74,7 +75,8 @@ export class JobSteps {
   }
 
   send(node: string): Pending {
-    const [{ host }, { name, clock }] = [this.#parts, this.active!];
+    const { host } = this.#parts;
+    const { name, clock } = this.active!;
     const response = this.jobs.halt(host).then(() => {
       this.setClock(clock);
       return this.jobs.run(host, node, name).response;

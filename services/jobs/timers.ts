@@ -51,7 +51,8 @@ const CRON: { readonly [name: string]: readonly [string, (task: Foreign, first: 
     "schedule",
     (owner) => {
       const { protect: preventsOverlap, context, interval = 0 } = owner.options ?? {};
-      const [schedule, periodMsMin] = [owner.getPattern?.(), 1000 * interval];
+      const schedule = owner.getPattern?.();
+      const periodMsMin = 1000 * interval;
       return { owner, key: "fn", schedule, preventsOverlap, periodMsMin, argsOf: () => [owner, context] };
     },
   ],

@@ -25,7 +25,8 @@ export function describedResponse(
   request: OutsideRequest,
   number: number,
 ): OutsideResponse | undefined {
-  const [target, method] = [request.host + request.path, request.method.toLowerCase()];
+  const target = request.host + request.path;
+  const method = request.method.toLowerCase();
   const bases = basesOf(document).filter((base) => target.startsWith(base));
   const matches = (template: string): boolean =>
     bases.some((base) => {

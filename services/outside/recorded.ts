@@ -41,7 +41,8 @@ const DOCUMENT = z.strictObject({
 export function mistakeIn(schema: z.ZodType, value: unknown): string | null {
   const issue = schema.safeParse(value).error?.issues[0];
   if (issue === undefined) return null;
-  const [found, place] = [valueAt(value, issue.path), issue.path.length === 0 ? "" : `${formatPath(issue.path)}: `];
+  const found = valueAt(value, issue.path);
+  const place = issue.path.length === 0 ? "" : `${formatPath(issue.path)}: `;
   if (issue.code === "custom") return `${place}${issue.message}, found ${showValue(found)}.`;
   if (issue.code === "unrecognized_keys") return `${place}unknown field ${showValue(issue.keys[0])}.`;
   return `${place}${describeIssue(issue, found)}`;

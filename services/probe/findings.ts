@@ -195,7 +195,8 @@ export class Findings {
 
   /** One program is a client of another. */
   #connect(address: string, { from, port }: Stray, listener: string): void {
-    const [target, caller] = [this.#programs.get(listener)!, this.#programs.get(from)!];
+    const target = this.#programs.get(listener)!;
+    const caller = this.#programs.get(from)!;
     this.#programs.set(listener, { ...target, port, at: [...(target.at ?? []), address] });
     const isAwaitedBy = (name: string): boolean =>
       name === from || (this.#programs.get(name)?.after ?? []).some(isAwaitedBy);

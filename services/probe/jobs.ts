@@ -72,7 +72,8 @@ export async function placeJobs(looked: Looked, booted: Booted): Promise<Job[] |
 async function placeOf({ name, on }: Job, flow: Flow, probe: Probe, host: Host): Promise<Partial<Job>> {
   const { layout, jobs, control, supervisor } = probe;
   const node = layout.replicasOf(on ?? layout.front.group)[0]!.name;
-  let [sends, isAbsent] = [false, false];
+  let sends = false;
+  let isAbsent = false;
   let refusal: string | undefined;
   const run = async (clock: Job["clock"]): Promise<number> => {
     if (clock !== undefined) await jobs.halt(host);

@@ -21,7 +21,8 @@ export async function askPorts(
   request: LookRequest,
 ): Promise<(Choice & { readonly gaps: Gaps }) | null> {
   const { name: host, definition } = probe.layout.replicasOf(group)[0]!;
-  const [census, ports] = [probe.censuses.get(host)!, probe.ports.get(group)!]; // the program has listened
+  const census = probe.censuses.get(host)!;
+  const ports = probe.ports.get(group)!; // the program has listened
   const routers = new Map<number, Set<Foreign>>();
   for (const port of ports.size > 1 ? [...ports] : []) {
     census.asked.clear();

@@ -94,7 +94,8 @@ export class Probe {
     );
     this.control.world.onObservation(REQUEST_CHANNEL, (host, _incarnation, message) => {
       this.censuses.get(host)?.onRequest(message);
-      const [{ request }, names] = [message as { readonly request: { headers: object } }, this.headersRead];
+      const { request } = message as { readonly request: { headers: object } };
+      const names = this.headersRead;
       const get = (all: object, name: string | symbol): unknown => names!.push(String(name)) && Reflect.get(all, name);
       if (names !== undefined) request.headers = new Proxy(request.headers, { get });
     });

@@ -107,7 +107,8 @@ const verbs: Verbs = {
     return sockets().flatMap(({ port, isListening, inode }) => (isListening && inodes.has(inode) ? [port] : []));
   },
   selfCalls: (name) => {
-    const [inodes, all] = [socketsOf(name), sockets()];
+    const inodes = socketsOf(name);
+    const all = sockets();
     return verbs.ports(name).filter((port) => all.some(({ peer, inode }) => peer === port && inodes.has(inode)));
   },
   fileLockWaits: () => (mode === "isolated" ? fs.readFileSync("/proc/locks", "utf8").split("->").length - 1 : 0),

@@ -19,7 +19,8 @@ export function linkOver(
   make: (link: Link) => ConnectionHandlers,
   logIn: (wires: Wires) => Promise<number> = async () => 0,
 ): Link {
-  const [outgoing, incoming] = [new Inbox(), new Inbox()];
+  const outgoing = new Inbox();
+  const incoming = new Inbox();
   let isClosed = false;
   const close = (): void => {
     isClosed = true;

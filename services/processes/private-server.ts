@@ -74,7 +74,8 @@ export class PrivateServer {
 
   /** Pairs of sessions: the first waits for a lock of the second. */
   async waits(): Promise<number[][]> {
-    const [{ sql }, { clock, timers }] = [this.standalone, this.#options.host];
+    const { sql } = this.standalone;
+    const { clock, timers } = this.#options.host;
     if (sql === undefined) return [];
     await timers.sleep(Math.max(0, this.#waitsAskedUs + sql.waitsApartUs - clock.monotonicUs()));
     const rows = await this.#ask(sql.waits());
@@ -100,7 +101,8 @@ export class PrivateServer {
   }
 
   async #start(): Promise<void> {
-    const [{ host, isIsolated, image }, folder] = [this.#options, this.#folder];
+    const { host, isIsolated, image } = this.#options;
+    const folder = this.#folder;
     const visible = withSystem([toolchainOf(requireInstalled(this.#kind).folder)]);
     const uid = !isIsolated && process.getuid?.() === 0 ? NOBODY : undefined;
     const mounts = isIsolated ? [...visible.flatMap((each) => readOnly(each)), bound("--bind", folder, folder)] : null;

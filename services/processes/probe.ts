@@ -61,7 +61,8 @@ export async function probe(launch: Launch, prepared: Prepared, request: ProbeRe
       if (port !== offered) moved = { port };
       await Promise.race([task((step) => callerOf(deployment, step)), deployment.stack.failed]);
       for (const kind of deployment.stack.proxy.used) used.add(kind);
-      const [{ stack }, name] = [deployment, deployment.programs[0]!];
+      const { stack } = deployment;
+      const name = deployment.programs[0]!;
       for (const program of deployment.processes.all.filter((each, i) => i === 0 || !each.servesHttp)) {
         // A runtime may connect its own processes through ports.
         const reached = [port, ...(await stack.sandbox.ask("selfCalls", program.name))];

@@ -94,7 +94,9 @@ export class Programs {
   }
 
   #launch(program: Program): void {
-    const [stack, { name, command }, change] = [this.#stack, program, ++program.changes];
+    const stack = this.#stack;
+    const { name, command } = program;
+    const change = ++program.changes;
     const isCurrent = (): boolean => program.changes === change;
     const onEnd = async (end: number | string): Promise<void> => {
       if (!isCurrent()) return;

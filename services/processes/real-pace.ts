@@ -89,7 +89,8 @@ export class RealPace implements Pace {
 
   /** Call it for every request. */
   timed(route: string, { response, abort }: Pending): Pending {
-    const [times, startUs] = [this.#routes.get(route) ?? { fastestUs: REQUEST_US_MAX, lagUs: 0 }, this.nowUs];
+    const times = this.#routes.get(route) ?? { fastestUs: REQUEST_US_MAX, lagUs: 0 };
+    const startUs = this.nowUs;
     this.#routes.set(route, times);
     this.#tap.hasHadRequest = true;
     this.#last = times;
@@ -105,7 +106,8 @@ export class RealPace implements Pace {
   /** Also learns what the programs do after the last response or, before the first one, by themselves. */
   async observe(isAfterRead: boolean): Promise<void> {
     const durationUs = isAfterRead ? this.settleUs >> 2 : this.settleUs;
-    const [silenceUs, endUs] = [this.#silence(), this.nowUs + durationUs];
+    const silenceUs = this.#silence();
+    const endUs = this.nowUs + durationUs;
     for (let beforeUs = 0; this.nowUs < endUs; ) {
       await this.sleep(5 * POLL_US);
       this.#tap.isIdle = durationUs - (endUs - this.nowUs) > LAG_US_MAX;
@@ -124,7 +126,9 @@ export class RealPace implements Pace {
   }
 
   async untilQuiet(isDone: () => boolean): Promise<void> {
-    const [silenceUs, quietUs, startUs] = [this.#silence(), QUIET_US + 1.5 * this.#lagUs, this.nowUs];
+    const silenceUs = this.#silence();
+    const quietUs = QUIET_US + 1.5 * this.#lagUs;
+    const startUs = this.nowUs;
     for (; this.nowUs - startUs < quietUs + BUSY_US_MAX.statements; await this.#poll(startUs)) {
       if (isDone()) return;
       if (silenceUs() < quietUs || this.#unanswered().length > 0) continue;
@@ -135,7 +139,9 @@ export class RealPace implements Pace {
   }
 
   async untilBlocked(isDone: () => boolean, usual: readonly Message[]): Promise<boolean> {
-    const [tap, silenceUs, startUs] = [this.#tap, this.#silence(), this.nowUs];
+    const tap = this.#tap;
+    const silenceUs = this.#silence();
+    const startUs = this.nowUs;
     const limitUs = Math.max(TIMEOUT.usMin, TIMEOUT.factor * (this.#last.fastestUs % REQUEST_US_MAX));
     // A is held meanwhile, and must not reach its own timeout.
     for (let askUs = QUIET_US, idle = 0; this.nowUs - startUs < REQUEST_US_MAX / 2; await this.#poll(startUs)) {
@@ -168,7 +174,8 @@ export class RealPace implements Pace {
 
   /** Returns a function that measures the time since the last message or reply. */
   #silence(): () => number {
-    let [seen, sinceUs] = [this.#tap.activity, this.nowUs];
+    let seen = this.#tap.activity;
+    let sinceUs = this.nowUs;
     return () => {
       if (seen === this.#tap.activity) return this.nowUs - sinceUs || 1;
       [seen, sinceUs] = [this.#tap.activity, this.nowUs];

@@ -58,7 +58,8 @@ export class RealTap extends Tap {
     if (SERVERS[to as ServerName].standalone!.untracked?.test(text)) return true;
     if (statement.role !== "data")
       return this.#pollers.has(`${from} ${to}`) && transaction === null && !mayWrite(statement);
-    const [shape, nowMs] = [shapeOf({ from, to, text }), performance.now()];
+    const shape = shapeOf({ from, to, text });
+    const nowMs = performance.now();
     const apartMs = nowMs - (this.#unasked.get(shape) ?? nowMs);
     // Once a program has had a request, this may be its late work.
     if (this.isIdle && !this.listening.has(from) && !this.background.has(shape) && apartMs > POLL_MS_MIN) {
@@ -94,7 +95,8 @@ export class RealTap extends Tap {
   override send(host: Host, draft: Draft, pass: (() => void) | null): Message {
     const { transaction, isHeld } = draft.connection!;
     const isOwned = transaction !== null && !isHeld && this.running.length > 1 && this.log.includes(transaction);
-    const [message, { sender }] = [super.send(host, isOwned ? { ...draft, who: transaction.who } : draft, pass), this];
+    const message = super.send(host, isOwned ? { ...draft, who: transaction.who } : draft, pass);
+    const { sender } = this;
     if (sender !== undefined && message.statement.writes.length > 0)
       this.#writes.set(sender, (this.#writes.get(sender) ?? new Map()).set(this.shapeOf(message), message));
     return message;

@@ -107,7 +107,9 @@ export class Rig {
   }
 
   async #perform(group: Group, isUnlimited: boolean, outcomes: Map<PlannedOperation, Outcome>): Promise<void> {
-    const [lab, runner, { budget = "15s" }] = [this.#lab, this.#runner, this.#subject.definition];
+    const lab = this.#lab;
+    const runner = this.#runner;
+    const { budget = "15s" } = this.#subject.definition;
     const spentUs = (): number => lab.nowUs - lab.recoveringUs;
     const endUs = spentUs() + microseconds(budget) * group.budgets;
     for (const operation of group.operations) {
@@ -146,7 +148,8 @@ export class Rig {
   }
 
   #reportLimits(): void {
-    const [{ tally }, { tap, stack }] = [this.#runner, this.deployment];
+    const { tally } = this.#runner;
+    const { tap, stack } = this.deployment;
     // A poller of Redis is usually the upkeep of a queue, whose jobs the episodes do follow.
     for (const { from, to, text } of tap.background.values())
       tally.onGap({

@@ -72,7 +72,8 @@ export class Sandbox {
         return;
       }
       if (message.type === "output") {
-        const [text, max] = [this.outputOf(message.name) + message.text, OUTPUT.charsMax];
+        const text = this.outputOf(message.name) + message.text;
+        const max = OUTPUT.charsMax;
         this.#outputs.set(message.name, text.length > 2 * max ? `${text.slice(0, max)}\n${text.slice(-max)}` : text);
       }
       if (message.type === "exit") this.#ends.get(message.name)?.(message.end);

@@ -92,7 +92,8 @@ export function flowsIn(files: readonly string[]): Flow[] {
 
 /** Runs that overlap get a copy of the application each, unless they would share its files. */
 function sessionOf(subject: Subject, options: RealTimeOptions, fixed: Partial<RunInput>): RealTimeSession {
-  const [all, idle] = [new Set<Rig>(), [] as Rig[]];
+  const all = new Set<Rig>();
+  const idle = [] as Rig[];
   const stop = new AbortController();
   let preparing: Promise<Prepared> | undefined;
   let queue: Promise<unknown> = Promise.resolve();

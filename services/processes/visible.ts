@@ -126,7 +126,8 @@ function isSystem(file: string): boolean {
 /** Where the links near the top of a folder lead, if that is outside of it. */
 function linksIn(root: string, depthMax: number): string[] {
   const targets: string[] = [];
-  let [folders, count] = [[root], 0];
+  let folders = [root];
+  let count = 0;
   for (let depth = 0; depth < depthMax; depth++)
     folders = folders.flatMap((folder) => {
       try {

@@ -89,7 +89,8 @@ function ofPm2(command: Command, args: readonly string[]): Launch[] {
   const counted = (all: Launch[], count: unknown = valuesOf(flags, /^(?:-i|--instances)$/)[0]): Launch[] =>
     count === undefined ? all : all.map((each) => ({ ...each, instances: String(count) }));
   if (!/\.json$|\.config\.[cm]?js$/.test(name)) return counted(ofRunner(command, [name, ...argv]));
-  const [stage, only] = [valuesOf(flags, /^--env$/)[0], valuesOf(flags, /^--only$/)[0]?.split(",")];
+  const stage = valuesOf(flags, /^--env$/)[0];
+  const only = valuesOf(flags, /^--only$/)[0]?.split(",");
   const wordsIn = (value: unknown): string[] =>
     Array.isArray(value) ? value.map(String) : (String(value ?? "").match(/\S+/g) ?? []);
   return pm2ApplicationsIn(textOf(path.resolve(command.folder, name)))

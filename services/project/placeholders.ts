@@ -87,7 +87,8 @@ export class Placeholders {
       const original = createPublicKey(pem);
       const id = String(original.export({ type: "spki", format: "pem" }));
       const { modulusLength, namedCurve } = original.asymmetricKeyDetails ?? {};
-      const [type, options] = [original.asymmetricKeyType as "rsa", { modulusLength: modulusLength!, namedCurve }];
+      const type = original.asymmetricKeyType as "rsa";
+      const options = { modulusLength: modulusLength!, namedCurve };
       if (!this.#keys.has(id)) this.#keys.set(id, generateKeyPairSync(type, options).privateKey);
       return this.#keys.get(id)!;
     } catch {

@@ -53,7 +53,8 @@ export class SimulatedPace implements Pace {
   }
 
   async untilQuiet(isDone: () => boolean): Promise<void> {
-    const [{ tap }, endUs] = [this.#parts, this.nowUs + BUSY_US_MAX];
+    const { tap } = this.#parts;
+    const endUs = this.nowUs + BUSY_US_MAX;
     for (let seen = -1; seen !== tap.activity && this.nowUs < endUs; ) {
       seen = tap.activity;
       if (await until(this, isDone, QUIET_US)) return;

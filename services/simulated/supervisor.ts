@@ -186,7 +186,8 @@ export class Supervisor {
     const [, database] = sqliteHostOf(this.#layout.hosts) ?? [];
     if (database !== undefined) return (host) => endStep(host, file, executeOnSqlite(host, database, scriptIn(file)));
     const [name, definition] = serverFor("sql", this.#layout.hosts)!; // an .sql file needs one
-    const [sql, server] = [scriptIn(file), this.#layout.server(name)];
+    const sql = scriptIn(file);
+    const server = this.#layout.server(name);
     const scripts = (): string[] =>
       this.#setup
         .map(fileOf)

@@ -34,7 +34,10 @@ function runSteps(count: number): Promise<Pick<Manifest, "steps" | "programs"> |
     const clocks = { epochUs: EPOCH_US - EARLIER_US };
     const control = new Control({ seed: "setup", engine, clocks, eventsMax: EVENTS_MAX, supervisorDelayUs: 1_000 });
     const supervisor = new Supervisor(layout, setup.slice(0, count), {});
-    let [steps, isOver, isPure, isRefused] = [0, false, true, false];
+    let steps = 0;
+    let isOver = false;
+    let isPure = true;
+    let isRefused = false;
     control.world.onObservation(UNDECIDED, () => {
       isRefused = true;
     });

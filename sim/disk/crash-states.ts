@@ -100,7 +100,8 @@ export class CrashStates {
 
   /** `fates` must be possible. */
   state(fates: Fates): CrashState {
-    let [lo, hi] = [0, 0];
+    let lo = 0;
+    let hi = 0;
     const image = this.#treeOf(fates).entries.map(({ path, hash, node }) => {
       const contents = node.isDirectory ? null : this.#contents(node.data, fates);
       // A sum, because the order of the entries is not part of the state.
@@ -114,7 +115,8 @@ export class CrashStates {
   #addFile(data: FileData): void {
     const { size, stableSize, space } = data;
     const padded = Math.ceil(Math.max(size, stableSize) / space.sectorBytes) * space.sectorBytes;
-    const [stable, cache] = [new Uint8Array(padded), new Uint8Array(padded)];
+    const stable = new Uint8Array(padded);
+    const cache = new Uint8Array(padded);
     stable.set(stableBytes(data));
     cache.set(readCache(data, 0, size));
     const { first, count } = partialLengths(data);
@@ -200,7 +202,8 @@ export class CrashStates {
 }
 
 function hashed(bytes: Uint8Array): Contents {
-  let [lo, hi] = [0x811c9dc5 | 0, 0x3c6ef372];
+  let lo = 0x811c9dc5 | 0;
+  let hi = 0x3c6ef372;
   for (let i = 0; i < bytes.length; i += 1) {
     lo = Math.imul(lo ^ bytes[i]!, 0x01000193);
     hi = Math.imul(hi ^ (hi >>> 15) ^ bytes[i]!, 0x2c1b3c6d) + 1;

@@ -170,7 +170,8 @@ function tearSector(file: FileJudgement, { page, pageIndex, span, isWhole }: Tor
   const shape = { isNewFirst: form !== 1, first, last: form >= 2 ? last : first, bits: garbage };
   applyTear(stable, page.cache, span, shape, (i) => !isWhole && isSynced(data, pageStart + i));
   let isDurableHurt = false;
-  let [isOld, isNew] = [true, true];
+  let isOld = true;
+  let isNew = true;
   for (let i = from; i < to; i += 1) {
     const isDurable = pageStart + i < data.stableSize && old[i - from] === page.cache[i];
     if (stable[i] !== old[i - from]) {

@@ -60,7 +60,8 @@ function settlePage(data: FileData, index: number, dirty: number, bytes: Uint8Ar
   for (let s = 0; s < SECTORS_PER_PAGE; s += 1) {
     // What a failed sync has dropped meanwhile is not written.
     if (((dirty >>> s) & 1) === 0 || data.orphans?.has(index * SECTORS_PER_PAGE + s)) continue;
-    const [start, end] = [s * sectorBytes, (s + 1) * sectorBytes];
+    const start = s * sectorBytes;
+    const end = (s + 1) * sectorBytes;
     let same = start;
     while (same < end && page.cache[same] === bytes[same]) same += 1;
     page.overwritten?.fill(0, start, end);

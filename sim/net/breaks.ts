@@ -138,7 +138,8 @@ export class Breaks {
   }
 
   #canHit({ isBetween }: BreakOptions, { ends, blackhole }: Established): boolean {
-    const [host, peer] = [ends[0].start.host.name, ends[0].start.peer.name];
+    const host = ends[0].start.host.name;
+    const peer = ends[0].start.peer.name;
     if (blackhole !== null || !ends.some(isInUse) || ends.some((end) => end.closeError !== undefined)) return false;
     return isBetween(host, peer) || isBetween(peer, host);
   }

@@ -24,7 +24,8 @@ export class Commands {
    * without a pause. Otherwise null.
    */
   next(bytes: Uint8Array, { nowUs, heardUs }: { readonly nowUs: number; readonly heardUs: number }): string | null {
-    const [before, isImmediate] = [this.#verb, nowUs === heardUs || nowUs === this.#writtenUs];
+    const before = this.#verb;
+    const isImmediate = nowUs === heardUs || nowUs === this.#writtenUs;
     [this.#verb, this.#writtenUs] = [verbOf(bytes), nowUs];
     return before !== null && isImmediate ? `${before} > ${this.#verb}` : null;
   }

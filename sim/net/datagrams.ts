@@ -396,7 +396,8 @@ function typeOf({ sender, payload, snapshot }: Packet): string {
 }
 
 function checkSize(packet: Packet, codec: Codec<unknown>, message: unknown): void {
-  const [declared, { length }] = [codec.sizeOf?.(message), codec.encode(message)];
+  const declared = codec.sizeOf?.(message);
+  const { length } = codec.encode(message);
   if (declared === undefined || declared === length) return;
   const { from, to } = packet.flow.link;
   throw new Error(

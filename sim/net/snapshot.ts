@@ -55,7 +55,8 @@ export class Snapshot {
   }
 
   bytes(): Uint8Array {
-    const [shortcut, frozen] = [this.#shortcut, this.#frozen];
+    const shortcut = this.#shortcut;
+    const frozen = this.#frozen;
     return new Uint8Array(shortcut === undefined ? (frozen as Uint8Array) : this.#codec.encode(shortcut.thaw(frozen)));
   }
 
@@ -69,7 +70,8 @@ export class Snapshot {
   /** Whether the message still has the encoding with which it was sent. */
   matches(message: unknown): boolean {
     try {
-      const [before, now] = [this.bytes(), this.#codec.encode(message)];
+      const before = this.bytes();
+      const now = this.#codec.encode(message);
       return before.length === now.length && before.every((byte, i) => byte === now[i]);
     } catch {
       return false;

@@ -61,7 +61,8 @@ type Layers = DirectoryParts["membership"] & Partial<Membership & Forgetting> & 
 
 /** A service is stored as the named VIP `tcp/<service>.proxy:1`. */
 const FRAMEWORK = "proxy";
-const [KEY_START, KEY_END] = [keyOfVip("tcp/"), `.${FRAMEWORK}:1`];
+const KEY_START = keyOfVip("tcp/");
+const KEY_END = `.${FRAMEWORK}:1`;
 
 /** A lower-case letter, then up to 62 lower-case letters, digits, dots, dashes and underscores. */
 export function isServiceName(text: string): boolean {

@@ -88,7 +88,8 @@ export class Pool {
   #nextByWeight(candidates: readonly ProxyBackend[], view: Candidates, nowUs: number): ProxyBackend {
     const bestClass = candidates.reduce((least, _, i) => Math.min(least, view.classOf(i)), 2);
     const all = candidates.flatMap((backend, i) => {
-      const [history, weight] = [this.#historyOf(backend), weightOf(backend)];
+      const history = this.#historyOf(backend);
+      const weight = weightOf(backend);
       this.#histories.set(addressText(backend), history);
       return view.classOf(i) === bestClass ? [{ backend, history, weight, score: view.scoreOf(i) / weight }] : [];
     });

@@ -126,7 +126,8 @@ export class Page {
   hasOrderedKeys(): boolean {
     const { bytes, count } = this;
     if (count === 0) return this.level === 0;
-    let [start, end] = [LOW_AT, this.#highAt];
+    let start = LOW_AT;
+    let end = this.#highAt;
     for (let i = 0; i < count; i++) {
       const at = this.offset(i) + 2;
       const keyEnd = at + getU16(bytes, at - 2);

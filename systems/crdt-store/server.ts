@@ -137,7 +137,9 @@ class Store {
   #read(isWhole: boolean): Omit<StoreReply, "request" | "boot" | "client" | "command"> {
     const held = this.#backend.held();
     if (!isWhole) return { type: "done", held: countsOf(held) };
-    const [value, state, trimmed] = [this.#backend.show(), this.#backend.digest(), this.#backend.trimmed()];
+    const value = this.#backend.show();
+    const state = this.#backend.digest();
+    const trimmed = this.#backend.trimmed();
     const { encoded } = this.#backend;
     const context = this.#backend.context();
     observe(this.#host, () => ({ kind: "read", held, value, state, trimmed, encoded }));

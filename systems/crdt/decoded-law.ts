@@ -51,7 +51,8 @@ export function checkDecoded<S, O>(subject: LawSubject<S, O>, script: readonly n
 
 function compare<S, O>(subject: LawSubject<S, O>, { original, decoded }: Replica<S>): string | null {
   const { type } = subject;
-  const [expected, found] = [viewOf(subject, original), viewOf(subject, decoded)];
+  const expected = viewOf(subject, original);
+  const found = viewOf(subject, decoded);
   if (found !== expected) return `shows ${found}, but its original shows ${expected}`;
   if (type.trimming?.timeOf(decoded) !== type.trimming?.timeOf(original)) return "has another time than its original";
   return equalStates(type, decoded, original) ? null : "is no longer encoded as its original is";
@@ -82,12 +83,15 @@ function edit<S, O>({ subject, updates, draw }: World<S, O>, replica: Replica<S>
     return viewOf(subject, state);
   };
   const bytesOf = (op: O | null): Uint8Array => (op === null ? new Uint8Array(0) : encodeOp(type, op));
-  const [expected, op, again] = [propose(original), propose(decoded), propose(original)];
+  const expected = propose(original);
+  const op = propose(decoded);
+  const again = propose(original);
   const rejection = op === null ? null : type.validateOp(original, op);
   if (rejection !== null) return `prepares an operation that its original rejects: ${rejection.message}`;
   // Proposals that read a clock or a counter differ even on one state, and cannot be compared.
   if (!equalBytes(bytesOf(expected), bytesOf(op)) && equalBytes(bytesOf(expected), bytesOf(again))) {
-    const [wanted, found] = [shownAfter(expected), shownAfter(op)];
+    const wanted = shownAfter(expected);
+    const found = shownAfter(op);
     if (found !== wanted) return `prepares an edit that gives ${found}, but its original's gives ${wanted}`;
   }
   if (op === null) return null;

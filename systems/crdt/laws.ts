@@ -159,7 +159,9 @@ function checkEnd<S, O>(
   const group = type.create();
   for (const { before, op } of parts) addToDelta(type, group, before, op);
   if (!isSame(type, some, group)) return "a delta accumulated from operations differs from the merged deltas";
-  const [a, b, c] = [replicas[0]!.byStates, replicas[1]!.byStates, replicas[2]!.byStates];
+  const a = replicas[0]!.byStates;
+  const b = replicas[1]!.byStates;
+  const c = replicas[2]!.byStates;
   return (
     checkLattice(type, a, b, c) ??
     checkLattice(type, some, a, b) ??

@@ -76,7 +76,8 @@ export async function openJournal<Entry, Result>(
   if (!(bytesMax >= 0)) throw new RangeError(`openJournal(): bytesMax must be at least 0, but is ${bytesMax}.`);
   const { guardsJournalCallbacks, sealsJournals, awaitsJournalApply } = libraryBehavioursOn(host);
   const { apply, snapshot } = guardsJournalCallbacks ? guarded(options, folder, awaitsJournalApply) : options;
-  const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
+  const encoder = new TextEncoder();
+  const decoder = new TextDecoder();
   let loaded: string[] = [];
   const turns = awaitsJournalApply ? new ApplyTurns(host, folder) : undefined;
   const unapplied = new Set<Uint8Array>();

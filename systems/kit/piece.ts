@@ -34,8 +34,10 @@ export function decodePiece(encoded: Uint8Array): Piece | null {
   try {
     const reader = openChecksum(encoded);
     reader.u32("the magic number");
-    const [boot, number] = [reader.uint("a boot"), reader.uint("a transfer")];
-    const [offset, total] = [reader.uint("an offset"), reader.uint("a length")];
+    const boot = reader.uint("a boot");
+    const number = reader.uint("a transfer");
+    const offset = reader.uint("an offset");
+    const total = reader.uint("a length");
     const bytes = reader.blob("a piece");
     reader.end();
     if (offset + bytes.length > total) return null;

@@ -41,7 +41,8 @@ export async function loadSealed(
   const number = numbersOf(names).at(-1) ?? 0;
   if (number === 0) return [];
   const read = async (name: string): Promise<Contents> => scan(name, number, await readFile(host, `${folder}/${name}`));
-  const [snapshot, journal] = [await read(namesOf(number)[0]), await read(namesOf(number)[1])];
+  const snapshot = await read(namesOf(number)[0]);
+  const journal = await read(namesOf(number)[1]);
   const format = snapshot.intactBytes > 0 ? snapshot.frames[0]!.text : FORMAT;
   if (format !== FORMAT && format.startsWith("#format"))
     throw new Error(`openJournal(): ${folder} has ${format.slice(1)}, which needs a newer version of Seedbed.`);
@@ -79,7 +80,8 @@ export async function loadSealed(
 function scan(name: string, number: number, bytes: Uint8Array | null): Contents {
   const frames: Frame[] = [];
   const decoder = new TextDecoder();
-  let [intactBytes, sealedBytes] = [0, 0];
+  let intactBytes = 0;
+  let sealedBytes = 0;
   for (let offset = 0; bytes !== null && offset + FRAME_HEADER <= bytes.length; ) {
     const end = offset + FRAME_HEADER + getU32(bytes, offset);
     // JSON has no zero byte. Without this test, the search would compute a long checksum for many offsets in garbage.

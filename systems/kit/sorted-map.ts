@@ -64,7 +64,9 @@ export class SortedMap<Value> {
     const leaves = this.#leaves;
     // U+0100 is in no byte string.
     this.#seek(isBackward ? (end ?? "\u0100") : start);
-    const [first, place, step] = [this.#at, this.#place, isBackward ? -1 : 1];
+    const first = this.#at;
+    const place = this.#place;
+    const step = isBackward ? -1 : 1;
     for (let at = first; at >= 0 && at < leaves.length; at += step) {
       const { keys, values } = leaves[at]!;
       const from = at === first ? place : isBackward ? keys.length : 0;

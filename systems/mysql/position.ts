@@ -43,7 +43,8 @@ function intervalsOf(text: string): Gtid[] {
       return [];
     }
     const [, from, to = from] = /^(\d+)(?:-(\d+))?$/.exec(word) ?? [];
-    const [first, sequence] = [Number(from), Number(to)];
+    const first = Number(from);
+    const sequence = Number(to);
     if (!(Number.isSafeInteger(sequence) && first >= 1 && first <= sequence)) throw malformed(text);
     return [{ domain: 0, server: 0, sequence, uuid, first }];
   });

@@ -51,7 +51,8 @@ function checkCopy(server: string, source: string, expected: readonly Checksum[]
     return one === undefined ? "no such table" : `${one.rows} rows with the checksum ${one.hash}`;
   };
   for (const { table } of [...expected, ...found]) {
-    const [original, copied] = [textOf(expected, table), textOf(found, table)];
+    const original = textOf(expected, table);
+    const copied = textOf(found, table);
     if (copied !== original) stall(`The copy of ${table} differs: ${server} has ${copied}, and ${source} ${original}.`);
   }
 }

@@ -41,7 +41,8 @@ function splicesOf(before: string, after: string): Splice[] {
   const [old, fresh]: string[][] = [before.match(TOKEN) ?? [], after.match(TOKEN) ?? []];
   let start = 0;
   while (start < old!.length && old![start] === fresh![start]) start += 1;
-  const [a, b] = [old!.slice(start), fresh!.slice(start)];
+  const a = old!.slice(start);
+  const b = fresh!.slice(start);
   while (a.length > 0 && a.at(-1) === b.at(-1)) {
     a.pop();
     b.pop();
@@ -72,7 +73,8 @@ function splicesOf(before: string, after: string): Splice[] {
 function commonLengths(a: readonly string[], b: readonly string[]): Uint16Array[] {
   const rows = Array.from({ length: a.length + 1 }, () => new Uint16Array(b.length + 1));
   for (let i = a.length - 1; i >= 0; i--) {
-    const [row, next] = [rows[i]!, rows[i + 1]!];
+    const row = rows[i]!;
+    const next = rows[i + 1]!;
     for (let j = b.length - 1; j >= 0; j--) row[j] = a[i] === b[j] ? next[j + 1]! + 1 : Math.max(next[j]!, row[j + 1]!);
   }
   return rows;

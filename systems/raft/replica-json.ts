@@ -30,7 +30,8 @@ function isWhole(given: unknown, converted: unknown): boolean {
 }
 
 export function jsonState<State>(): StateCodec<State> {
-  const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
+  const encoder = new TextEncoder();
+  const decoder = new TextDecoder();
   return {
     encode: (state) => encoder.encode(writeState(state)),
     decode: (bytes) => readState(decoder.decode(bytes)) as State,

@@ -103,7 +103,8 @@ export class Leader {
 
   async #move(from: string, to: string): Promise<boolean> {
     const { state, context } = this.holder;
-    const [old, added] = [memberOn(state.descriptor, from), memberOn(state.descriptor, to)];
+    const old = memberOn(state.descriptor, from);
+    const added = memberOn(state.descriptor, to);
     if (added !== undefined)
       return old === undefined || (state.change?.add === added.id && state.change.remove === old.id);
     const target = context.nodes.find((node) => node.name === to && isUsable(node));

@@ -49,7 +49,8 @@ export function repairOf(
   const vacancies = vacanciesOf(situation);
   if (vacancies.length === 0) return null;
   // The emptier of two: many leaders choose at once, from the same counts.
-  const [a, b] = [random.pick(vacancies), random.pick(vacancies)];
+  const a = random.pick(vacancies);
+  const b = random.pick(vacancies);
   return { add: placeOf(a.replicas <= b.replicas ? a : b), remove: members.length < replicas ? 0 : unwanted!.id };
 }
 

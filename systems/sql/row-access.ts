@@ -12,7 +12,8 @@ export type Assigned = readonly { readonly position: number; readonly value: Exp
 export function reportRead({ execution, records }: Frame, scope: Scope, outputs: readonly Expression[]): void {
   const used = outputs.flatMap(columnsOf);
   for (const relation of scope.relations) {
-    const [table, found] = [relation.table, records[relation.position]];
+    const table = relation.table;
+    const found = records[relation.position];
     const columns = used.flatMap((column) => (column.relation === relation ? [column.index] : []));
     // An outer join may have found no row.
     if (table === null || columns.length === 0 || !found?.key) continue;
@@ -45,7 +46,8 @@ function placeOf(table: Table, { key, row }: Found): { table: string; row: strin
 function cellsOf(table: Table, row: Row, positions: readonly number[]): Cells {
   return Object.fromEntries(
     positions.map((position) => {
-      const [{ name, type }, value] = [table.columns[position]!, row[position]!];
+      const { name, type } = table.columns[position]!;
+      const value = row[position]!;
       return [name, value === null ? null : type.format(value)];
     }),
   );

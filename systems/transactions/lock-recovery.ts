@@ -38,7 +38,8 @@ export class LockRecovery {
 
   async commit(first: LockingAttempt): Promise<Timestamp> {
     const { locker } = this.#session;
-    const [grants, sessionLocks] = [[...locker.transactionLocks.values()], [...locker.sessionLocks.values()]];
+    const grants = [...locker.transactionLocks.values()];
+    const sessionLocks = [...locker.sessionLocks.values()];
     for (let count = 1, attempt = first; ; count++) {
       try {
         if (attempt !== first) await this.#takeOver(first, attempt, grants);

@@ -63,7 +63,8 @@ function traceState(model: Model, codes: Int32Array, label: number): TraceState 
 function labelBetween(exploration: Exploration, from: number, to: number): ActionLabel | undefined {
   const { model, checks, store } = exploration;
   const m = model.machine;
-  const [source, target] = [new Int32Array(store.width), new Int32Array(store.width)];
+  const source = new Int32Array(store.width);
+  const target = new Int32Array(store.width);
   readState(store, from, source);
   readState(store, to, target);
   m.current = Array.from(source, (code) => m.u.decode(code));

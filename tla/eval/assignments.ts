@@ -74,7 +74,8 @@ function assignable(c: Compiler, node: Node, place: Place, mode: ActionMode): ((
 /** `x' = e`, `x' \in S` (or unprimed in an initial predicate): assigns the first time, tests afterwards. */
 export function assignment(c: Compiler, node: NodeOf<"apply">, place: Place, mode: ActionMode): Action {
   const { m } = c;
-  const [left, right] = [node.args[0]!, node.args[1]!];
+  const left = node.args[0]!;
+  const right = node.args[1]!;
   const variable = assignable(c, left, place, mode);
   if (variable === undefined) return predicate(c, node, place);
   const test = compileTest(c, node, place);

@@ -204,7 +204,9 @@ function compileArithmetic(c: Compiler, node: NodeOf<"apply">, place: Place): Ev
     case "\\div":
       return located(node, operands(divide));
     default: {
-      const [ifBelow, ifEqual, ifAbove] = [name.includes("<"), name.includes("="), name.includes(">")];
+      const ifBelow = name.includes("<");
+      const ifEqual = name.includes("=");
+      const ifAbove = name.includes(">");
       return (frame) => {
         const a = left(frame);
         const b = right(frame);

@@ -38,7 +38,8 @@ export function normalForm(units: readonly Unit[]): NormalForm {
 /** The names whose definitions differ, or that only one side has. */
 export function differences(a: NormalForm, b: NormalForm): string[] {
   return [...new Set([...a.keys(), ...b.keys()])].filter((name) => {
-    const [left, right] = [a.get(name), b.get(name)];
+    const left = a.get(name);
+    const right = b.get(name);
     return left === undefined || right === undefined
       ? !OPTIONAL.has(name)
       : unitOnOneLine(left) !== unitOnOneLine(right);

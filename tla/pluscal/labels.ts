@@ -63,7 +63,8 @@ function place(context: Context, written: Block, assigned: Set<string>): Block {
 }
 
 function whyLabelled({ routine }: Context, block: Block, i: number, assigned: ReadonlySet<string>): string | undefined {
-  const [previous, statement] = [block[i - 1], block[i]!];
+  const previous = block[i - 1];
+  const statement = block[i]!;
   if (statement === routine.body[0]) return `it is the first of ${routine.name}`;
   if (statement.kind === "while") return 'it is a "while"';
   if (previous !== undefined && previous.kind !== "while" && endsStep(previous)) {

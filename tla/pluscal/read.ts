@@ -96,7 +96,8 @@ function attach(text: string, layout: Layout, module: EditableModule): Partial<S
     const { line, column } = spanAt(text, name, offset);
     return module.units.filter(({ span }) => span.line < line || (span.line === line && span.column < column)).length;
   };
-  const [from, to] = [unitsBefore(range.start), unitsBefore(range.end)];
+  const from = unitsBefore(range.start);
+  const to = unitsBefore(range.end);
   if (from < to) return { algorithm: compare(module, module.units.slice(from, to), algorithm, options) };
   const { units, origins } = translate(algorithm, options);
   const names = new Set(units.flatMap(namesOf));

@@ -29,7 +29,8 @@ export type EngineOptions = {
 export async function runEngine(job: Omit<Job, "stop" | "printBacklog">, options: EngineOptions): Promise<EngineRun> {
   const { progress: line } = options;
   const scope = readScope(job.config, job.configName);
-  const [stop, printBacklog] = [sharedCell(), sharedCell()];
+  const stop = sharedCell();
+  const printBacklog = sharedCell();
   const startMs = performance.now();
   const worker = startThread({ ...job, stop, printBacklog });
   let last: Progress = { distinct: 0, total: 0, depth: 0, queued: 0 };

@@ -38,7 +38,9 @@ export function drawValue(
   { f, unique, seed, forksClones = false }: Draw,
   pick: (name: string, random: Random) => Earlier | undefined = () => undefined,
 ): PlainJson | undefined {
-  const [generator, random, part] = [generators[f]!, new Random(`${seed}`, `${unique}`), `the generator of ${f}`];
+  const generator = generators[f]!;
+  const random = new Random(`${seed}`, `${unique}`);
+  const part = `the generator of ${f}`;
   const earlier = (name: string | number): Untyped => {
     if (!Object.hasOwn(generators, name))
       throw new TypeError(`earlier(${show(name)}): ${suggestion(`${name}`, Object.keys(generators), "Operations")}`);

@@ -64,11 +64,13 @@ export class Calls {
     const waiting = new Set<string>();
     let prepared: ReturnType<Calls["prepare"]> | undefined;
     const invoke = async (operation: PlannedOperation): Promise<Outcome> => {
-      const [{ f }, { unique, value }] = [operation, prepared ?? this.prepare(operation)];
+      const { f } = operation;
+      const { unique, value } = prepared ?? this.prepare(operation);
       prepared = undefined;
       if (value === undefined) return { type: "fail", error: "skipped, because it needs an earlier result" };
       if (waiting.has(f)) return { type: "fail", error: WAITS };
-      const [task, isWrite] = [taskOf(f, value), Object.hasOwn(writes, f)];
+      const task = taskOf(f, value);
+      const isWrite = Object.hasOwn(writes, f);
       const read = probes && isWrite && probe && unique < UNPLANNED_FROM && (await participant.call(probe));
       if (read && read.type !== "ok")
         return {

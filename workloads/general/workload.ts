@@ -45,7 +45,8 @@ export function workload(definition: WorkloadDefinition): Scenario {
   requireWorkload(definition);
   const { model, assert, checks = [], settleUs = 0, mayWait = [] } = definition;
   const generators = { ...definition.writes, ...definition.reads };
-  const [names, writes] = [Object.keys(generators), Object.keys(definition.writes)];
+  const names = Object.keys(generators);
+  const writes = Object.keys(definition.writes);
   const hasReads = names.length > writes.length;
   const hasChecks = model !== undefined || assert !== undefined || checks.length > 0;
   const claim = `the results ${model ? "agree with the model" : "pass the checks"}`;
@@ -116,7 +117,8 @@ function operationsOf(generators: Generators, writes: readonly string[]): Scenar
     const isShort = context.settings["isShort"] === true;
     const settings = { ...context.settings, ...(isShort && { loadFactor: 1, runSize: USUAL_SIZE }) } as Settings;
     return spreadWithReserve(isShort ? OPERATIONS.short : OPERATIONS.usual, (_, unique) => {
-      const [f, seed] = [random.pick(mix), random.uint32()];
+      const f = random.pick(mix);
+      const seed = random.uint32();
       const value = drawValue(generators, { f, unique, seed });
       return { f, value: { $call: 1, unique, ...(value === undefined ? { seed } : { value }) } };
     })(random, { ...context, settings });

@@ -119,7 +119,8 @@ function only(value: SettingValue, about: string): Setting {
 function operationsOf(workload: Workload, rate: number, random: Random, context: ScenarioContext): PlannedOperation[] {
   const { clients, settings } = context;
   const gapUsMax = Math.min(Math.ceil(2_000_000 / rate), Number.MAX_SAFE_INTEGER);
-  const [next, gaps] = [workload.generator(random.fork("operations")), random.fork("gaps")];
+  const next = workload.generator(random.fork("operations"));
+  const gaps = random.fork("gaps");
   const operations: PlannedOperation[] = [];
   for (let atUs = 0, afterUs = 0; rate > 0 && atUs < settings.chaosUs; atUs += afterUs) {
     const process = operations.length % clients.length;

@@ -115,7 +115,9 @@ function lastWriteWinsStore({ random, clock }: Host): Service {
   /** By timestamp. */
   const writes = new Map<string, Write[]>();
   return (request) => {
-    const [key, replica, nowUs] = [keyOf(request), random.below(REPLICAS), clock.monotonicUs()];
+    const key = keyOf(request);
+    const replica = random.below(REPLICAS);
+    const nowUs = clock.monotonicUs();
     const ofKey = writes.get(key) ?? [];
     const seen = ofKey.findLast(({ arrivalsUs }) => arrivalsUs[replica]! <= nowUs);
     const { reply, written } = apply(request, seen?.value);

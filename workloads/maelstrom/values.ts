@@ -59,7 +59,8 @@ export function linearizableStore({ nodes, latencyUs }: Test): Workload {
         current.left--;
         const f = random.pick(["read", "read", "write", "cas"]);
         if (f === "read") return { f, key: current.key, value: null };
-        const [drawn, to] = [random.below(REGISTER_VALUES), random.below(REGISTER_VALUES)];
+        const drawn = random.below(REGISTER_VALUES);
+        const to = random.below(REGISTER_VALUES);
         // Half of them expect the likely value, so that one succeeds even in a short test.
         const from = random.chance(500_000) ? (current.value ?? drawn) : drawn;
         if (f === "write" || from === current.value) current.value = to;

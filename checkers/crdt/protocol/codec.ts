@@ -124,7 +124,8 @@ function isEqual(a: unknown, b: unknown): boolean {
   // A clock shows its entries through a getter.
   const fieldsOf = (it: object): { readonly [field: string]: unknown } =>
     "entries" in it && !Array.isArray(it) ? { ...it, entries: it.entries } : (it as never);
-  const [mine, theirs] = [fieldsOf(a), fieldsOf(b)];
+  const mine = fieldsOf(a);
+  const theirs = fieldsOf(b);
   const names = Object.keys(mine);
   return names.length === Object.keys(theirs).length && names.every((name) => isEqual(mine[name], theirs[name]));
 }

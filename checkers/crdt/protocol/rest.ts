@@ -12,7 +12,8 @@ export function findUnrest(
     if (status === null) return `${name} has not started`;
     first ??= { name, status };
     for (const key of [...first.status.objects.keys(), ...status.objects.keys()]) {
-      const [mine, theirs] = [seenOf(status, key), seenOf(first.status, key)];
+      const mine = seenOf(status, key);
+      const theirs = seenOf(first.status, key);
       if (!isSame(mine, theirs))
         return `${name} contains ${textOf(mine)}${key === "" ? "" : ` of ${key}`}, and ${first.name} ${textOf(theirs)}`;
     }

@@ -35,7 +35,8 @@ export function setModel(isWhole: boolean): Model<Elements> {
  */
 export function setModelFor(operations: readonly Operation[]): Model<Elements> {
   if (!operations.some(({ f }) => f === "read")) return setModel(false);
-  const [model, found] = [setModel(true), new Set<string>()];
+  const model = setModel(true);
+  const found = new Set<string>();
   for (const operation of operations) {
     const { f, output } = operation;
     if (f === "read" && Array.isArray(output)) for (const item of output) found.add(`${keyOfValue(item)}`);

@@ -79,7 +79,9 @@ function fieldNamesOf(value: object, tag: string): (string | symbol)[] {
  */
 export function stateOf(root: unknown, before?: State): State {
   const seen = new Map<object, number>();
-  let [low, high, bytes] = [1, 2, 0];
+  let low = 1;
+  let high = 2;
+  let bytes = 0;
   let isIrregular = before?.isIrregular ?? false;
   const calls = (before?.calls ?? -1) + 1;
   const mix = (word: number): void => {

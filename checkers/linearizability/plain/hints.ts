@@ -24,7 +24,8 @@ function ranksByResults(operations: readonly Operation[], base: Hint): Map<Opera
       if (typeof part !== "object") authors.set(part, authors.has(part) ? null : operation);
     });
   const ordered = operations.toSorted((x, y) => base(x) - base(y) || x.id - y.id);
-  const [shown, ranks] = [new Map<Operation, number>(), new Map<Operation, number>()];
+  const shown = new Map<Operation, number>();
+  const ranks = new Map<Operation, number>();
   let rank = 0;
   for (const reader of ordered) {
     walk(reader.output, (part) => {

@@ -41,7 +41,8 @@ export function arrangePhases(pieces: readonly Piece[]): readonly OrderPoint[] |
     holes[end] = mergeStays(stack.map((piece) => piece.item));
     if (conquer(holes[end], placed) !== undefined) return undefined;
   }
-  const [one, other] = [flowFrom("front", pieces), flowFrom("back", pieces)];
+  const one = flowFrom("front", pieces);
+  const other = flowFrom("back", pieces);
   for (let round = 0; round < ROUNDS_MAX; round += 1) {
     if (!narrow(one, other, holes) || !narrow(other, one, holes)) return undefined;
   }

@@ -59,7 +59,8 @@ export function findInversion(items: readonly Item[]): readonly [Item, Item] | u
 }
 
 export function inversion(first: Item, second: Item): SpecialResult {
-  const [a, b] = [show(first.value), show(second.value)];
+  const a = show(first.value);
+  const b = show(second.value);
   const came =
     first.take === undefined
       ? `but ${a} was never dequeued`

@@ -26,7 +26,8 @@ export function treeLines(items: readonly Item[], selected: Item | undefined, wi
   return items.map((item) => {
     const rows = rowsOf(item);
     const sum = (pick: "runs" | "failed" | "unknown"): number => rows.reduce((all, row) => all + row[pick], 0);
-    const [failed, unknown] = [sum("failed"), sum("unknown")];
+    const failed = sum("failed");
+    const unknown = sum("unknown");
     const count = failed > 0 ? `${grouped(failed)}/${compact(sum("runs"))}` : compact(sum("runs"));
     const name = item.scenario === null ? item.campaign.name : `  ${item.scenario}`;
     const room = width - count.length - 1;

@@ -20,7 +20,8 @@ type TraceEvent = {
   readonly args?: { readonly [name: string]: unknown };
 };
 
-const [OPERATIONS, RECORDS] = [1, 2];
+const OPERATIONS = 1;
+const RECORDS = 2;
 
 export function toPerfetto(outcome: RunOutcome): string {
   const { hosts, operations, faults, virtualUs } = runPage(outcome, { replay: "" }).page;

@@ -42,7 +42,8 @@ export function serviceOf(
   };
   const rowOf = (exchange: Exchange): PageActivity => {
     const { record, at, request, response } = exchange;
-    const [peer, code] = [record.data.to, record.data.code ?? ""];
+    const peer = record.data.to;
+    const code = record.data.code ?? "";
     return { ...rowAt(at, request), kind: polling.has(exchange) ? "polling" : "request", peer, code, response };
   };
   // By the exchange or the record that a step describes.

@@ -60,7 +60,8 @@ export function weightsOf(values: ReadonlySet<string>, exchanges: readonly Excha
 }
 
 export function scoreOf({ request, response }: Exchange, weights: Weights): number {
-  const [sent, received] = [wordsIn(request), wordsIn(response ?? "")];
+  const sent = wordsIn(request);
+  const received = wordsIn(response ?? "");
   let score = 0;
   for (const [value, weight] of weights) score += sent.has(value) ? weight : received.has(value) ? weight / 2 : 0;
   return score;

@@ -110,7 +110,8 @@ export function cutAround(text: string, length: number, values: readonly string[
   if (places.every(({ to }) => to < length)) return cut(text, length);
   // The beginning says what the text is. The margins around it and the values shrink until all fit.
   for (let margin = length >> 1; ; margin -= 2) {
-    let [kept, end] = [text.slice(0, length >> 2), length >> 2];
+    let kept = text.slice(0, length >> 2);
+    let end = length >> 2;
     for (const { from, to } of places.sort((x, y) => x.to - y.to)) {
       kept += (from - margin > end ? "…" : "") + text.slice(Math.max(end, from - margin), to + margin);
       end = Math.max(end, to + margin);

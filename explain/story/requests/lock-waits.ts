@@ -70,7 +70,8 @@ function waitsIn(trace: readonly TraceRecord[], all: readonly Exchange[]): Wait[
     const sentBy = (end: string | undefined): Exchange[] =>
       (byClient.get(end ?? "") ?? []).filter((each) => each.at < at);
     // A client may have sent more statements behind the one that waits.
-    const [waiter, earlier] = [sentBy(client).find(({ respondedUs }) => respondedUs >= timeUs), sentBy(holders[0])];
+    const waiter = sentBy(client).find(({ respondedUs }) => respondedUs >= timeUs);
+    const earlier = sentBy(holders[0]);
     const last = earlier.at(-1);
     if (waiter === undefined || last === undefined) return [];
     // A transaction of MongoDB may use several connections.

@@ -144,7 +144,8 @@ export function detailText({ name: path, value, before }: Detail): string {
   const name = path.split(".").slice(-2).join(".");
   const brief = (text: string): string => (isHash(name) ? text.slice(0, 6) : text.replace(/ \w*hash:\w+/gi, ""));
   if (before === null) return name === "value" ? brief(value) : `${name} ${brief(value)}`;
-  const [old, now] = [itemsOf(before), itemsOf(value)];
+  const old = itemsOf(before);
+  const now = itemsOf(value);
   if (old === null || now === null || before.length + value.length <= 24)
     return `${name} ${brief(before) || '""'}→${brief(value) || '""'}`;
   const added = now.filter((item) => !old.includes(item)).map((item) => `+${item}`);

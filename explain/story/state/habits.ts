@@ -141,7 +141,8 @@ function changesOf(series: readonly (readonly Observation[])[], name: string): C
   const count: Changes = { pairs: 0, changes: 0, rises: 0, falls: 0, ends: 0 };
   for (const reports of series)
     for (let i = 1; i < reports.length; i++) {
-      const [before, now] = [reports[i - 1]!.fields[name], reports[i]!.fields[name]];
+      const before = reports[i - 1]!.fields[name];
+      const now = reports[i]!.fields[name];
       if (now === undefined && before !== undefined) count.ends++;
       if (now === undefined) continue;
       count.pairs++;
@@ -155,7 +156,8 @@ function changesOf(series: readonly (readonly Observation[])[], name: string): C
 
 /** The field holds names, and a host often comes back to one that it has had before. */
 function isRecurring(ofHosts: readonly (readonly Observation[])[], name: string): boolean {
-  let [returns, total] = [0, 0];
+  let returns = 0;
+  let total = 0;
   for (const reports of ofHosts) {
     const seen = new Set<string>();
     let last = "";

@@ -162,7 +162,8 @@ function silentConnections(random: Random, stage: Stage): Fault[] {
 function slowResets(random: Random, stage: Stage): Fault[] {
   const hosts = hostsWhere(stage, (host) => canAffect(stage, "reset", host) && canAffect(stage, "delay", host));
   if (hosts.length === 0) return [];
-  const [host, time] = [random.pick(hosts), lasting(random, stage)];
+  const host = random.pick(hosts);
+  const time = lasting(random, stage);
   const timeouts = timeoutsOf(stage.profile.hosts).filter((us) => 2 * us <= time.forUs);
   const fitted = timeouts.map((us) => Math.ceil(us / random.between(TRIPS.min, TRIPS.max)));
   const meanUs = random.pick([

@@ -94,7 +94,8 @@ export function drawLastingHarm(random: Random, given: Stage): Fault[] {
 
 /** The order in which hosts are damaged. Patterns must agree on it, or the budget would refuse their faults. */
 function drawHarmed(random: Random, { nodes, clients, clientKinds = [] }: Stage): string[] {
-  const [draws, hosts] = [random.fork("harmed"), [...nodes, ...(clientKinds.some(isLasting) ? clients : [])]];
+  const draws = random.fork("harmed");
+  const hosts = [...nodes, ...(clientKinds.some(isLasting) ? clients : [])];
   return [...new Set([draws.pick(hosts), ...draws.shuffle(hosts)])];
 }
 
@@ -134,8 +135,10 @@ function drawOutage(
 export function longAbsence(random: Random, stage: Stage): Fault[] {
   const candidates = candidatesOf(stage).filter(({ kind }) => ["partition", "pause", "kill"].includes(kind));
   if (candidates.length === 0) return [];
-  const [{ kind, hosts }, { atUs, forUs }] = [random.pick(candidates), lasting(random, stage)];
-  const [host, time] = [random.pick(hosts), { atUs: Math.min(atUs, (stage.startUs + stage.busyUntilUs) >> 1), forUs }];
+  const { kind, hosts } = random.pick(candidates);
+  const { atUs, forUs } = lasting(random, stage);
+  const host = random.pick(hosts);
+  const time = { atUs: Math.min(atUs, (stage.startUs + stage.busyUntilUs) >> 1), forUs };
   return [kind === "partition" ? offline(host, time)[0]! : ({ kind, hosts: [host], ...time } as Fault)];
 }
 

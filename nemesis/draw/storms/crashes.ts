@@ -56,7 +56,8 @@ function crash(random: Random, { hosts, kinds }: Victims, start: When | number, 
     typeof start === "number"
       ? { atUs: start + us }
       : { when: us === 0 ? start : { ...start, delayUs: (start.delayUs ?? 0) + us } };
-  const [worst, forUs] = [kinds.at(-1)!, downUs ?? random.logarithmic(DOWN_US.min, DOWN_US.max)];
+  const worst = kinds.at(-1)!;
+  const forUs = downUs ?? random.logarithmic(DOWN_US.min, DOWN_US.max);
   if (!random.chance(150_000)) return [{ kind: random.pick([worst, worst, ...kinds]), hosts, ...after(0), forUs }];
   return [
     { kind: random.pick(kinds), hosts, ...after(0), forUs },

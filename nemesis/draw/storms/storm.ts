@@ -81,7 +81,8 @@ function stormStageOf(random: Random, whole: Stage): StormStage {
   const stage = withClientKills(underLoad(whole));
   const spanUs = stage.busyUntilUs - stage.startUs;
   const calmUs = Math.floor(spanUs / CALM_PARTS);
-  const [minUs, maxUs] = [Math.ceil(spanUs / BEATS.max), Math.ceil(spanUs / BEATS.min)];
+  const minUs = Math.ceil(spanUs / BEATS.max);
+  const maxUs = Math.ceil(spanUs / BEATS.min);
   const timeouts = timeoutsOf(stage.profile.hosts).filter((us) => us >= minUs && us <= 2 * maxUs);
   return {
     ...stage,

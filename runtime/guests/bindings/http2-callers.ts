@@ -3,7 +3,8 @@ import { eventHooks, type HeldStack } from "../../engine/event-hooks.ts";
 import type { Internal } from "../internals.ts";
 import { hidden } from "./http2-remains.ts";
 
-const [PREFACE_BYTES, HEADER_BYTES] = [24, 9];
+const PREFACE_BYTES = 24;
+const HEADER_BYTES = 9;
 /** DATA and HEADERS have the lowest types. The session sends the other frames by itself. */
 const HEADERS = 1;
 

@@ -27,7 +27,8 @@ export function makeNames(boot: Boot): Internal {
   const real = internals.internalBinding("cares_wrap");
   const answer = (request: Request, results: () => unknown[]): number => {
     // The connection that follows belongs to the caller of the lookup.
-    const [caller, complete] = [eventHooks().holdStack?.(), () => request.oncomplete(...results())];
+    const caller = eventHooks().holdStack?.();
+    const complete = () => request.oncomplete(...results());
     soon(caller === undefined ? complete : () => caller.resume(complete), LOOKUP_US);
     return 0;
   };

@@ -15,7 +15,8 @@ type Native = {
 const CLASSES = ["Zlib", "BrotliEncoder", "BrotliDecoder", "ZstdCompress", "ZstdDecompress"];
 const GZIP_MODE = 3;
 /** The byte of a gzip header that names the operating system, and its value for Unix. */
-const [SYSTEM_OFFSET, UNIX] = [9, 3];
+const SYSTEM_OFFSET = 9;
+const UNIX = 3;
 
 export function makeZlib(boot: Boot): Internal {
   const real = boot.internals.internalBinding("zlib");

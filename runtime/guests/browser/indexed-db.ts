@@ -95,7 +95,8 @@ function restore(load: (name: string) => Internal, map: StoredMap, databases: Ma
     Reflect.construct(load(`lib/${name}.js`) as never, args);
   // The map has each database before its stores, and each store before its records.
   for (const [place, text] of map.entries) {
-    const [[name, storeName, id], value] = [JSON.parse(place), decode(text)];
+    const [name, storeName, id] = JSON.parse(place);
+    const value = decode(text);
     const stores = databases.get(name)?.["rawObjectStores"];
     if (storeName === undefined) databases.set(name, create("Database", name, value));
     else if (id !== undefined) stores.get(storeName).storeRecord(value, false);

@@ -2,7 +2,8 @@
 
 export async function invoke({ url, init }: { url: string; init: RequestInit }): Promise<object> {
   const { status, headers, body } = await fetch(url, init);
-  const [reader, decoder] = [body?.getReader(), new TextDecoder()];
+  const reader = body?.getReader();
+  const decoder = new TextDecoder();
   const read = async (): Promise<string | null> => {
     const bytes = (await reader?.read())?.value;
     return bytes === undefined ? null : decoder.decode(bytes, { stream: true });

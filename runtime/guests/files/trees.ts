@@ -29,7 +29,8 @@ export function treeCalls(binding: Internal): Internal {
   const copyFolder = (from: string, to: string, isForced: boolean, mustBeNew: boolean): void => {
     if (modeOf(to) === null) binding["mkdir"](to, 0o777, true);
     for (const name of namesIn(from)) {
-      const [source, target] = [`${from}/${name}`, `${to}/${name}`];
+      const source = `${from}/${name}`;
+      const target = `${to}/${name}`;
       if (isFolder(source)) copyFolder(source, target, isForced, mustBeNew);
       else if (modeOf(target) === null || isForced) copyFile(source, target);
       else if (mustBeNew) throw copyError("ERR_FS_CP_EEXIST", `Target already exists: ${target}`);

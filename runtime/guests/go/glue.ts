@@ -119,7 +119,8 @@ function clockImports(go: Go, around: Surroundings): Imports {
   const fine = new FineClock();
   // The scheduler reads the monotonic clock all the time, so each of those readings adds only a nanosecond.
   let readings = 0;
-  let [lastUs, leadNs] = [-1, 0];
+  let lastUs = -1;
+  let leadNs = 0;
   return {
     "runtime.nanotime1": (stack) => {
       around.onReading();

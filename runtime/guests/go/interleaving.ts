@@ -34,7 +34,10 @@ const GROUP_START = "sync.(*WaitGroup).Go";
 /** A function's name does not say where the path of its module ends, so this follows the usual forms of such paths. */
 const MODULE = /^(?:(?:git(?:hub|lab)\.com|(?:bitbucket|codeberg|golang)\.org)\/[^/]+\/|[\w-]+\.[\w.-]+\/)?[^./]*/;
 
-const [YIELDS, STALLS, PREEMPTIONS, LATE_STARTS] = [0, 1, 2, 4];
+const YIELDS = 0;
+const STALLS = 1;
+const PREEMPTIONS = 2;
+const LATE_STARTS = 4;
 
 /** One in how many chances stalls, and for how long goroutines may still stall. */
 type Budget = { readonly oneInMin: number; oneIn: number; creditUs: number };
@@ -96,7 +99,8 @@ export class Interleaving {
 
   /** The budgets in use share the time equally. A busier one gets a lower rate, so that it lasts for all of its locks. */
   #adaptStalls(): void {
-    const [nowUs, fullUs] = [this.#host.clock.monotonicUs(), CREDIT_MAX * this.#stallUsMax];
+    const nowUs = this.#host.clock.monotonicUs();
+    const fullUs = CREDIT_MAX * this.#stallUsMax;
     const used = [...this.#budgets.values()].filter(({ creditUs }) => creditUs < fullUs);
     for (const budget of used) {
       budget.creditUs = Math.min(fullUs, budget.creditUs + (nowUs - this.#creditedAtUs) / STALLED_ONE_IN / used.length);

@@ -11,7 +11,9 @@ export type Importing = { readonly bytes: Buffer; readonly pages: number };
 type Spare = { readonly memory: WasmMemory; readonly module: object };
 
 const PAGE_BYTES = 65_536;
-const [HEADER_BYTES, IMPORT_SECTION, MEMORY_SECTION] = [8, 2, 5];
+const HEADER_BYTES = 8;
+const IMPORT_SECTION = 2;
+const MEMORY_SECTION = 5;
 /** The two names, and the kind of a memory. */
 const IMPORT = Buffer.from("\x04gojs\x06memory\x02", "latin1");
 /** The heap of a program is roughly in proportion to its code. A page costs nothing until Go touches it. */
@@ -33,7 +35,8 @@ export function importingMemory(bytes: Buffer): Importing | null {
     sections.set(bytes[start]!, { start, body, end: body + length });
     start = body + length;
   }
-  const [imports, memory] = [sections.get(IMPORT_SECTION), sections.get(MEMORY_SECTION)];
+  const imports = sections.get(IMPORT_SECTION);
+  const memory = sections.get(MEMORY_SECTION);
   if (imports === undefined || memory === undefined) return null;
   const [count, entries] = readNumber(bytes, imports.body);
   // After the number of memories: a flag, and the least number of pages.
@@ -69,7 +72,8 @@ function erase({ buffer }: WasmMemory): void {
 
 /** An unsigned LEB128, and the offset after it. */
 function readNumber(bytes: Buffer, start: number): [value: number, next: number] {
-  let [value, at] = [0, start];
+  let value = 0;
+  let at = start;
   do value += ((bytes[at] ?? 0) & 127) << (7 * (at - start));
   while ((bytes[at++] ?? 0) > 127 && at < start + 5);
   return [value >>> 0, at];

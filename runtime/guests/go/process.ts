@@ -54,7 +54,8 @@ const SPINNING = new Error("The Go program does not wait.");
 
 /** Runs the program until all goroutines wait. A panic, a fatal error or a deadlock is an uncaught error of the host. */
 export function startGo(host: Host, module: GoModule, options: GoProcessOptions = {}): GoProcess {
-  const [printOut, printError] = [printer("stdout"), printer("stderr")];
+  const printOut = printer("stdout");
+  const printError = printer("stderr");
   const { onStdout = printOut, onStderr = printError } = options;
   let lastWords: Uint8Array = new Uint8Array();
   const { uncaught, deny, startGuest } = current()!; // a program starts in an event of its host
@@ -157,7 +158,8 @@ export function startGo(host: Host, module: GoModule, options: GoProcessOptions 
   };
   const { onDevice, stallUsMax } = options;
   const queued = (sink: Sink) => (bytes: Uint8Array) => void output.push([sink, bytes]);
-  const [writeDevice, open] = [onDevice && queued(onDevice), hostDevice(host, options.offers)];
+  const writeDevice = onDevice && queued(onDevice);
+  const open = hostDevice(host, options.offers);
   const connect: typeof open = (send) => queued(open(send));
   const kernel = isLinux ? makeKernel(host, { ...hooks, spinning, onTick, stallUsMax, writeDevice, connect }) : null;
   scheduler.post(runtime.start);

@@ -13,11 +13,13 @@ const TICK_SPREAD = 61;
 /** A loop makes about this many steps between two pauses. */
 const TURN_STEPS = 2 * TICK_STEPS;
 /** A loop that has waited briefly for something else is recognized after this many steps. */
-const [RESUMED_STEPS, RESUMED_WITHIN_US] = [20_000, 200_000];
+const RESUMED_STEPS = 20_000;
+const RESUMED_WITHIN_US = 200_000;
 /** Besides the system call. */
 const PRINT_STEPS = 20;
 /** What `tick` returns besides a number of steps. The goroutine then calls `pause`, with its stack or without. */
-const [PAUSE, PAUSE_WITH_STACK] = [0, -1];
+const PAUSE = 0;
+const PAUSE_WITH_STACK = -1;
 
 type Spinner = { readonly goesOn: () => number; seenUs: number; steps: number };
 
@@ -76,7 +78,8 @@ export class Spinning {
   /** For a wait that the program did not ask for, such as a stall. Call the result at its end: the count goes on. */
   suspend(): () => void {
     this.#now();
-    const [steps, sinceUs] = [this.#steps, this.#sinceUs];
+    const steps = this.#steps;
+    const sinceUs = this.#sinceUs;
     this.#steps = 0;
     return () => {
       this.#now();

@@ -58,7 +58,8 @@ function waitingIn(dump: string): Waiting[] {
     const calls = callsIn(stack).map((call) => call.text());
     // The main goroutine of a participant only waits for calls.
     if (calls.length === 0 || stack.includes("workload.(*server).serve(")) continue;
-    const [key, state] = [`${states[i]} ${calls}`, states[i]!];
+    const key = `${states[i]} ${calls}`;
+    const state = states[i]!;
     groups.set(key, { count: (groups.get(key)?.count ?? 0) + 1, state, calls: calls.slice(0, CALLS_MAX) });
   }
   return [...groups.values()];

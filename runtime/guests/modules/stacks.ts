@@ -82,7 +82,9 @@ function install({ internalBinding, requireBuiltin }: Internals): void {
 }
 
 function withSourcePlace(stack: string, site: NodeJS.CallSite, boot: Frames | undefined): string {
-  const [name, line, column] = [site.getFileName()!, site.getLineNumber() ?? 1, site.getColumnNumber() ?? 1];
+  const name = site.getFileName()!;
+  const line = site.getLineNumber() ?? 1;
+  const column = site.getColumnNumber() ?? 1;
   const own = boot?.sources.get(name);
   const [project, source] = own === undefined ? latest.get(name)! : [boot!.project, own];
   const found = mapOf(source);

@@ -83,7 +83,8 @@ function follow(
 ): Pick<GuestProgram, "files" | "absolute"> & { readonly holders: readonly string[] } {
   /** Whether only `import` declarations lead to each file, so that Node reads it before it runs any code. */
   const files = new Map([[entry, true]]);
-  const [holders, absolute] = [new Set<string>(), new Set<string>()];
+  const holders = new Set<string>();
+  const absolute = new Set<string>();
   for (const specifier of [...Object.keys(replace).filter(isPath), ...Object.values(replace)]) {
     if (specifier === false) continue;
     const found = resolver.resolve(specifier, entry, "require");

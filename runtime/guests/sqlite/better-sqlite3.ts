@@ -35,7 +35,8 @@ export function betterSqliteAddOn(ownerOf: () => Owner): Internal {
 }
 
 function databaseOf(connection: Connection, converting: <T>(act: () => T) => T, facts: object): object {
-  let [isBusy, isUnsafe] = [false, false];
+  let isBusy = false;
+  let isUnsafe = false;
   const shared: Shared = {
     connection,
     iterators: 0,

@@ -171,7 +171,8 @@ function bindingsOf({ parameters }: Statement, args: readonly unknown[]): Map<nu
   const invalid = (): Error => new TypeError("SQLite3 can only bind numbers, strings, bigints, buffers, and null");
   const bound = new Map<number, Value>();
   const named = [...parameters.entries()].filter(([, name]) => name !== null);
-  let [last, hasObject] = [0, false];
+  let last = 0;
+  let hasObject = false;
   const add = (value: unknown): void => {
     do last++;
     while (parameters[last - 1]);

@@ -67,7 +67,8 @@ export class Databases implements Owner {
   /** `fs` is the guest's node:fs. */
   constructor(boot: Boot, fs: Internal, cwd: () => string) {
     const { host } = boot;
-    const [nowMs, randomByte] = [() => host.clock.wallUs() / 1000, () => host.random.below(256)];
+    const nowMs = () => host.clock.wallUs() / 1000;
+    const randomByte = () => host.random.below(256);
     this.vfs = new Vfs({ files: guestFiles(fs, cwd), nowMs, randomByte });
     this.#boot = boot;
     this.#channel = host.channel(SQLITE_STATEMENT);

@@ -45,7 +45,8 @@ export function replace(system: FileSystem, file: string, wanted: Image, running
   const before = nodeAt(system, file)?.data;
   const header = Buffer.from(before === undefined ? [] : readCache(before, 0, HEADER_BYTES));
   for (const path of SUFFIXES.map((suffix) => file + suffix)) {
-    const [node, bytes] = [nodeAt(system, path), wanted.get(path)];
+    const node = nodeAt(system, path);
+    const bytes = wanted.get(path);
     if (node === undefined && bytes !== undefined) {
       for (const { index } of path.matchAll(/(?<=.)\//g)) system.install(path.slice(0, index));
       system.installFile(path, bytes);
@@ -93,7 +94,8 @@ export class ImageReader {
   readonly #owner: Owner;
 
   constructor({ clock, random }: Host) {
-    const [nowMs, randomByte] = [() => clock.wallUs() / 1000, () => random.below(256)];
+    const nowMs = () => clock.wallUs() / 1000;
+    const randomByte = () => random.below(256);
     const vfs = new Vfs({ files: memoryFiles(this.#contents), nowMs, randomByte });
     const refuse = (what: string): never => {
       throw new SqliteFailure(1, `${what} is not available`);

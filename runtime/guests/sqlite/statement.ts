@@ -10,7 +10,8 @@ export type Column = {
   readonly type: string | null;
 };
 
-const [ROW, DONE] = [100, 101];
+const ROW = 100;
+const DONE = 101;
 const ROWS_SHOWN = 3;
 
 export class Statement {

@@ -18,7 +18,10 @@ export type Signature = {
   readonly isDirectOnly: boolean;
 };
 
-const [INTEGER, FLOAT, TEXT, BLOB] = [1, 2, 3, 4];
+const INTEGER = 1;
+const FLOAT = 2;
+const TEXT = 3;
+const BLOB = 4;
 /** Makes SQLite copy a text or a blob. */
 const TRANSIENT = -1;
 

@@ -18,9 +18,17 @@ type Open = {
   index: { shared: number; exclusive: number } | null;
 };
 
-const [OK, BUSY, IOERR, NOTFOUND, FULL, CANTOPEN] = [0, 5, 10, 12, 13, 14];
+const OK = 0;
+const BUSY = 5;
+const IOERR = 10;
+const NOTFOUND = 12;
+const FULL = 13;
+const CANTOPEN = 14;
 const IO = { read: 1, shortRead: 2, write: 3, sync: 4, syncFolder: 5, truncate: 6, size: 7, delete: 10, access: 13 };
-const [SHARED, RESERVED, PENDING, EXCLUSIVE] = [1, 2, 3, 4];
+const SHARED = 1;
+const RESERVED = 2;
+const PENDING = 3;
+const EXCLUSIVE = 4;
 const OPEN = { readWrite: 2, create: 4, main: 0x100, journals: 0x800 | 0x4000 | 0x80000 };
 const INDEX = { unlock: 1, shared: 4 };
 const POWERSAFE_OVERWRITE = 0x1000;
@@ -193,7 +201,8 @@ export class Vfs {
     };
     const lock = (at: number, first: number, count: number, flags: number): number => {
       const open = this.#open.get(at)!;
-      const [own, mask] = [open.index!, ((1 << count) - 1) << first];
+      const own = open.index!;
+      const mask = ((1 << count) - 1) << first;
       if (flags & INDEX.unlock) {
         open.index = { shared: own.shared & ~mask, exclusive: own.exclusive & ~mask };
         return OK;

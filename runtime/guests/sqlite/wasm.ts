@@ -106,7 +106,8 @@ export class Wasm {
       memory: this.#memory,
       emscripten_get_heap_max: () => PAGES.maximum * PAGE_BYTES,
       emscripten_resize_heap: (wanted: number) => {
-        const [have, needed] = [this.#bytes.length / PAGE_BYTES, Math.ceil((wanted >>> 0) / PAGE_BYTES)];
+        const have = this.#bytes.length / PAGE_BYTES;
+        const needed = Math.ceil((wanted >>> 0) / PAGE_BYTES);
         if (needed >= PAGES.maximum) return 0;
         this.#memory.grow(Math.min(PAGES.maximum - 1, Math.max(needed, 2 * have)) - have);
         this.#bytes = Buffer.from(this.#memory.buffer);
@@ -134,10 +135,8 @@ export class Wasm {
 function adapterOf([result, ...parameters]: string): Uint8Array {
   const listOf = (letters: readonly string[]): number[] => [letters.length, ...letters.map((each) => TYPES[each]!)];
   const type = [1, 0x60, ...listOf(parameters), ...listOf(result === "v" ? [] : [result!])];
-  const [header, imported, exported] = [
-    [0, 0x61, 0x73, 0x6d, 1, 0, 0, 0],
-    [2, 7, 1, 1, 0x65, 1, 0x66, 0, 0],
-    [7, 5, 1, 1, 0x66, 0, 0],
-  ];
+  const header = [0, 0x61, 0x73, 0x6d, 1, 0, 0, 0];
+  const imported = [2, 7, 1, 1, 0x65, 1, 0x66, 0, 0];
+  const exported = [7, 5, 1, 1, 0x66, 0, 0];
   return Uint8Array.from([...header, 1, type.length, ...type, ...imported, ...exported]);
 }

@@ -19,7 +19,8 @@ type Lock = { readonly store: LevelStore; readonly opened: Promise<void>; readon
 const THREAD_US = 50;
 const READ_AHEAD = 1_000;
 /** Flags of classic-level 3. */
-const [VALUE_AS_BUFFER, SHARED_KEY] = [4, 8];
+const VALUE_AS_BUFFER = 4;
+const SHARED_KEY = 8;
 /** The number of this encoding in classic-level 2. */
 const UTF8 = 1;
 const CODES = [

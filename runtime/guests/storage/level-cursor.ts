@@ -52,7 +52,8 @@ export class LevelCursor {
     for (let bytes = 0; bytes <= bytesMax && entries.length < count; this.#at += reverse ? -1 : 1) {
       const entry = this.#entries[this.#at];
       if (entry === undefined || !this.#includes(entry[0]) || this.#remaining-- <= 0) return { entries, isEnded: true };
-      const [key, value] = [keys === false ? "" : entry[0], values === false ? "" : entry[1]];
+      const key = keys === false ? "" : entry[0];
+      const value = values === false ? "" : entry[1];
       entries.push([key, value]);
       bytes += key.length + value.length;
     }

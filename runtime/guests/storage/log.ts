@@ -65,7 +65,8 @@ export class RecordLog {
 
   /** Replaces the file with a snapshot, durably. */
   *compact(): Steps {
-    const [bytes, temporary] = [frame(this.#snapshot()), `${this.#file}.tmp`];
+    const bytes = frame(this.#snapshot());
+    const temporary = `${this.#file}.tmp`;
     yield ["mkdir", path.posix.dirname(temporary), { recursive: true }];
     yield* withFile(temporary, "w", function* (fd) {
       yield* writeAt(fd, bytes, 0);

@@ -47,7 +47,8 @@ export function providePackages(within: string, { repository, folder }: Exported
 
 /** Null if the current packages include the old ones. */
 function differenceOf(old: string, current: string, lock: string | null): string | null {
-  const [wanted, present] = [dependenciesOf(old), dependenciesOf(current)];
+  const wanted = dependenciesOf(old);
+  const present = dependenciesOf(current);
   const isWorkspace =
     "workspaces" in jsonOf(old, "package.json") || fs.existsSync(path.join(old, "pnpm-workspace.yaml"));
   if (isWorkspace || Object.values(wanted).some((range) => /^(?:file:|link:|\.)(?!.*\.tgz$)/.test(range)))

@@ -71,7 +71,8 @@ function write({ repository, commit, folder }: Exported): void {
     if (Date.now() - usedMs > UNUSED_MS_MAX) fs.rmSync(other, { recursive: true, force: true });
   }
   const scratch = path.resolve(fs.mkdtempSync(`${folder}.`));
-  const [files, index] = [path.join(scratch, "files"), path.join(scratch, "index")];
+  const files = path.join(scratch, "files");
+  const index = path.join(scratch, "index");
   try {
     fs.mkdirSync(files);
     // `git archive` would leave out what is marked export-ignore.

@@ -180,7 +180,8 @@ export class KeyedConnection implements Connection {
 
   #deliver(): void {
     if (this.#isPaused || this.#undelivered.length === 0) return;
-    const [parts, listener] = [this.#undelivered.splice(0), this.#listener()];
+    const parts = this.#undelivered.splice(0);
+    const listener = this.#listener();
     if (listener === null || this.#error !== null) this.reset();
     else
       this.#keyed.life.call(() => listener.onData(plainBytes(parts.length === 1 ? parts[0]! : Buffer.concat(parts))));

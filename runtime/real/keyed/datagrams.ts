@@ -184,7 +184,8 @@ export class KeyedSocket<M> implements DatagramSocket<M> {
   }
 
   #takeData(kind: number, packet: Buffer, source: Address): void {
-    const [id, counter] = [numberAt(packet, 1), numberAt(packet, 2)];
+    const id = numberAt(packet, 1);
+    const counter = numberAt(packet, 2);
     if (counter < 1) return;
     const incoming = this.#incoming.get(id) ?? this.#unproven.get(id);
     if (incoming?.source.host !== source.host || incoming.source.port !== source.port) {
@@ -223,7 +224,8 @@ export class KeyedSocket<M> implements DatagramSocket<M> {
 
 /** The message, once both of its parts have arrived, in either order. */
 function joined(incoming: Incoming, isHead: boolean, counter: number, body: Buffer): Buffer | null {
-  const [head, other] = [isHead ? counter : counter - 1, incoming.part];
+  const head = isHead ? counter : counter - 1;
+  const other = incoming.part;
   incoming.part = other?.head === head ? undefined : { head, body };
   return other?.head === head ? Buffer.concat(isHead ? [body, other.body] : [other.body, body]) : null;
 }

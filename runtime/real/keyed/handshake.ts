@@ -63,7 +63,8 @@ export class Handshakes {
   }
 
   offer(protocol: Protocol, port: number, to: Address): Offer {
-    const [key, own] = [this.#keys[0]!, randomBytes(FIELD_BYTES)]; // there is at least one key
+    const key = this.#keys[0]!;
+    const own = randomBytes(FIELD_BYTES); // there is at least one key
     const hello: Hello = {
       boot: this.#boot,
       from: this.#name,
@@ -83,7 +84,8 @@ export class Handshakes {
   }
 
   answer(protocol: Protocol, port: number, packet: Buffer, source: Address): Answer {
-    const [isHello, theirs] = [kindOf(packet) === KIND.hello, fieldsOf(packet)];
+    const isHello = kindOf(packet) === KIND.hello;
+    const theirs = fieldsOf(packet);
     for (const key of isHello ? this.#keys : []) {
       const body = unseal(helloKey(key, protocol, theirs), 0, packet, FIELD_BYTES);
       if (body === null) continue;
@@ -122,7 +124,8 @@ export class Handshakes {
 
   #isOwn({ host, port }: Address): boolean {
     if (host === this.#name || `${host}:${port}` === this.#name) return true;
-    const [own, other] = [this.#names.find(this.#name), this.#names.find(host)];
+    const own = this.#names.find(this.#name);
+    const other = this.#names.find(host);
     if (own === undefined || own.address !== other?.address) return false;
     return this.ownPorts.has(port + other.portOffset - own.portOffset);
   }

@@ -51,7 +51,8 @@ export function seal(key: Buffer, counter: number, kind: number, fields: Uint8Ar
 
 /** The body; null unless the packet is exactly what `seal` has returned for this key and counter. */
 export function unseal(key: Buffer, counter: number, packet: Buffer, fieldBytes: number): Buffer | null {
-  const [start, end] = [PREFIX_BYTES + fieldBytes, packet.length - TAG_BYTES];
+  const start = PREFIX_BYTES + fieldBytes;
+  const end = packet.length - TAG_BYTES;
   if (end < start) return null;
   const decipher = createDecipheriv(CIPHER, key, nonceOf(counter), { authTagLength: TAG_BYTES });
   decipher.setAAD(packet.subarray(0, start), { plaintextLength: end - start });

@@ -13,7 +13,8 @@ export const invoke = invoking({
   read: async () => {
     const starts = (await connection.hvals("starts")).map(Number);
     const valuesOf = async (state) => (await queue.getRanges([state], 0, -1)).map((id) => Number(id.slice("job".length)));
-    const [completed, failed] = [await valuesOf("completed"), await valuesOf("failed")];
+    const completed = await valuesOf("completed");
+    const failed = await valuesOf("failed");
     const finished = starts.filter((value) => completed.includes(value) || failed.includes(value));
     return [...finished, ...failed.filter((value) => !starts.includes(value))];
   },

@@ -62,7 +62,8 @@ const CASES = {
     return seen.map(Number).join("");
   },
   async "waiting for locks"(a, b) {
-    const [c, order] = [await connect(), []];
+    const c = await connect();
+    const order = [];
     await ask(a, "CREATE TABLE log (n int); SELECT pg_advisory_lock(7)");
     const second = b.query({ name: "lock", text: "SELECT pg_advisory_lock($1)", values: [7] }).then(() => order.push("b has it"));
     await sleep(100);

@@ -13,7 +13,8 @@ const BATCH = 100_000;
  */
 export function dump(mongod: Mongod, limit = 0, except: readonly Value[] = []): Document[] {
   return catalog(mongod).map((each) => {
-    const [find, $db] = [each.get("name"), each.get("database")];
+    const find = each.get("name");
+    const $db = each.get("database");
     const isRead = !isView(each) && !except.includes(`${$db}.${find}`);
     return each.set(
       "documents",
@@ -25,7 +26,9 @@ export function dump(mongod: Mongod, limit = 0, except: readonly Value[] = []): 
 /** The reverse of `dump`. A collection with `removed` exists already, and first loses the documents with those ids. */
 export function load(mongod: Mongod, collections: readonly Document[]): void {
   for (const each of collections) {
-    const [$db, name, removed] = [each.get("database") as string, each.get("name")!, each.get("removed") as Value[]];
+    const $db = each.get("database") as string;
+    const name = each.get("name")!;
+    const removed = each.get("removed") as Value[];
     const indexes = (each.get("indexes") as Document[]).filter((index) => index.get("name") !== "_id_");
     mongod.mainDatabase ??= $db;
     if (removed === undefined) {

@@ -111,7 +111,8 @@ export class Mongod {
 
   /** Returns the reply, decoded as deep as `levels`. */
   send(command: Document, levels?: number): Document {
-    const [channel, framer] = [this.#channel!, new Framer()];
+    const channel = this.#channel!;
+    const framer = new Framer();
     channel.write(message(command, undefined, STATEMENTS.get(nameOf(command))));
     return poll((elapsedMs) => {
       for (let bytes = channel.read(); bytes !== null; bytes = channel.read()) {

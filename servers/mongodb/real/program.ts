@@ -59,7 +59,8 @@ function requireMongodb(): Installed {
 }
 
 function mongodb(argv: readonly string[], image?: string): Program {
-  const [flags, installed] = [flagsOf(argv), requireMongodb()];
+  const flags = flagsOf(argv);
+  const installed = requireMongodb();
   const start = (mongod: Mongod): void => {
     mongod.start();
     if (image !== undefined)

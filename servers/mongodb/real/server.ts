@@ -148,7 +148,9 @@ export class Server {
 
   /** Null if the command has to wait. */
   #begin(client: Client, command: Document): Document | null {
-    const [mongod, database, limitMs] = [this.#mongod, command.get("$db"), numberOf(command.get("maxTimeMS"))];
+    const mongod = this.#mongod;
+    const database = command.get("$db");
+    const limitMs = numberOf(command.get("maxTimeMS"));
     if (database === MAIN_DATABASE) command.set("$db", mongod.mainDatabase ?? "test");
     else if (typeof database === "string" && !SYSTEM_DATABASES.includes(database) && nameOf(command) !== "ping")
       mongod.mainDatabase ??= database;

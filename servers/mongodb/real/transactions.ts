@@ -44,7 +44,8 @@ export class Transactions {
 
   /** The transactions that the command may have to wait for; none if it can run now. */
   blocking(command: Document): Transaction[] {
-    const [name, lsid] = [nameOf(command), command.get("lsid")];
+    const name = nameOf(command);
+    const lsid = command.get("lsid");
     if (numberOf(command.get("txnNumber")) > numberOf(this.#open.get(lsid)?.fields.get("txnNumber"))) this.abort(lsid);
     if (this.#open.size === 0 || command.has("autocommit")) return [];
     const database = `${command.get("$db")}.`;
@@ -59,7 +60,8 @@ export class Transactions {
   /** Follows a command that the server has executed. */
   record(command: Document, hasFailed: boolean, client: string): void {
     if (!command.has("autocommit")) return;
-    const [name, lsid] = [nameOf(command), command.get("lsid")];
+    const name = nameOf(command);
+    const lsid = command.get("lsid");
     if (command.has("startTransaction") && !this.#open.has(lsid)) {
       const fields = new Map([...command].filter(([field]) => FIELDS.includes(field)));
       this.#open.set(lsid, {

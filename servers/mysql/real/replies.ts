@@ -48,7 +48,8 @@ export function shown({ payloads, columns, rows }: Result, statement: Statement,
       REAL_TIMES.test(name),
   );
   const firstRow = columns.length + 2;
-  const [hasTimes, isRewritten] = [chosen.includes(true), statement.rewritten !== statement.text];
+  const hasTimes = chosen.includes(true);
+  const isRewritten = statement.rewritten !== statement.text;
   return payloads.map((payload, i) => {
     if (isRewritten && i >= 1 && i <= columns.length) return renamed(payload, statement);
     return hasTimes && i >= firstRow && i < firstRow + rows.length

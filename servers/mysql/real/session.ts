@@ -87,7 +87,9 @@ export class Session {
   /** Attempts its work. */
   attempt(): void {
     const work = this.work!;
-    const [mayRelease, isRepeated, { code }] = [this.mayHoldLocks, this.isParked, work.statement];
+    const mayRelease = this.mayHoldLocks;
+    const isRepeated = this.isParked;
+    const { code } = work.statement;
     this.#hasTakenLocks ||= TAKES_LOCKS.test(code);
     work.attempt([...this.#server.sessions].some((each) => each !== this && each.mayHoldLocks));
     if (work.wait !== null) this.#park(work);

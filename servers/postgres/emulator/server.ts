@@ -29,7 +29,8 @@ function integerOf(flag: "port" | "idle-ms"): number {
 }
 
 async function serve(): Promise<void> {
-  const [port, idleMsMax] = [integerOf("port"), integerOf("idle-ms")];
+  const port = integerOf("port");
+  const idleMsMax = integerOf("idle-ms");
   if (isIP(values.bind) === 0) throw new Error(`--bind must be an IP address, and is ${JSON.stringify(values.bind)}.`);
   if (values.image !== undefined) unpackImage(values.image, values.dir);
   // Postgres does not start on a lock file that a power loss has torn. It locks nothing here: PGlite has no real pid.

@@ -25,7 +25,8 @@ export class Statements {
   /** Runs any message of the connection, and returns the reply. */
   async execute(message: Buffer): Promise<Buffer[]> {
     const owners = this.#backend.statementOwners;
-    const [type, name] = [typeOf(message), statementNameOf(message)];
+    const type = typeOf(message);
+    const name = statementNameOf(message);
     if (name !== null && owners.get(name) !== this) {
       if (owners.has(name)) await this.#close(name);
       const parse = "BD".includes(type) ? this.#parses.get(name) : undefined;

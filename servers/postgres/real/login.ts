@@ -13,7 +13,8 @@ export type Login = { readonly backend: Backend; readonly greeting: readonly Buf
 /** In the data directory, so that it is part of an image: the databases that programs have named, in order. */
 const NAMES_FILE = "seedbed.databases";
 const MAINTENANCE = ["postgres", "template0", "template1"];
-const [NO_ROLE, NO_DATABASE] = ["28000", "3D000"];
+const NO_ROLE = "28000";
+const NO_DATABASE = "3D000";
 
 export function parametersOf(startup: Buffer): { [name: string]: string } {
   const texts = textsOf(startup, Infinity, 8);

@@ -33,7 +33,8 @@ export function shown(reply: Buffer, own: Session, all: Iterable<Session>, why: 
     const isInert = reply.toString("latin1", 7, 7 + INERT.length) === INERT;
     return isInert ? message("T", reply.subarray(5, 7), reply.subarray(7 + INERT.length)) : reply;
   }
-  const [code, text] = [fieldOf(reply, "C"), fieldOf(reply, "M")];
+  const code = fieldOf(reply, "C");
+  const text = fieldOf(reply, "M");
   if (type === "N")
     return /^(?:process \d+ |seedbed |duration: )/.test(text) && fieldOf(reply, "V") === "LOG" ? null : reply;
   if (code === DEADLOCK)

@@ -110,7 +110,9 @@ export function rewrite(text: string, major: number): Statement {
 function rewriteTokens(text: string, tokens: readonly Token[], major: number, timeouts: Timeouts | null): string {
   const words = wordsOf(tokens);
   const needsRealPid = PROCESS_VIEWS.test(text);
-  let [rewritten, copied, start] = ["", 0, 0];
+  let rewritten = "";
+  let copied = 0;
+  let start = 0;
   const replace = (from: number, i: number, replacement: string): void => {
     rewritten += text.slice(copied, tokens[from]!.at) + replacement;
     copied = tokens[i]!.at + tokens[i]!.text.length;

@@ -141,7 +141,8 @@ export class Server {
   /** Null if the connection ends with this message. */
   #open(connection: Connection, startup: Buffer): Session | null {
     if (startup.readInt32BE(4) === CANCEL_REQUEST) {
-      const [pid, secret] = [startup.readInt32BE(8), startup.readInt32BE(12)];
+      const pid = startup.readInt32BE(8);
+      const secret = startup.readInt32BE(12);
       [...this.sessions].find((each) => each.pid === pid && each.secret === secret)?.cancel();
       return null;
     }

@@ -134,13 +134,15 @@ export class Session {
 
   #begin({ messages }: Batch, isIdleInTransaction: boolean): void {
     const { clock } = this.#server.host;
-    const [startUs, wallUs] = [clock.monotonicUs(), fineWallUs(clock)];
+    const startUs = clock.monotonicUs();
+    const wallUs = fineWallUs(clock);
     if (this.#status === "I") this.#transaction = { startUs, wallUs };
     // Until the next ReadyForQuery, even statements without BEGIN share a transaction.
     this.#status = this.#status === "I" ? "T" : this.#status;
     const bytes = this.#statements.prepare(messages);
     this.#work = { startUs, wallUs, replies: [], block: null, turn: 0 };
-    const [{ batch }, wasPrivileged] = [this.#statements, this.#isPrivileged];
+    const { batch } = this.#statements;
+    const wasPrivileged = this.#isPrivileged;
     if (batch.length > 0 && this.#privileges !== "never")
       this.#isPrivileged = this.#privileges === "always" || batch.some(needsPrivileges);
     this.#turn(this.#work, null, () => {

@@ -56,7 +56,8 @@ export function requireSame(subject: string, name: string, received: unknown, cu
 /** Throws AmqpError if one of a queue's arguments differs. */
 export function requireSameArguments(subject: string, received: Table, current: Table): void {
   for (const name of Object.keys(ARGUMENTS)) {
-    const [given, known] = [fieldIn(received, name), fieldIn(current, name)];
+    const given = fieldIn(received, name);
+    const known = fieldIn(current, name);
     if (given && known && shown(given) === shown(known)) continue;
     const describe = (field: Field | undefined): string => {
       if (field === undefined) return "none";

@@ -15,7 +15,8 @@ const EXPONENT_MAX = 4_932;
 
 /** The sum as text. Throws what Redis answers when one of them is no number, or the sum has no end. */
 export function addLongDoubles(value: string, delta: string): string {
-  const [first, second] = [parse(value), parse(delta)];
+  const first = parse(value);
+  const second = parse(delta);
   if (first === null || second === null) throw new RedisError("ERR increment would produce NaN or Infinity");
   const exponent = Math.min(first.exponent, second.exponent);
   const whole = ({ mantissa, exponent: own }: LongDouble): bigint => mantissa << BigInt(own - exponent);

@@ -63,7 +63,8 @@ export function parseSetting(name: string, value: string): Partial<Options> | un
 export function parseOptions(argv: readonly string[]): Options {
   const options = { ...DEFAULTS };
   for (let i = 0; i < argv.length; i += 2) {
-    const [flag, value] = [argv[i]!, argv[i + 1]];
+    const flag = argv[i]!;
+    const value = argv[i + 1];
     const setting = value === undefined ? undefined : parseSetting(flag.replace(/^--/, ""), value);
     if (setting === undefined || !flag.startsWith("--")) {
       const known =

@@ -155,7 +155,8 @@ export class Redis implements Listener {
 
   /** Simulated commands take no time, but real ones do: readings increase unless the clock is set back. */
   readTimeUs(): number {
-    const [ms, last] = [this.#nowMs, this.#lastTime];
+    const ms = this.#nowMs;
+    const last = this.#lastTime;
     const us = ms * 1000 + (Math.round((performance.timeOrigin + performance.now()) * 1000) % 1000);
     this.#lastTime = { ms, us: ms < last.ms ? us : Math.max(us, last.us + 1) };
     return this.#lastTime.us;

@@ -70,7 +70,8 @@ export class Replication {
 
   /** The roles change, and the changes since that time are lost unless the replica has them. Returns their number. */
   promote(lostFromMs: number): number {
-    const [old, journal] = [this.primary, this.#journal];
+    const old = this.primary;
+    const journal = this.#journal;
     const kept = Math.max(this.replica.applied, journal.findLastIndex(({ atMs }) => atMs < lostFromMs) + 1);
     const lost = journal.splice(kept).length;
     this.catchUp();
@@ -105,7 +106,8 @@ export class Replication {
     return [
       ["wait", reads(3, wait, "noscript")],
       changed("role", (_, { isReplica }) => {
-        const [{ address, primary, replica }, offset] = [this, this.#journal.length];
+        const { address, primary, replica } = this;
+        const offset = this.#journal.length;
         if (isReplica) return ["slave", address, primary.port, "connected", offset];
         return ["master", offset, [[address, String(replica.port), String(offset)]]];
       }),

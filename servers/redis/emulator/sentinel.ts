@@ -19,7 +19,8 @@ export class Sentinel {
 
   constructor(parts: RedisParts, replication: Replication) {
     this.#replication = replication;
-    const [hello, info] = [COMMANDS.get("hello")!, COMMANDS.get("info")!];
+    const hello = COMMANDS.get("hello")!;
+    const info = COMMANDS.get("info")!;
     const own: { readonly [name: string]: Command } = {
       hello: { ...hello, run: (...given) => withFact(hello.run(...given), "mode", "sentinel") },
       info: reads(-1, (call) => withLines(info.run(call, ["server"]), /redis_mode:.*/, ["redis_mode:sentinel"])),

@@ -39,7 +39,8 @@ export class SortedSet {
 
   /** How many fulfil a condition that the first ones do, and none after them. */
   countWhile(isBefore: (each: Scored) => boolean): number {
-    let [low, high] = [0, this.#order.length];
+    let low = 0;
+    let high = this.#order.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (isBefore(this.#order[middle]!)) low = middle + 1;

@@ -44,7 +44,8 @@ export const formatId = (id: StreamId): string => `${id >> 64n}-${id & PART_MAX}
 export function parseId(text: string, sequence: bigint = 0n): StreamId | null {
   const found = /^(\d+)(?:-(\d+))?$/.exec(text);
   if (found === null) return null;
-  const [high, low] = [BigInt(found[1]!), BigInt(found[2] ?? sequence)];
+  const high = BigInt(found[1]!);
+  const low = BigInt(found[2] ?? sequence);
   return high > PART_MAX || low > PART_MAX ? null : (high << 64n) | low;
 }
 

@@ -22,7 +22,8 @@ const ALWAYS = ["again", "choice", "reversed"];
 
 export async function racePaths(stage: Stage, start: Position): Promise<void> {
   const { tree, flow, lineageOf } = stage;
-  const [{ steps, a }, lineage] = [start, lineageOf(start)];
+  const { steps, a } = start;
+  const lineage = lineageOf(start);
   const probeAll = async (position: Position, rivals: readonly Rival[]): Promise<void> => {
     for (const rival of rivals) await probe(stage, position, rival);
   };
@@ -36,7 +37,8 @@ export async function racePaths(stage: Stage, start: Position): Promise<void> {
       await probeAll(position, closestOf(lineageOf(position)));
     }
   };
-  const [closest, others] = [closestOf(lineage), othersOf(lineage, flow)];
+  const closest = closestOf(lineage);
+  const others = othersOf(lineage, flow);
   const choices = closest.filter(({ kind }) => kind === "choice");
   await probeAll(start, choices);
   for (const { moves } of closest) await tree.last(...steps, a, ...moves);
@@ -88,7 +90,8 @@ export function pairingOf(a: Move, b: Move, all: readonly Profile[]): unknown[] 
 
 async function probe(stage: Stage, from: Position, { kind, moves, a = from.a }: Rival): Promise<void> {
   const { tree } = stage;
-  const [steps, b] = [[...from.steps, ...moves.slice(0, -1)], moves.at(-1)!];
+  const steps = [...from.steps, ...moves.slice(0, -1)];
+  const b = moves.at(-1)!;
   if (stage.isRacing(a, b) || !(await acts(tree, { steps, a }, a))) return;
   const actsAlone = await acts(tree, { steps, a }, b);
   // The next transition may arrive before this one has ended.

@@ -37,7 +37,8 @@ export async function extremesOf(tree: Tree, start: Position, move: Move, field:
         withNumbers(move, [field], (n) => (isDown ? Math.ceil(n / (1 << count)) : n * (1 << count))),
       );
     const most = isDown ? halvings : DOUBLINGS_MAX - halvings;
-    let [good, bad] = [0, most + 1];
+    let good = 0;
+    let bad = most + 1;
     for (let count = most; count > good; count = (good + bad) >> 1) {
       const { steps, a } = scale(count);
       const isStored = move === start.a || (await tree.last(...steps.slice(0, start.steps.indexOf(move) + 1))).works;

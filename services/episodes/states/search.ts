@@ -95,7 +95,8 @@ class Search {
     this.#parts = parts;
     this.#tree = tree;
     this.#flow = flow.steps.map((each, origin) => ({ name: `--${origin}`, ...each, route: routeOfStep(each), origin }));
-    const [index, names] = [flow.steps.indexOf(step), flow.steps.flatMap(referencesOf)];
+    const index = flow.steps.indexOf(step);
+    const names = flow.steps.flatMap(referencesOf);
     const matters = (move: Move, profile = profiles[move.origin]!): boolean =>
       !profile.isHarmful &&
       (isWriteStep(move) ||
@@ -112,7 +113,8 @@ class Search {
     for (const a of [start.a, ...mistakesOf(lineage)])
       await this.#repeatAll({ ...start, a, isMistake: true }, (each) => repetitionsOf(each).slice(0, 1));
     if (!isDivisible(profile)) return;
-    const [repetitions, forks] = [firstOf(repetitionsOf), firstOf(forksOf)];
+    const repetitions = firstOf(repetitionsOf);
+    const forks = firstOf(forksOf);
     const variants = (each: Lineage): Rival[] => variantsOf(each, this.#flow);
     const others = (each: Lineage): Rival[] => othersOf(each, this.#flow);
     await this.#probeAll([start], repetitions);
@@ -203,7 +205,8 @@ class Search {
   async #repeat(first: Position, series: Series, countMax: number): Promise<boolean> {
     let position = first;
     for (let count = 1, turns = 0; count <= countMax; count++) {
-      const [{ steps, a }, rival] = [position, series(count)];
+      const { steps, a } = position;
+      const rival = series(count);
       if (this.#parts.isRacing(a, a)) return false;
       const before = await this.#tree.last(...steps, a);
       const after = await this.#tree.last(...steps, a, ...rival.moves);
@@ -229,7 +232,8 @@ class Search {
 
   /** Executes both serial orders, and races the pair if it conflicts in a new way. */
   async #probe(from: Position, { kind, moves, a = from.a }: Rival): Promise<void> {
-    const [steps, b] = [[...from.steps, ...moves.slice(0, -1)], moves.at(-1)!];
+    const steps = [...from.steps, ...moves.slice(0, -1)];
+    const b = moves.at(-1)!;
     const position = { ...from, steps, a };
     if (this.#parts.isRacing(a, b) || !this.#isNew([...steps, a, b].map(formOf))) return;
     if (!(await acts(this.#tree, from, a))) return;
@@ -237,7 +241,8 @@ class Search {
     const all = await this.#tree.orders(steps, a, b);
     const differs = (summary: (profile: Profile) => string): boolean =>
       [0, 2].some((i) => summary(all[i]!) !== summary(all[i + 1]!));
-    const [outcomes, isGuarded] = [all.map(outcomeOf), differs(outcomeOf)];
+    const outcomes = all.map(outcomeOf);
+    const isGuarded = differs(outcomeOf);
     if (!differs(behaviourOf) && !differs(overwrittenBy)) return;
     if (!this.#isNew([kind, formOf(a) === formOf(b), namesOf(b), outcomes, differs(behaviourOf)])) return;
     this.#hasFoundLimit ||= from.isAtLimit === true && all.some(({ works }) => !works);

@@ -46,7 +46,8 @@ export class Tree {
       this.#since = { boots: lab.boots, madeUs: lab.nowUs };
     }
     const profiles: Profile[] = [];
-    let [node, session] = [this.#root, new Session(NUMBER)];
+    let node = this.#root;
+    let session = new Session(NUMBER);
     for (const move of moves) {
       const point = { snapshots: node.snapshots, session, ...this.#since };
       const key = formOf(move);
@@ -55,7 +56,8 @@ export class Tree {
       profiles.push({ ...next.profile, point });
       [node, session] = [next, session.after(move, next.profile.sent.response!)];
     }
-    const [a, last] = [moves.at(-1)!, profiles.at(-1)!];
+    const a = moves.at(-1)!;
+    const last = profiles.at(-1)!;
     const path = codePathOf(last);
     if (last.works && last.change.changed.length > 0 && !this.paths.has(a.route + path))
       this.paths.set(a.route + path, { path, steps: moves.slice(0, -1), a: { ...a } });
@@ -80,7 +82,8 @@ export class Tree {
   async #send(move: Move, point: Point, mustBoot = false): Promise<Node & { readonly profile: Profile }> {
     const lab = this.#lab;
     await lab.restore(point.snapshots, mustBoot || (await lab.needsBoot(point.snapshots)));
-    const [{ boots, tap }, { isLate }] = [lab, this.#origins[move.origin]!];
+    const { boots, tap } = lab;
+    const { isLate } = this.#origins[move.origin]!;
     tap.begin();
     const sent = lab.send(move, point.session);
     const { status } = await lab.responseOf(sent);

@@ -32,8 +32,11 @@ function recordRequests(log: Log): void {
     const sent = bodies.get(this);
     if (event !== "response" || sent === undefined) return;
     const response = given as IncomingMessage;
-    const [{ push }, received, { method, path }] = [response, new BodyCopy(), this];
-    const [target, headers] = [hostOf(this) + path, typeOf(this.getHeader("content-type"))];
+    const { push } = response;
+    const received = new BodyCopy();
+    const { method, path } = this;
+    const target = hostOf(this) + path;
+    const headers = typeOf(this.getHeader("content-type"));
     response.push = function (this: IncomingMessage, chunk, encoding) {
       received.add(chunk, encoding);
       if (chunk === null) {
@@ -64,7 +67,8 @@ function recordFetch(log: Log): void {
       // fetch has decompressed the body.
       const headers = [...response.headers].filter(([name]) => name !== "content-encoding");
       const record = async (copy: Response): Promise<void> => {
-        const [{ method, request }, body] = [(await sent)!, await bodyOf(copy)];
+        const { method, request } = (await sent)!;
+        const body = await bodyOf(copy);
         log({
           kind: "outgoing",
           method,

@@ -20,7 +20,8 @@ const IN_CONSTRUCTOR = "Object.assign(this, ";
 /** `hasHono`: the project has it installed. Other projects get no module hook. */
 export function recordHono(log: Log, hasHono: boolean): void {
   subscribe(CHANNEL, (app) => watch(app as Hono, log));
-  const [{ readFileSync }, { readFile }] = [fs, fs.promises];
+  const { readFileSync } = fs;
+  const { readFile } = fs.promises;
   fs.readFileSync = ((...args: [string]) => announcing(args[0], readFileSync(...args))) as typeof readFileSync;
   fs.promises.readFile = (async (...args: [string]) => announcing(args[0], await readFile(...args))) as typeof readFile;
   // Newer versions of Node read ES modules with functions that cannot be replaced.

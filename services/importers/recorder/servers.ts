@@ -27,8 +27,10 @@ function record(request: IncomingMessage, response: ServerResponse, log: Log): v
   // Routers and middleware rewrite these.
   const { method = "GET", url: target = "/" } = request;
   const headers = listOf(request.headers);
-  const [received, sent] = [new BodyCopy(), new BodyCopy()];
-  const [{ push }, { write, end }] = [request, response];
+  const received = new BodyCopy();
+  const sent = new BodyCopy();
+  const { push } = request;
+  const { write, end } = response;
   let isEnded = false;
   request.push = function (this: IncomingMessage, chunk, encoding) {
     received.add(chunk, encoding);

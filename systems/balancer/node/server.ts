@@ -58,7 +58,8 @@ function servicesRoute(
   proxies: ReadonlyMap<string, TcpProxy>,
 ): Route {
   const shown = (service: string): unknown => {
-    const [listen, proxy] = [listens.get(service), proxies.get(service)];
+    const listen = listens.get(service);
+    const proxy = proxies.get(service);
     const backends = directory.backendsOf(service).map(({ host, port, ...rest }) => ({
       address: addressText({ host, port }),
       ...rest,

@@ -216,7 +216,8 @@ export class BalancerClient {
 function isFromLaterHandshake({ server, via }: Answer, accepted: string, first: Answer | undefined): boolean {
   if (via === accepted)
     return first !== undefined && server !== first.server && server.split("@")[1] === first.server.split("@")[1];
-  const [now, before] = [partsOf(via), partsOf(accepted)];
+  const now = partsOf(via);
+  const before = partsOf(accepted);
   return now.node === before.node && (now.boot - before.boot || now.connection - before.connection) > 0;
 }
 

@@ -31,7 +31,8 @@ function routesOf(documents: Documents, peers: readonly string[]): Route[] {
     return value;
   };
   const change = async ({ parts, query }: Request, updates: readonly KvUpdate[]): Promise<unknown> => {
-    const [key, copies] = [keyIn(parts), query.get("copies") ?? "0"];
+    const key = keyIn(parts);
+    const copies = query.get("copies") ?? "0";
     if (!/^\d+$/.test(copies) || Number(copies) > peers.length)
       throw new HttpError(400, `copies must be from 0 to ${peers.length}, the number of other replicas.`);
     // Updates that need no copies must still succeed while the peers are down.
@@ -45,7 +46,8 @@ function routesOf(documents: Documents, peers: readonly string[]): Route[] {
   const list: Route["handle"] = ({ query }) => ({
     keys: documents.keys().filter((key) => key.startsWith(query.get("prefix") ?? "")),
   });
-  const [path, query] = ["/documents/<key>", ["copies"]];
+  const path = "/documents/<key>";
+  const query = ["copies"];
   return [
     { method: "GET", path: "/status", handle: () => ({ peers, ...documents.status() }) },
     { method: "GET", path: "/documents", query: ["prefix"], handle: list },

@@ -70,7 +70,8 @@ export function decodeChanges(schema: Schema, bytes: Uint8Array | ArrayBuffer): 
 }
 
 function readSave({ type }: Schema, written: RecordType, reader: ByteReader): Save {
-  const [version, heads] = [Clock.read(reader), Clock.read(reader)];
+  const version = Clock.read(reader);
+  const heads = Clock.read(reader);
   const state = written.readState(reader);
   return { version, heads, state: written === type ? state : widen(type, state), log: [] };
 }

@@ -233,7 +233,8 @@ export class IdentifierList<C> {
         high,
       ];
       for (let i = 0; i < news.length; i += 2) {
-        const [from, to] = [news[i]!, news[i + 1]!];
+        const from = news[i]!;
+        const to = news[i + 1]!;
         for (const run of from > to ? [] : other.#index.overlapping(number, from, to)) {
           const start = Math.max(0, from - run.counter);
           this.#insertRun(this.#cut(translate(run, numbers), start, Math.min(run.length, to - run.counter + 1)));
@@ -316,7 +317,8 @@ export class IdentifierList<C> {
 
   /** Compares the identifiers of two elements. */
   #compare(a: IdentifierRun<C>, offsetA: number, b: IdentifierRun<C>, offsetB: number): number {
-    const [p, q] = [a.prefix, b.prefix];
+    const p = a.prefix;
+    const q = b.prefix;
     if (p !== q) {
       const length = Math.min(p.length, q.length);
       for (let i = 0; i < length; i += LEVEL) {
@@ -343,7 +345,9 @@ export class IdentifierList<C> {
   #compareUneven(a: IdentifierRun<C>, offsetA: number, b: IdentifierRun<C>, offsetB: number): number {
     if (a.prefix.length > b.prefix.length) return -this.#compareUneven(b, offsetB, a, offsetA);
     const at = a.prefix.length;
-    const [digit, actor, counter] = [b.prefix[at]!, b.prefix[at + 1]!, b.prefix[at + 2]!];
+    const digit = b.prefix[at]!;
+    const actor = b.prefix[at + 1]!;
+    const counter = b.prefix[at + 2]!;
     const order = compareLevels(a.digit + offsetA, a.actor, a.counter + offsetA, digit, actor, counter, this.#actors);
     return order === 0 ? -1 : order;
   }

@@ -251,7 +251,8 @@ function readWaiting<C>(reader: ByteReader, list: OriginList<C>, actorCount: num
     waiting.push({ actor, counter, length, leftActor, leftCounter, rightActor, rightCounter, stamp });
   }
   for (let i = 1; i < waiting.length; i++) {
-    const [a, b] = [waiting[i - 1]!, waiting[i]!];
+    const a = waiting[i - 1]!;
+    const b = waiting[i]!;
     const isAscending = a.actor < b.actor || (a.actor === b.actor && a.counter + a.length <= b.counter);
     if (!isAscending || continues(a, b, list.rule)) reader.fail("the waiting runs are not in their canonical form.");
   }

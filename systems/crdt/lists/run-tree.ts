@@ -124,7 +124,8 @@ export class RunTree<R extends TreeRun<R>> {
 
   /** Negative when `a` comes before `b`, 0 when they are the same run. */
   compare(a: R, b: R): number {
-    let [left, right] = [a.leaf!, b.leaf!]; // both are in the tree
+    let left = a.leaf!;
+    let right = b.leaf!; // both are in the tree
     if (left === right) return left.runs.indexOf(a) - left.runs.indexOf(b);
     while (left.parent !== right.parent) {
       left = left.parent!; // leaves have equal depths and one root

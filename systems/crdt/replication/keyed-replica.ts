@@ -249,7 +249,8 @@ export class KeyedReplica<S, O> {
   #compareBucket(peer: string, { index, isFirst, isLast, entries }: Bucket): void {
     const tree = this.#store.tree;
     const theirs = new Map(entries.map(({ key, digest }) => [key, digest]));
-    const [low, high] = [entries[0]?.key ?? "", entries.at(-1)?.key ?? ""];
+    const low = entries[0]?.key ?? "";
+    const high = entries.at(-1)?.key ?? "";
     const isNamed = (key: string): boolean =>
       (isFirst || compareText(key, low) >= 0) && (isLast || compareText(key, high) <= 0);
     for (const { key, digest } of tree.bucket(index)) {

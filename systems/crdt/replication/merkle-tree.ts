@@ -39,7 +39,8 @@ export class MerkleTree {
     bucket.set(key, digest);
     this.#buckets.set(at, bucket);
     for (let level = LEVELS; level >= 0; level--) {
-      const [digests, counts] = [this.#digests[level]!, this.#counts[level]!]; // one map for each level
+      const digests = this.#digests[level]!;
+      const counts = this.#counts[level]!; // one map for each level
       digests.delete(at);
       if (before === undefined) counts.set(at, (counts.get(at) ?? 0) + 1);
       at = Math.floor(at / FANOUT);

@@ -175,7 +175,8 @@ function read<T>(
     if (found !== null) reader.fail(found.message);
     insert(state, hash, op);
     names.push(hash);
-    const [before, node] = [state.nodes.get(names[i - 1] ?? ""), state.nodes.get(hash)!];
+    const before = state.nodes.get(names[i - 1] ?? "");
+    const node = state.nodes.get(hash)!;
     if (before !== undefined && (node.depth - before.depth || compareText(hash, names[i - 1]!)) <= 0)
       reader.fail("the nodes are not in order.");
   }

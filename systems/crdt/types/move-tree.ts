@@ -278,7 +278,8 @@ function findConflict<M>(codec: ValueCodec<M>, state: MoveTree<M>, ops: readonly
 /** Trees trimmed at one time have one base: everything up to then was final. */
 function compareBases<M>(codec: ValueCodec<M>, state: MoveTree<M>, other: MoveTree<M>): Violation | null {
   if (state.trimmedAt === 0 || state.trimmedAt !== other.trimmedAt) return null;
-  const [mine, theirs] = [baseOf(state), baseOf(other)];
+  const mine = baseOf(state);
+  const theirs = baseOf(other);
   let isSame = mine.size === theirs.size;
   for (const [node, a] of mine) {
     const b = theirs.get(node);

@@ -218,7 +218,8 @@ function join<K, T, O>(
   other: MapStore<K, T>,
   otherSeen: DotContext,
 ): void {
-  let [live, shared] = [0, 0];
+  let live = 0;
+  let shared = 0;
   for (const [id, theirs] of other.entries) {
     const mine = entryOf(nested, store, id, theirs.key);
     live += theirs.updates.size;

@@ -168,7 +168,8 @@ function apply<T>(codec: ValueCodec<T>, store: OrSetStore<T>, seen: DotContext, 
 }
 
 function join<T>(store: OrSetStore<T>, seen: DotContext, other: OrSetStore<T>, otherSeen: DotContext): void {
-  let [live, shared] = [0, 0];
+  let live = 0;
+  let shared = 0;
   for (const [id, theirs] of other.entries) {
     let mine = store.entries.get(id);
     if (mine === undefined) store.entries.set(id, (mine = { value: theirs.value, adds: new Clock() }));

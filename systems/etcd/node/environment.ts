@@ -39,7 +39,8 @@ export async function serveWithEnvironment<Given extends Arguments>(
 ): Promise<number> {
   const { args, read, ignored } = readEnvironment(given, process.env);
   if (ignored.length > 0) {
-    const [time, host] = [new Date().toISOString(), String(args["name"] ?? "default")];
+    const time = new Date().toISOString();
+    const host = String(args["name"] ?? "default");
     const message = "ignored variables that are no settings of etcd";
     process.stderr.write(logLine({ time, level: "warn", host, message, details: { ignored } }));
   }

@@ -33,7 +33,8 @@ export async function probe(
   const [, kind = "", only] = /^\/(livez|readyz)(?:\/(\w+))?$/.exec(path) ?? [];
   const checks = Object.entries(PROBES[kind] ?? {}).filter(([name]) => only === undefined || name === only);
   if (checks.length === 0) return null;
-  let [lines, isOk] = ["", true];
+  let lines = "";
+  let isOk = true;
   for (const [name, check] of checks) {
     if (query.getAll("exclude").includes(name)) continue;
     const problem = await check(member);

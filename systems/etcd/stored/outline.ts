@@ -17,7 +17,8 @@ export function outlineOf(event: Uint8Array): Uint8Array {
   const typeEnd = reader.offset - 1;
   const kvBytes = reader.uint("the length of the record");
   const kvStart = reader.offset;
-  let [valueStart, valueEnd] = [event.length, event.length];
+  let valueStart = event.length;
+  let valueEnd = event.length;
   while (reader.remaining > 0) {
     const start = reader.offset;
     const tag = reader.byte();

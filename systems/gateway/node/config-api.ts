@@ -60,7 +60,8 @@ function recordRoutes(configuration: Configuration, kind: Kind, path: string): R
     return shown(existing((await configuration.read([keyOf(place)])).records, place));
   };
   const update = async ({ parts, body }: Request): Promise<object> => {
-    const [place, entry] = [placeOf(parts), entryOf(kind, body)];
+    const place = placeOf(parts);
+    const entry = entryOf(kind, body);
     if (idOf(entry) !== place.id)
       throw new HttpError(400, `${ID_FIELDS[kind].map((field) => `body.${field}`).join(", ")}: cannot be changed.`);
     return { id: place.id, ...entry.value, revision: await configuration.update(place, entry) };

@@ -82,7 +82,8 @@ export class Follower {
     try {
       // A broken connection, or a member that is cut off, looks the same as a configuration that nobody changes.
       while (!isOver()) {
-        const [askedMs, known] = [performance.now(), cache.revision];
+        const askedMs = performance.now();
+        const known = cache.revision;
         const { cluster, revision, head } = await this.#store.head();
         // etcd was restored from a backup.
         if (cluster !== this.#cluster || revision < known) this.#cluster = null;

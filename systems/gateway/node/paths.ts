@@ -28,7 +28,8 @@ export function match(pattern: readonly string[], segments: readonly string[]): 
 /** Whether some path matches both. */
 export function overlap(a: readonly string[], b: readonly string[]): boolean {
   for (let i = 0; ; i++) {
-    const [x, y] = [a[i], b[i]];
+    const x = a[i];
+    const y = b[i];
     if (x?.[0] === "*" || y?.[0] === "*") return true;
     if (x === undefined || y === undefined) return x === y;
     if (x !== y && x[0] !== ":" && y[0] !== ":") return false;

@@ -84,7 +84,8 @@ export class Store {
    * with null if nothing was written. After a rejection the outcome is unknown.
    */
   async commit(head: number, key: string, value: Buffer | null): Promise<number | null> {
-    const [headKey, recordKey] = [this.#bytesOf(HEAD), this.#bytesOf(key)];
+    const headKey = this.#bytesOf(HEAD);
+    const recordKey = this.#bytesOf(key);
     const compare = [{ key: headKey, target: "Mod", result: "Equal", mod_revision: head } as const];
     const success = [
       { request_put: { key: headKey, value: encode(HEAD, { key }) } },

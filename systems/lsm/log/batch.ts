@@ -131,7 +131,9 @@ export function changesOf(frame: Uint8Array, familyNames: readonly string[]): Ch
   const changes: Change[] = [];
   const text = (start: number, end: number): string => bytesOfArray(frame.subarray(start, end));
   for (let at = FRAME_HEADER; at < frame.length; at = valueEndOf(frame, at)) {
-    const [family, keyEnd, end] = [frame[at + CHANGE_HEADER]!, keyEndOf(frame, at), valueEndOf(frame, at)];
+    const family = frame[at + CHANGE_HEADER]!;
+    const keyEnd = keyEndOf(frame, at);
+    const end = valueEndOf(frame, at);
     const place = { space: familyNames[family]!, key: text(at + CHANGE_HEADER + 1, keyEnd) };
     if (frame[at] === DELETE) changes.push({ type: "delete", ...place });
     else if (frame[at] === DELETE_RANGE)

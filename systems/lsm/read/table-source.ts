@@ -97,7 +97,8 @@ export class TableSource implements Source {
   }
 
   #read(table: Table, index: TableIndex, block: number): Wait {
-    let [first, end] = [block, block + 1];
+    let first = block;
+    let end = block + 1;
     while (index.startOf(end) - index.startOf(first) < this.#readAheadBytes) {
       if (this.#span.isReverse ? first === 0 : end === index.blocks) break;
       if (this.#span.isReverse) first -= 1;

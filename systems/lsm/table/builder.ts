@@ -84,7 +84,8 @@ export class TableBuilder {
     const { settings, checksum } = this.#context;
     const output = this.#output;
     this.#endBlock(this.#lastKey.bytes, this.#lastKey.length);
-    const [indexStart, at] = [this.bytes, output.length];
+    const indexStart = this.bytes;
+    const at = output.length;
     const probes = probesFor(settings.bloomBitsPerKey);
     const filter = newFilter(this.#hashes.length / 4, settings.bloomBitsPerKey);
     for (let i = 0; i < this.#hashes.length; i += 4) addToFilter(filter, probes, getU32(this.#hashes.bytes, i) | 0);

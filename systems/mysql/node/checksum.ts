@@ -19,7 +19,9 @@ function bytesOf({ name, type }: Column): string[] {
 async function checksumOf(session: Session, { name, path, columns }: Table): Promise<Checksum> {
   const values = columns.flatMap(bytesOf).map((value) => `IFNULL(HEX(CAST(${value} AS BINARY)), 'N')`);
   const sql = `SELECT LEFT(SHA2(CONCAT_WS(',', ${values.join()}), 256), 16) FROM ${path}`;
-  let [rows, sum, isDone] = [0, 0n, false];
+  let rows = 0;
+  let sum = 0n;
+  let isDone = false;
   let failure: ServerError | undefined;
   let onProgress = (): void => {};
   const query = session.connection.query({ sql, rowsAsArray: true, typeCast: true });

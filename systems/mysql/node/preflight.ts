@@ -64,7 +64,9 @@ export async function checkLayout(driver: Driver, access: Access, layout: Layout
     const counts = new Map<string, number>();
     for (const server of serversOf(pool)) {
       const positionOf = async (): Promise<string> => formatPosition((await driver.status(server)).applied);
-      const [before, count, after] = [await positionOf(), await driver.countRows(server, EVERY_ID), await positionOf()];
+      const before = await positionOf();
+      const count = await driver.countRows(server, EVERY_ID);
+      const after = await positionOf();
       if (before !== after) continue;
       if ((counts.get(after) ?? count) !== count)
         refuse(

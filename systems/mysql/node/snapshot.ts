@@ -116,7 +116,8 @@ class TableReader {
     });
     this.#onChange = () => {};
     if (this.#error !== null) throw this.#error;
-    let [count, bytes] = [0, 0];
+    let count = 0;
+    let bytes = 0;
     for (const row of this.#rows) {
       if (count === rowsMax || (count > 0 && bytes + row.length > CHUNK_BYTES)) break;
       count++;

@@ -46,7 +46,8 @@ export function readJson(text: string, file: string): NewNote[] {
     if (typeof depth !== "number" || !Number.isInteger(depth) || depth < 0 || depth > depthMax)
       return at("depth", `an integer from 0 to ${depthMax}`);
     if (status !== "note" && status !== "open" && status !== "done") return at("status", "note, open or done");
-    const [createdMs, completedMs] = [timeOf("created"), timeOf("completed")];
+    const createdMs = timeOf("created");
+    const completedMs = timeOf("completed");
     if (status !== "done" && completedMs !== undefined) return at("status", '"done" for a completed task');
     depthMax = depth + 1;
     const optional = { ...(id !== undefined && { id }), ...(createdMs !== undefined && { createdMs }) };

@@ -34,7 +34,8 @@ export function seriesOf(terms: string, notes: readonly Note[], today: number): 
   const bars = Array.from({ length: Math.floor((last - first) / barDays) + 1 }, () => ({ count: 0, sum: 0 }));
   const unreadable: string[] = [];
   for (const note of notes.filter(matches)) {
-    const [day, value] = [dayOfNote(note), isCount ? 1 : numberOf(note, subject.slice(1))];
+    const day = dayOfNote(note);
+    const value = isCount ? 1 : numberOf(note, subject.slice(1));
     if (day === null || day < first || day > last) continue;
     if (value === null) {
       const text = tagOf(note, subject.slice(1));
@@ -61,7 +62,8 @@ function chartLines({ first, last, barDays, values, isCount }: Series): string[]
   const known = values.filter((value) => value !== null);
   const span = `${dateOf(first)} to ${dateOf(last)}`;
   if (known.length === 0) return [`nothing from ${span}`];
-  const [low, high] = [isCount ? 0 : Math.min(...known), Math.max(...known)];
+  const low = isCount ? 0 : Math.min(...known);
+  const high = Math.max(...known);
   const levelOf = (value: number): number =>
     Math.max(1, Math.round(8 * HEIGHT * (high === low ? 1 : (value - low) / (high - low))));
   const labels = [high, low].map((value) => String(Number(value.toPrecision(5))));

@@ -61,7 +61,8 @@ export function headWrite(range: number, head: StoredHead | null): LsmWrite {
 /** None for an empty space, since every range delete slows reads for a while. */
 export function spaceDeletes(engine: Engine, space: Space): LsmWrite[] {
   return ([ROWS, PENDING] as const).flatMap((kind): LsmWrite[] => {
-    const [start, end] = [prefixOf(kind, space), endOf(kind, space)];
+    const start = prefixOf(kind, space);
+    const end = endOf(kind, space);
     if (engine.scan({ start, end })() === undefined) return [];
     return [{ type: "delete-range", key: arrayOfBytes(start), end: arrayOfBytes(end) }];
   });
@@ -85,7 +86,8 @@ export function removeOrphans(engine: Engine, holdings: ReadonlyMap<number, Hold
     const orphans: LsmWrite[] = [];
     const next = engine.scan({ start: HEADS, end: `${HEADS}\xff\xff\xff\xff\0` });
     for (let entry = next(); entry !== undefined; entry = next()) {
-      const [range, { member, side }] = [getU32(entry[0], 1), decode(HEAD, entry[1])];
+      const range = getU32(entry[0], 1);
+      const { member, side } = decode(HEAD, entry[1]);
       if (holdings.get(range)?.member === member) sides.set(range, side);
       else orphans.push(headWrite(range, null));
     }

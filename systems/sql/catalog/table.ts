@@ -77,7 +77,9 @@ export function rewritesKey(
   b: readonly Value[],
 ): boolean {
   return columns.some((at) => {
-    const [x, y, { type }] = [a[at]!, b[at]!, table.columns[at]!];
+    const x = a[at]!;
+    const y = b[at]!;
+    const { type } = table.columns[at]!;
     return !Object.is(x, y) && (x === null || y === null || type.format(x) !== type.format(y));
   });
 }
@@ -85,7 +87,8 @@ export function rewritesKey(
 /** Whether two rows differ in one of these columns. Nulls equal each other. */
 export function differIn(table: Table, columns: readonly number[], a: readonly Value[], b: readonly Value[]): boolean {
   return columns.some((at) => {
-    const [x, y] = [a[at]!, b[at]!];
+    const x = a[at]!;
+    const y = b[at]!;
     return x !== y && (x === null || y === null || table.columns[at]!.type.compare(x, y) !== 0);
   });
 }

@@ -53,7 +53,8 @@ export function formatOf(node: CopyStmt, columns: readonly string[]): CopyFormat
   };
   const misplaced = isCsv ? undefined : CSV_OPTIONS.split(" ").find((name) => options.has(name));
   if (misplaced !== undefined) throw new SqlError("0A000", `COPY ${misplaced} available only in CSV mode`);
-  const [delimiter, quote] = [character("delimiter", isCsv ? "," : "\t"), character("quote", '"')];
+  const delimiter = character("delimiter", isCsv ? "," : "\t");
+  const quote = character("quote", '"');
   const nullText = text("null", isCsv ? "" : "\\N");
   if (/[\r\n]/.test(delimiter + nullText))
     throw new SqlError("22023", "COPY delimiter and null representation cannot use newline or carriage return");

@@ -98,9 +98,12 @@ export class CopyReader {
   #csvFields(line: Bytes): (string | null)[] {
     const { delimiter, quote, escape: escaper, forceNotNull, forceNull } = this.#format;
     const fields: (string | null)[] = [];
-    let [field, isQuoted, hadQuote] = ["", false, false];
+    let field = "";
+    let isQuoted = false;
+    let hadQuote = false;
     for (let at = 0; at <= line.length; at++) {
-      const [byte, next] = [line[at], line[at + 1]];
+      const byte = line[at];
+      const next = line[at + 1];
       if (isQuoted && byte === undefined) throw malformedCopy("unterminated CSV quoted field");
       if (isQuoted && byte === escaper && (next === quote || next === escaper)) field += line[++at];
       else if (byte === quote) [isQuoted, hadQuote] = [!isQuoted, true];

@@ -136,7 +136,8 @@ export async function verifyCheck(editor: Editor, table: Table, name: string, bo
 
 async function addForeignKey(editor: Editor, child: Table, node: Constraint): Promise<void> {
   if (node.fk_matchtype !== "s") throw new UnsupportedError("MATCH FULL");
-  const [onDelete, onUpdate] = [ACTIONS[node.fk_del_action!], ACTIONS[node.fk_upd_action!]];
+  const onDelete = ACTIONS[node.fk_del_action!];
+  const onUpdate = ACTIONS[node.fk_upd_action!];
   if (onDelete === undefined || onUpdate === undefined) throw new UnsupportedError("SET DEFAULT in a foreign key");
   const name = await nameFor(child, node.conname, namesOf(node.fk_attrs), "fkey");
   const parent = await editor.require(node.pktable!, TABLE_LOCKS.freeze);
@@ -163,8 +164,10 @@ async function addForeignKey(editor: Editor, child: Table, node: Constraint): Pr
 /** Both tables are locked. */
 export async function verifyForeignKey(editor: Editor, key: ForeignKey): Promise<void> {
   const { name, childColumns, parentColumns } = key;
-  const [child, parent] = [editor.table(key.child), editor.table(key.parent)];
-  const [from, to] = [endOf(child, childColumns), endOf(parent, parentColumns)];
+  const child = editor.table(key.child);
+  const parent = editor.table(key.parent);
+  const from = endOf(child, childColumns);
+  const to = endOf(parent, parentColumns);
   for (const [at, position] of from.columns.entries()) {
     requireSameKeys(name, child.columns[position]!, parent.columns[to.columns[at]!]!);
   }

@@ -84,7 +84,9 @@ export async function eraseRows(editor: Editor, table: Table): Promise<void> {
 async function dropNamedSequence(editor: Editor, name: RelationName, node: DropStmt): Promise<void> {
   const found = await lockSequence(editor.execution, name, TABLE_LOCKS.exclusive);
   if (found === null) return reportMissing(editor, "sequence", name, node.missing_ok);
-  const [what, isCascade, { owner }] = [`sequence ${name.name}`, node.behavior === "DROP_CASCADE", found];
+  const what = `sequence ${name.name}`;
+  const isCascade = node.behavior === "DROP_CASCADE";
+  const { owner } = found;
   if (owner?.column.identity) {
     const holder = `column ${owner.column.name} of table ${owner.table.name}`;
     throw new SqlError("2BP01", `cannot drop ${what} because ${holder} requires it`);

@@ -82,7 +82,8 @@ export async function alterEnum(node: AlterEnumStmt, editor: Editor): Promise<vo
 
 /** Halves are exact, so every front end computes the same order. */
 function orderAt({ labels }: EnumDefinition, at: number): number {
-  const [low, high] = [labels[at - 1]?.order, labels[at]?.order];
+  const low = labels[at - 1]?.order;
+  const high = labels[at]?.order;
   if (low === undefined || high === undefined) return high === undefined ? (low ?? 0) + 1 : high - 1;
   const order = (low + high) / 2;
   if (low < order && order < high) return order;

@@ -105,7 +105,8 @@ export async function build(editor: Editor, table: Table, bound: BoundIndex): Pr
 }
 
 export function duplicated({ execution }: Editor, table: Table, bound: BoundIndex, row: Row): SqlError {
-  const [constraint, detail] = [bound.index.name, `${describeKey(execution, bound, row)} is duplicated.`];
+  const constraint = bound.index.name;
+  const detail = `${describeKey(execution, bound, row)} is duplicated.`;
   const fields = { detail, ...fieldsOfTable(table), constraint };
   return new SqlError("23505", `could not create unique index "${constraint}"`, fields);
 }

@@ -19,7 +19,8 @@ export async function chooseName(
   for (let attempt = 0; ; attempt++) {
     const ending = attempt === 0 ? label : label + attempt;
     const room = NAME_BYTES_MAX - ending.length - (middle === "" ? 1 : 2);
-    let [first, second] = [utf8Length(table), utf8Length(middle)];
+    let first = utf8Length(table);
+    let second = utf8Length(middle);
     while (first + second > room) {
       if (first > second) first -= 1;
       else second -= 1;

@@ -130,10 +130,8 @@ async function renameConstraint(editor: Editor, table: Table, old: string, name:
 async function renameSequence(editor: Editor, old: RelationName, name: string): Promise<void> {
   const { execution } = editor;
   const found = await requireSequence(execution, old, TABLE_LOCKS.exclusive);
-  const [renamed, sequence] = [
-    { ...old, name },
-    { ...found.sequence, name },
-  ];
+  const renamed = { ...old, name };
+  const sequence = { ...found.sequence, name };
   const table = found.owner?.table.name;
   await editor.create(
     renamed,

@@ -131,7 +131,8 @@ export async function altered(
 ): Promise<Sequence> {
   if (!INTEGERS.includes(type)) throw invalid("identity column type must be smallint, integer, or bigint");
   const { sequence } = found;
-  const [before, after] = [limitOf(typeByOid(found.typeOid)!), limitOf(type)];
+  const before = limitOf(typeByOid(found.typeOid)!);
+  const after = limitOf(type);
   const min = sequence.min === `${-before}` ? `${-after}` : sequence.min;
   const max = sequence.max === `${before - 1n}` ? `${after - 1n}` : sequence.max;
   const bounds = boundsOf(type, options, { ...sequence, min, max });

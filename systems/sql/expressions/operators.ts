@@ -69,7 +69,8 @@ export function quantified(
   if (routine.result !== TYPES.bool)
     throw new SqlError("42809", "op ANY/ALL (array) requires operator to yield boolean");
   const [leftType, rightType] = routine.parameters as [SqlType, SqlType];
-  const [left, right] = [coerce(subject, leftType), listOf(rightType)];
+  const left = coerce(subject, leftType);
+  const right = listOf(rightType);
   const isMembership = name === (isAny ? "=" : "<>");
   const comparison = isAny && isMembership ? { operator: name, left, right, rightType, isList: true } : undefined;
   /** Null for a list that has been seen once. */
@@ -174,7 +175,9 @@ function compareRows(name: string, left: Expression[], right: Expression[]): Exp
   const each = (operator: string) => pairwise(left, right, (a, b) => binary(operator, a, b));
   if (name === "=" || name === "<>") return junction(name === "=" ? "AND" : "OR", each(name));
   if (!COMPARISONS.includes(name)) throw new UnsupportedError(`the operator ${name} on rows`);
-  const [last, strict, equal] = [each(name).at(-1)!, each(name[0]!), each("=")];
+  const last = each(name).at(-1)!;
+  const strict = each(name[0]!);
+  const equal = each("=");
   const earlier = strict.slice(0, -1);
   if (earlier.length > 32 || [...left, ...right].some(({ volatility }) => volatility === "volatile"))
     throw new UnsupportedError("ordering comparisons of long or volatile rows");

@@ -7,7 +7,8 @@ export function likeOfRegex(pattern: string): string {
     throw new UnsupportedError("regular expressions");
   };
   const all: string[] = pattern.match(/\.\*|\\.|./gsu) ?? [];
-  const [start, end] = [all[0] === "^" ? "" : "%", all.at(-1) === "$" ? "" : "%"];
+  const start = all[0] === "^" ? "" : "%";
+  const end = all.at(-1) === "$" ? "" : "%";
   const tokens = all.slice(start === "" ? 1 : 0, end === "" ? -1 : undefined);
   const inner = tokens[0] === "(" && tokens.at(-1) === ")" ? tokens.slice(1, -1) : tokens;
   const parts = inner.map((token) => {

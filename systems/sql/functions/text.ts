@@ -20,7 +20,10 @@ function lower(text: string): string {
 /** After a mismatch, only the last % needs to take another character. */
 function isLike(text: string, pattern: string): boolean {
   const widthAt = (index: number): number => (text.codePointAt(index)! > 0xffff ? 2 : 1);
-  let [at, next, retryAt, retryNext] = [0, 0, 0, -1];
+  let at = 0;
+  let next = 0;
+  let retryAt = 0;
+  let retryNext = -1;
   for (let steps = 0; at < text.length; steps++) {
     checkSteps("a LIKE pattern", steps);
     const symbol = pattern[next++];

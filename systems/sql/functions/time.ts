@@ -30,7 +30,8 @@ function negated({ months, days, us }: Interval): Interval {
 /** Fractions of months spill into days, and fractions of days into time. */
 function scaled(interval: Interval, scale: (amount: number) => number): Interval {
   const toMicroseconds = (amount: number): number => roundToEven(amount * 1e6) / 1e6;
-  const [months, days] = [scale(interval.months), scale(interval.days)];
+  const months = scale(interval.months);
+  const days = scale(interval.days);
   const spilledDays = toMicroseconds((months % 1) * 30);
   const seconds = toMicroseconds(((days % 1) + spilledDays - Math.trunc(spilledDays)) * 86_400);
   const us = roundToEven(scale(Number(interval.us)) + (seconds % 86_400) * 1e6);

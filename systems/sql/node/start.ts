@@ -23,7 +23,8 @@ const CONNECTIONS_MAX = 10_000;
 
 export async function start(args: SqlArguments & DataLossArguments & TlsArguments): Promise<number> {
   const options = frontEndOptions(args, process.env[PASSWORD_VARIABLE]);
-  const [tls, clusterKey] = [readTls(args), readClusterKey(args)];
+  const tls = readTls(args);
+  const clusterKey = readClusterKey(args);
   if ("directory" in options.store) requireData(options.store.directory, args);
   else if (args.acceptDataLoss === true)
     throw new UsageError("With --join the cluster keeps the data, so omit --accept-data-loss.");

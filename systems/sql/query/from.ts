@@ -201,7 +201,8 @@ function bindUsing(names: readonly string[], left: Namespace, right: Namespace, 
     const sides = [find(left, name, "left"), find(right, name, "right")] as const;
     const { operands, type, modifier } = unify("JOIN/USING", [sides[0].expression, sides[1].expression]);
     conditions.push(binary("=", sides[0].expression, sides[1].expression));
-    const [{ column }, operand] = [sides[isRight ? 1 : 0], operands[isRight ? 1 : 0]!];
+    const { column } = sides[isRight ? 1 : 0];
+    const operand = operands[isRight ? 1 : 0]!;
     const isUnchanged = column.type === type && column.modifier === modifier;
     const expression = operand.modifier === modifier ? operand : { ...operand, modifier, uncast: operand };
     return { column: isUnchanged ? column : { name, type, modifier }, expression };

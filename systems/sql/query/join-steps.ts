@@ -50,7 +50,8 @@ function hashing(
   const pairs = comparisonsOf(relation, conditions, known).filter(
     ({ operator, isList, left }) => operator === "=" && !isList && isKey(left),
   );
-  const [inner, outer] = [pairs.map(({ left }) => left), pairs.map(({ right }) => right)];
+  const inner = pairs.map(({ left }) => left);
+  const outer = pairs.map(({ right }) => right);
   const isQuick = isPlain(conditions);
   return {
     inner,
@@ -84,7 +85,8 @@ export function hashJoin(
 ): Join {
   const isLocal = (test: Expression) =>
     test.volatility !== "volatile" && relationsUsed(test, relation.scope).every((used) => used === relation);
-  const [local, others] = [conditions.filter(isLocal), conditions.filter((test) => !isLocal(test))];
+  const local = conditions.filter(isLocal);
+  const others = conditions.filter((test) => !isLocal(test));
   const { inner, add, probe, probeAtOnce } = hashing(relation, others, known, () => true);
   const build = async (frame: Frame, memory: Memory) => {
     const buckets: Buckets = new Map();

@@ -12,7 +12,8 @@ const MAX_NESTING = 300;
 
 /** The outermost level of a statement. Without `declared`, as in DDL, it has no parameters. */
 export function rootScope(catalog: Catalog, declared: readonly (SqlType | null)[] | null = null): Scope {
-  let [depth, nodes] = [0, 0];
+  let depth = 0;
+  let nodes = 0;
   const binder: Binder = {
     catalog,
     parameters: new Parameters(declared),

@@ -42,7 +42,8 @@ export function bindUnion(node: SelectStmt, scope: Scope): From {
       throw new SqlError("0A000", "FOR UPDATE is not allowed with UNION/INTERSECT/EXCEPT");
     return scope.binder.plan(side, scope);
   });
-  const [left, right] = [sides[0]!, sides[1]!];
+  const left = sides[0]!;
+  const right = sides[1]!;
   if (left.outputs.length !== right.outputs.length)
     throw new SqlError("42601", "each UNION query must have the same number of columns");
   const columns = left.outputs.map((output, index) => unify("UNION", [output, right.outputs[index]!]));

@@ -11,7 +11,8 @@ const RUN_LENGTH = 4096;
 export function comparatorOf(keys: readonly SortKey[]): (a: Row, b: Row) => number {
   return (a, b) => {
     for (let index = 0; index < keys.length; index++) {
-      const [x, y] = [a[index]!, b[index]!];
+      const x = a[index]!;
+      const y = b[index]!;
       if (x === y) continue;
       const { expression, isDescending, isNullsFirst } = keys[index]!;
       if (x === null || y === null) return (x === null) === isNullsFirst ? -1 : 1;

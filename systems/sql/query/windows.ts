@@ -27,7 +27,8 @@ async function compute(entries: Entry[], call: WindowCall, { execution }: Memory
   await sort(entries, (a, b) => compare(a.keys, b.keys), execution);
   for (const members of runsOf(entries, comparatorOf(partition))) {
     const accumulator = aggregate?.start(execution.environment.zoneUs);
-    let [rows, ranks] = [0, 0];
+    let rows = 0;
+    let ranks = 0;
     for (const peers of runsOf(members, compare)) {
       for await (const batch of batchesOf(peers, execution)) {
         await execution.checkpoint();

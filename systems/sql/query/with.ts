@@ -64,7 +64,8 @@ export function bindWith(
   const nodes = (clause?.ctes ?? []).map((item) => (item as { CommonTableExpr: CommonTableExpr }).CommonTableExpr);
   for (const [at, node] of nodes.entries()) {
     refuseOtherFields("WITH", node, ["ctename", "aliascolnames", "ctematerialized", "ctequery"]);
-    const [name, body] = [node.ctename!, node.ctequery!];
+    const name = node.ctename!;
+    const body = node.ctequery!;
     if (scope.commonTables.has(name)) throw new SqlError("42712", `WITH query name "${name}" specified more than once`);
     const later = nodes.slice("SelectStmt" in body ? at + 1 : at);
     if (clause!.recursive && later.some(({ ctename }) => countReads(body, ctename!) > 0))

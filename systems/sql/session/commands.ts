@@ -109,7 +109,8 @@ function setModes(context: Context, modes: readonly Node[], prefix: "" | "defaul
 
 function textOf(node: Node): string {
   if ("TypeCast" in node) {
-    const [text, [fields]] = [textOf(node.TypeCast.arg!), node.TypeCast.typeName!.typmods ?? []];
+    const text = textOf(node.TypeCast.arg!);
+    const [fields] = node.TypeCast.typeName!.typmods ?? [];
     if (fields === undefined || (textOf(fields) === HOUR_TO_MINUTE && /^[-+]?\d+:\d\d$/.test(text)))
       return `INTERVAL '${text}'`;
     throw new UnsupportedError("this interval as a time zone");

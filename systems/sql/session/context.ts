@@ -102,10 +102,8 @@ export class Context {
   }
 
   waiting(signal: Cancellation): Waiting {
-    const [timeoutUs, deadlockUs] = [
-      this.settings.durationUs("lock_timeout"),
-      this.settings.durationUs("deadlock_timeout"),
-    ];
+    const timeoutUs = this.settings.durationUs("lock_timeout");
+    const deadlockUs = this.settings.durationUs("deadlock_timeout");
     return timeoutUs === 0 ? { signal, deadlockUs } : { signal, deadlockUs, timeoutUs };
   }
 

@@ -74,7 +74,8 @@ export class Settings {
 
   /** The reported parameters that have changed since the last call. */
   takeChanges(): Assignments {
-    const [before, { current }] = [this.#reported, this.state];
+    const before = this.#reported;
+    const { current } = this.state;
     if (before === current) return [];
     this.#reported = current;
     const changed = PARAMETERS.filter(({ name, isReported }) => isReported && before.get(name) !== current.get(name));

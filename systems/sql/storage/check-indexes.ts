@@ -29,7 +29,9 @@ export async function checkIndexes(execution: Execution): Promise<string[]> {
 async function checkIndex(execution: Execution, table: Table, bound: BoundIndex): Promise<string[]> {
   const { reader } = execution;
   const { isClustered, prefix } = bound.index;
-  let [present, missing, example] = [0, 0, ""];
+  let present = 0;
+  let missing = 0;
+  let example = "";
   for await (const rows of scanTable(execution, table, null)) {
     const expected = rows.flatMap(({ key, row }) => {
       const suffix = key.slice(table.prefix.length);

@@ -28,10 +28,12 @@ const priorityOf = ({ label, operands }: Expression): number => (operands.length
 
 /** Whether the pretty form of `child`, an operand of `parent`, needs no parentheses. */
 function isSimple(child: Expression, parent: Expression): boolean {
-  const [inner, outer] = [labelOf(child), labelOf(parent)];
+  const inner = labelOf(child);
+  const outer = labelOf(parent);
   if (JUNCTIONS.includes(inner)) return outer === "OR" || (outer === "AND" && inner !== "OR");
   if (OPERATOR.test(inner) && OPERATOR.test(outer)) {
-    const [own, other] = [priorityOf(child), priorityOf(parent)];
+    const own = priorityOf(child);
+    const other = priorityOf(parent);
     return other > 0 && (own > other || (own === other && parent.operands[0] === child));
   }
   if (OPERATOR.test(inner) || inner.startsWith("IS ")) return JUNCTIONS.includes(outer);
@@ -72,7 +74,8 @@ export function deparse(root: Expression, style: Style): string {
   }
 
   function choice({ operands }: Expression, subject?: Expression): string {
-    const [outer, count] = [indent, operands.length >> 1];
+    const outer = indent;
+    const count = operands.length >> 1;
     const head = subject === undefined ? "" : ` ${print(subject)}`;
     indent += "    ";
     const tests = operands.slice(0, count).map((test) => (subject === undefined ? test : test.operands[1]!));

@@ -121,7 +121,8 @@ export const INFORMATION_SCHEMA: Sources = {
     sequences
       .filter(({ owner }) => !owner?.column.identity)
       .map((one) => {
-        const [type, { start, min, max, increment }] = [typeByOid(one.typeOid)!, one.sequence];
+        const type = typeByOid(one.typeOid)!;
+        const { start, min, max, increment } = one.sequence;
         const bounds = { start_value: start, minimum_value: min, maximum_value: max, increment, cycle_option: "NO" };
         return {
           ...naming("sequence", one),

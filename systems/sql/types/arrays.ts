@@ -97,7 +97,8 @@ export function defineArray(element: SqlType): SqlType {
     encode: (values) => encodeArray(values, element),
     compare(a, b) {
       for (let i = 0; i < a.length && i < b.length; i++) {
-        const [x, y] = [a[i]!, b[i]!];
+        const x = a[i]!;
+        const y = b[i]!;
         const order = x === null || y === null ? Number(x === null) - Number(y === null) : element.compare(x, y);
         if (order !== 0) return order;
       }

@@ -86,7 +86,10 @@ function parseInterval(input: string): Interval {
   const isRepeated = hasFraction && (names.has("millisecond") || names.has("microsecond"));
   const isAgoMisplaced = ago !== undefined && /^P|(^| )[+-]?[\d.]+$/.test(text!);
   if (isRepeated || isAgoMisplaced) throw invalidInput("interval", input, "22007");
-  let [years, months, days, us] = [0, 0, 0, 0n];
+  let years = 0;
+  let months = 0;
+  let days = 0;
+  let us = 0n;
   const checkRange = (count = 0): void => {
     if ([count, years, months, days].some((value) => (value | 0) !== value) || BigInt.asIntN(64, us) !== us)
       throw new SqlError("22015", `interval field value out of range: "${input}"`);

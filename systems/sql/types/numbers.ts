@@ -129,7 +129,9 @@ const SPECIAL_SIGNS: ReadonlyMap<number, number> = new Map([
 function decodeNumeric(bytes: Uint8Array): Decimal {
   const count = viewOf(bytes.subarray(0, 8), 8).getUint16(0);
   const view = viewOf(bytes, 8 + count * 2);
-  const [weight, sign, scale] = [view.getInt16(2), view.getUint16(4), view.getUint16(6)];
+  const weight = view.getInt16(2);
+  const sign = view.getUint16(4);
+  const scale = view.getUint16(6);
   if (SPECIAL_SIGNS.has(sign)) return Decimal.ofSpecial(SPECIAL_SIGNS.get(sign)!);
   if ((sign !== 0 && sign !== NEGATIVE) || scale > 0x3fff) throw malformedBinary();
   let digits = sign === NEGATIVE ? "-0" : "0";

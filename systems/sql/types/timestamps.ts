@@ -82,7 +82,9 @@ function parseMoment(input: string, type: string, zoneUs = 0): { days: number; u
     throw isInvalid ? invalidInput(type, input, "22007") : new UnsupportedError(`${type} input other than ISO 8601`);
   }
   const field = (index: number): number => Number(match[index] ?? 0);
-  const [year, month, day] = [match[13]?.toUpperCase() === "BC" ? 1 - field(1) : field(1), field(2), field(3)];
+  const year = match[13]?.toUpperCase() === "BC" ? 1 - field(1) : field(1);
+  const month = field(2);
+  const day = field(3);
   const us = (field(4) * 3600 + field(5) * 60 + field(6)) * 1e6 + roundToEven(field(7) * 1e6);
   const isDate = field(1) > 0 && month >= 1 && month <= 12 && day >= 1 && day <= daysInMonth(year, month);
   if (!isDate || field(5) > 59 || field(6) > 60 || us > DAY_US) {

@@ -134,7 +134,8 @@ export class Output {
 /** Clients expect a count of characters, from 1. */
 function positionOf({ position = -1 }: ErrorFields, sql: string): string | undefined {
   if (position < 0) return undefined;
-  let [characters, bytes] = [1, 0];
+  let characters = 1;
+  let bytes = 0;
   for (const character of sql) {
     if (bytes >= position) break;
     bytes += utf8Length(character);

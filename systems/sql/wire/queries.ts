@@ -78,14 +78,17 @@ function query({ link, session, sink }: Client, message: Message): Promise<void>
 }
 
 async function parse({ link, session }: Client, message: Message): Promise<void> {
-  const [name, sql, oids] = [message.text(), message.text(), message.list(() => message.i32())];
+  const name = message.text();
+  const sql = message.text();
+  const oids = message.list(() => message.i32());
   message.end();
   await session.prepare(name, sql, oids);
   link.output.begin("1").end();
 }
 
 function bind({ link, session }: Client, message: Message): void {
-  const [portal, name] = [message.text(), message.text()];
+  const portal = message.text();
+  const name = message.text();
   const formats = message.list(() => message.u16());
   const values = message.list(() => message.value());
   const resultFormats = message.list(() => message.u16());
@@ -130,7 +133,8 @@ function describe({ link: { output }, session }: Client, message: Message): void
 }
 
 async function execute({ link, session, sink }: Client, message: Message): Promise<void> {
-  const [name, rowsMax] = [message.text(), message.i32()];
+  const name = message.text();
+  const rowsMax = message.i32();
   message.end();
   const tag = await session.execute(name, rowsMax > 0 ? rowsMax : Infinity, sink);
   if (tag === null) link.output.begin("s").end();
@@ -145,7 +149,8 @@ function close({ link, session }: Client, message: Message): void {
 }
 
 function targetOf(message: Message): { readonly isPortal: boolean; readonly name: string } {
-  const [kind, name] = [message.letter(), message.text()];
+  const kind = message.letter();
+  const name = message.text();
   message.end();
   if (kind !== "P" && kind !== "S") throw protocolError(`invalid message subtype ${kind.charCodeAt(0)}`);
   return { isPortal: kind === "P", name };

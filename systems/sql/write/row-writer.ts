@@ -123,7 +123,8 @@ export class RowWriter {
         rewritesKey(table, table.keyColumns, version.row, row) ? EXCLUSIVE : NO_KEY,
       );
       if (newest === version) {
-        const [before, after] = [this.#place(version.row, version.key), this.#place(row, version.key)];
+        const before = this.#place(version.row, version.key);
+        const after = this.#place(row, version.key);
         await this.#claimAll(row, before, after, []);
         const isMoved = hasMoved(version.stored) || after.key !== before.key;
         const written = this.#encode(after.key, row, rowIdOf(version.stored), isMoved);
@@ -281,7 +282,8 @@ export class RowWriter {
     if (next !== null) transaction.put(next.key, next.stored);
     table.indexes.forEach(({ isClustered }, at) => {
       if (isClustered) return;
-      const [from, to] = [before?.entries[at]?.key, after?.entries[at]?.key];
+      const from = before?.entries[at]?.key;
+      const to = after?.entries[at]?.key;
       if (from !== undefined && from !== to) transaction.delete(from);
       if (to !== undefined && (from !== to || !isSameKey)) transaction.put(to, next!.key.slice(table.prefix.length));
     });

@@ -46,7 +46,8 @@ export function reseedEtcd(source: string, target: string, peerUrl: string): num
   const log = readLog(source);
   const draft = `${target}.part`;
   for (const path of [draft, target]) fs.rmSync(path, { recursive: true, force: true });
-  const [wal, snap] = [join(draft, "member/wal"), join(draft, "member/snap")];
+  const wal = join(draft, "member/wal");
+  const snap = join(draft, "member/snap");
   for (const path of [wal, snap]) fs.mkdirSync(path, { recursive: true, mode: 0o700 });
   const members = new Set(log.members);
   for (const name of fs.readdirSync(join(source, "member/snap"))) {

@@ -80,7 +80,8 @@ export class WalReader {
   #check(bytes: Bytes): WalRecord | null {
     try {
       const fields = new Fields(bytes);
-      const [type, data] = [fields.number(1), fields.bytes(3)];
+      const type = fields.number(1);
+      const data = fields.bytes(3);
       const expected = type === RECORD.checksum ? (this.#crc ?? fields.number(2)) : crc32c(data, this.#crc ?? 0);
       if (type === 0 || fields.number(2) !== expected) return null;
       this.#crc = expected;

@@ -41,7 +41,8 @@ function drawCharts(
   { width, colors }: { readonly width: number; readonly colors: Colors },
 ): void {
   const x = axisOf(view, width);
-  const [least, most] = [Math.log10(DECADES[0]!), Math.log10(DECADES.at(-1)!)];
+  const least = Math.log10(DECADES[0]!);
+  const most = Math.log10(DECADES.at(-1)!);
   const y = (us: number): number =>
     LATENCY - 4 - ((Math.log10(Math.max(us, DECADES[0]!)) - least) / (most - least)) * (LATENCY - 8);
   context.font = "10px system-ui, sans-serif";
@@ -49,7 +50,8 @@ function drawCharts(
   context.fillStyle = colors.fault;
   context.globalAlpha = 0.1;
   for (const { fromUs, toUs } of faultTimes(model)) {
-    const [left, right] = [Math.max(x(fromUs), GUTTER), Math.min(x(toUs), width)];
+    const left = Math.max(x(fromUs), GUTTER);
+    const right = Math.min(x(toUs), width);
     if (right > left) context.fillRect(left, 0, right - left, HEIGHT);
   }
   context.globalAlpha = 1;
@@ -88,7 +90,8 @@ function faultTimes({ page, endUs }: RunModel): Span[] {
   const times: Span[] = [];
   for (const { startUs, endUs: healUs, effects } of page.faults.toSorted((x, y) => x.startUs - y.startUs)) {
     if (effects === 0) continue;
-    const [last, toUs] = [times.at(-1), healUs ?? endUs];
+    const last = times.at(-1);
+    const toUs = healUs ?? endUs;
     if (last === undefined || startUs > last.toUs) times.push({ fromUs: startUs, toUs });
     else times[times.length - 1] = { fromUs: last.fromUs, toUs: Math.max(last.toUs, toUs) };
   }
@@ -103,7 +106,8 @@ export function LatencyHistograms({ model }: { readonly model: RunModel }): JSX.
     const times = faultTimes(model);
     const isHit = ({ callUs, untilUs }: PageOperation): boolean =>
       times.some(({ fromUs, toUs }) => callUs < toUs && untilUs > fromUs);
-    const [calm, hit] = [new Histogram(), new Histogram()];
+    const calm = new Histogram();
+    const hit = new Histogram();
     for (const operation of model.page.operations) {
       if (operation.returnUs !== null && operation.outcome === "ok")
         (isHit(operation) ? hit : calm).record(operation.returnUs - operation.callUs);
@@ -152,7 +156,8 @@ export function LatencyHistograms({ model }: { readonly model: RunModel }): JSX.
 /** Buckets of one percent are finer than pixels: some stand together in a bar. */
 function Bars({ histogram, color }: { readonly histogram: Histogram; readonly color: string }): JSX.Element {
   const counts = new Array<number>(COLUMNS).fill(0);
-  const [least, most] = [Math.log10(DECADES[0]!), Math.log10(DECADES.at(-1)!)];
+  const least = Math.log10(DECADES[0]!);
+  const most = Math.log10(DECADES.at(-1)!);
   for (const { from, to, count } of histogram.buckets()) {
     const share = (Math.log10(Math.max((from + to) / 2, 1)) - least) / (most - least);
     counts[Math.min(Math.max(Math.floor(share * COLUMNS), 0), COLUMNS - 1)]! += count;

@@ -41,7 +41,8 @@ function drawFaults(painter: Painter): void {
 function drawCurve({ context, model, picture, x }: Painter): void {
   const { curve, decisiveEvent } = model.page.explanation!;
   const { colors, width } = picture;
-  const [top, bottom] = [AXIS + 5, AXIS + CURVE - 6];
+  const top = AXIS + 5;
+  const bottom = AXIS + CURVE - 6;
   const y = (share: number): number => bottom - share * (bottom - top);
   context.fillStyle = colors.faint;
   context.fillText("failure", 8, AXIS + CURVE / 2 - 6);

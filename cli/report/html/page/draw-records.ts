@@ -51,7 +51,8 @@ export function drawLosses({ context, model, picture, x, y, firstHost, lastHost 
   for (let place = from; place < to; place++) {
     const sender = model.host[lost[place]!]!;
     if (lostTo[place]! < 0 || sender < firstHost || sender >= lastHost) continue;
-    const [left, top] = [x(model.timeUs[lost[place]!]!), y(sender)];
+    const left = x(model.timeUs[lost[place]!]!);
+    const top = y(sender);
     const end = top + Math.sign(lostTo[place]! - sender) * 13;
     context.moveTo(left, top);
     context.lineTo(left + 2, end);
@@ -66,13 +67,16 @@ export function drawLosses({ context, model, picture, x, y, firstHost, lastHost 
 
 /** A line from one record to another, with a head where there is room for one. */
 function arrow({ context, model, x, y }: Painter, from: number, to: number): void {
-  const [x1, y1] = [x(model.timeUs[from]!), y(model.host[from]!)];
-  const [x2, y2] = [x(model.timeUs[to]!), y(model.host[to]!)];
+  const x1 = x(model.timeUs[from]!);
+  const y1 = y(model.host[from]!);
+  const x2 = x(model.timeUs[to]!);
+  const y2 = y(model.host[to]!);
   context.moveTo(x1, y1);
   context.lineTo(x2, y2);
   const length = Math.hypot(x2 - x1, y2 - y1);
   if (length < 14) return;
-  const [dx, dy] = [((x2 - x1) / length) * 6, ((y2 - y1) / length) * 6];
+  const dx = ((x2 - x1) / length) * 6;
+  const dy = ((y2 - y1) / length) * 6;
   context.moveTo(x2 - dx - dy / 2, y2 - dy + dx / 2);
   context.lineTo(x2, y2);
   context.lineTo(x2 - dx + dy / 2, y2 - dy - dx / 2);

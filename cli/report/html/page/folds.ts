@@ -24,7 +24,8 @@ export function foldedView(times: readonly number[]): View {
   const spans = gaps
     .filter(({ fromUs, toUs }) => toUs - fromUs > 2 * keptUs)
     .map(({ fromUs, toUs }) => ({ fromUs: fromUs + keptUs / 2, toUs: toUs - keptUs / 2 }));
-  const [firstUs, lastUs] = [sorted[0]!, sorted.at(-1)!];
+  const firstUs = sorted[0]!;
+  const lastUs = sorted.at(-1)!;
   const shownUs = spans.reduce((sum, { fromUs, toUs }) => sum - (toUs - fromUs), lastUs - firstUs);
   const marginUs = shownUs * 0.12 + 1_000;
   const folds = spans.length === 0 ? undefined : { spans, lengthUs: Math.min(keptUs, shownUs * FOLD_SHARE) };

@@ -218,7 +218,8 @@ class Effects {
 
 /** The place of the first that is not less. */
 export function lowerBound(sorted: Int32Array, wanted: number): number {
-  let [low, high] = [0, sorted.length];
+  let low = 0;
+  let high = sorted.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (sorted[middle]! < wanted) low = middle + 1;

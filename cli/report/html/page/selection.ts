@@ -85,7 +85,9 @@ const PROOF_MAX = 4;
 const ROOM_BEHIND = 0.03;
 
 export function within({ endUs }: RunModel, view: View): View {
-  const [from, to, end] = [placeOf(view, view.fromUs), placeOf(view, view.toUs), placeOf(view, endUs)];
+  const from = placeOf(view, view.fromUs);
+  const to = placeOf(view, view.toUs);
+  const end = placeOf(view, endUs);
   const length = Math.min(Math.max(to - from, 50), end / (1 - ROOM_BEHIND));
   const left = Math.min(Math.max(from, 0), end - length * (1 - ROOM_BEHIND));
   return { ...view, fromUs: timeOf(view, left), toUs: timeOf(view, left + length) };

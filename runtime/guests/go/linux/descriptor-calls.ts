@@ -8,7 +8,8 @@ import { DiskFile, type Volume } from "./volume.ts";
 const FCNTL = { duplicate: 0, getFd: 1, setFd: 2, getFlags: 3, setFlags: 4, duplicateCloseOnExec: 1030 } as const;
 /** F_GETLK, F_SETLK and F_SETLKW, then the same for open file descriptions. */
 const RECORD_LOCKS = [5, 6, 7, 36, 37, 38];
-const [SET_PIPE_SIZE, GET_PIPE_SIZE] = [1031, 1032];
+const SET_PIPE_SIZE = 1031;
+const GET_PIPE_SIZE = 1032;
 /** Requests of `ioctl` for terminals begin with this byte. */
 const TERMINAL = 0x54;
 const SET_NON_BLOCKING = 0x5421;

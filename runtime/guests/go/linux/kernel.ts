@@ -59,7 +59,8 @@ export type Kernel = {
 /** Go's library tries these first, and uses other calls if the kernel lacks them. */
 const OPTIONAL = "sendfile copy_file_range statx faccessat2 fchmodat2 openat2 pidfd_open riscv_hwprobe".split(" ");
 const CHILDREN = ["clone", "clone3", "execve", "execveat"];
-const [DEADLOCK, DUMP] = [-1, -2];
+const DEADLOCK = -1;
+const DUMP = -2;
 const NO_MORE_TICKS = Number.MAX_SAFE_INTEGER;
 
 export function makeKernel(host: Host, hooks: KernelHooks): Kernel {

@@ -14,7 +14,10 @@ const FLOCK: { readonly [operation: number]: Lock } = { 1: "shared", 2: "exclusi
 const FLOCK_NO_WAIT = 4;
 /** By `l_type`. */
 const RECORD: readonly Lock[] = ["shared", "exclusive", null];
-const [GET, WAIT, OPEN_FILE_GET, OPEN_FILE_WAIT] = [5, 7, 36, 38];
+const GET = 5;
+const WAIT = 7;
+const OPEN_FILE_GET = 36;
+const OPEN_FILE_WAIT = 38;
 
 export class Locks {
   readonly #task: Task;

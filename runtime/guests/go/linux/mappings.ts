@@ -24,7 +24,10 @@ type Mapping = {
 const FILE_BYTES_MAX = 64 << 20;
 const ANONYMOUS_BYTES_MAX = 512 << 20;
 const PAGE_BYTES = 4096;
-const [WRITABLE, SHARED, FIXED, ANONYMOUS] = [2, 1, 0x10, 0x20];
+const WRITABLE = 2;
+const SHARED = 1;
+const FIXED = 0x10;
+const ANONYMOUS = 0x20;
 const DONT_NEED = 4;
 const megabytes = (bytes: number): string => `${Math.ceil(bytes / (1 << 20))} MB`;
 
@@ -88,7 +91,8 @@ export class Mappings {
     for (const [address, mapping] of this.#byAddress) {
       if (mapping.file?.node !== node || !mapping.followsFile || node.isDirectory) continue;
       this.#checkLimit(mapping, node);
-      const [from, to] = [Math.max(start, mapping.offset), Math.min(end, mapping.offset + mapping.backed)];
+      const from = Math.max(start, mapping.offset);
+      const to = Math.min(end, mapping.offset + mapping.backed);
       if (from >= to) continue;
       const view = this.#task.memory.bytes(address + from - mapping.offset, to - from);
       const bytes = readCache(node.data, from, to - from);

@@ -91,7 +91,8 @@ export function openStandardStreams(
   const input = new Pipe(task, Infinity);
   input.hasWriter = hooks.isStdinOpen;
   task.open(input.ends()[0], 0);
-  let [writes, lastUs] = [0, -1];
+  let writes = 0;
+  let lastUs = -1;
   for (const descriptor of [1, 2]) {
     const write = (bytes: Uint8Array): number => {
       hooks.write(descriptor, bytes);

@@ -15,7 +15,9 @@ type Polled = {
 /** The modes are the letters "r" and "w", or their sum. */
 const READ = 114;
 const WRITE = 119;
-const [READY, CLOSING, TIMED_OUT] = [0, 1, 2];
+const READY = 0;
+const CLOSING = 1;
+const TIMED_OUT = 2;
 
 export function pollCalls(task: Task): Calls {
   const { clock, timers } = task.host;

@@ -15,8 +15,11 @@ const UNLIMITED = -1;
 const WALL_CLOCKS = [0, 5, 11];
 const PROCESSOR_CLOCKS = [2, 3];
 
-const [DEFAULT, NOTIFY, IGNORE] = [0, 1, 2];
-const [SIGKILL, SIGTERM] = [9, 15];
+const DEFAULT = 0;
+const NOTIFY = 1;
+const IGNORE = 2;
+const SIGKILL = 9;
+const SIGTERM = 15;
 /** Without `signal.Notify`, these end a Go program: HUP, INT, QUIT, ILL, TRAP, ABRT, BUS, FPE, KILL, SEGV and TERM. */
 const FATAL_SIGNALS = [1, 2, 3, 4, 5, 6, 7, 8, 9, 11, 15];
 const SIGNAL_EXIT_BASE = 128;

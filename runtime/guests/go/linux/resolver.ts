@@ -9,7 +9,9 @@ export const NAME_SERVER = "127.0.0.11";
 export const DNS_PORT = 53;
 
 const HEADER_BYTES = 12;
-const [A, PTR, AAAA] = [1, 12, 28];
+const A = 1;
+const PTR = 12;
+const AAAA = 28;
 const TTL_SECONDS = 60;
 const REVERSE = /^(\d+)\.(\d+)\.(\d+)\.(\d+)\.in-addr\.arpa$/;
 const NETLINK = {
@@ -29,7 +31,8 @@ export function answerDns(task: Task, query: Uint8Array): Uint8Array | null {
   for (; (query[at] ?? 0) > 0; at += query[at]! + 1)
     labels.push(Buffer.from(query.subarray(at + 1, at + 1 + query[at]!)).toString());
   if (at + 5 > query.length) return null;
-  const [name, type] = [labels.join(".").toLowerCase(), query[at + 1]! * 256 + query[at + 2]!];
+  const name = labels.join(".").toLowerCase();
+  const type = query[at + 1]! * 256 + query[at + 2]!;
   const isReverse = REVERSE.test(name);
   const target = isReverse ? hostAt(name.replace(REVERSE, "$4.$3.$2.$1")) : name;
   const isKnown = target !== null && current()?.hasHost?.(target) === true;

@@ -14,8 +14,12 @@ import type { Volume } from "./volume.ts";
 type OpenSocket = Resource & { readonly transport: Transport; readonly options: SocketOptions };
 type SocketCall = (socket: OpenSocket, description: Description, args: Arguments) => number;
 
-const [STREAM, DATAGRAM, TYPE_MASK] = [1, 2, 15];
-const [TCP, UDP, MULTIPATH_TCP] = [6, 17, 262];
+const STREAM = 1;
+const DATAGRAM = 2;
+const TYPE_MASK = 15;
+const TCP = 6;
+const UDP = 17;
+const MULTIPATH_TCP = 262;
 const MESSAGE = { peek: 2, cut: 0x20, noWait: 0x40, noSignal: 0x4000, more: 0x8000, closeOnExec: 0x4000_0000 } as const;
 /** Of `struct msghdr`. */
 const HEADER = { nameLength: 8, vectors: 16, vectorCount: 24, controlLength: 40, flags: 48 } as const;
@@ -94,7 +98,8 @@ function openSocket(task: Task, transport: Transport, options: SocketOptions, fl
 }
 
 function creatingCalls(task: Task, volume: Volume): Calls {
-  const [tcpPorts, udpPorts] = [new TcpPorts(task.host), new UdpPorts(task)];
+  const tcpPorts = new TcpPorts(task.host);
+  const udpPorts = new UdpPorts(task);
   const names: UnixNames = new Map();
   const optionsOf = (family: number, flags: number): SocketOptions =>
     new Map(DEFAULTS).set(OPTION.family, family).set(OPTION.type, flags & TYPE_MASK);
@@ -102,7 +107,8 @@ function creatingCalls(task: Task, volume: Volume): Calls {
     task.refuse(`made the system call ${call}(${args.join(", ")}) for a kind of socket that is not simulated`);
   return {
     socket: (family, flags, protocol) => {
-      const [type, options] = [flags & TYPE_MASK, optionsOf(family, flags)];
+      const type = flags & TYPE_MASK;
+      const options = optionsOf(family, flags);
       const open = (transport: Transport): number => openSocket(task, transport, options, flags);
       const is = (wanted: number, number: number): boolean =>
         (family === FAMILY.ipv4 || family === FAMILY.ipv6) && type === wanted && [0, number].includes(protocol);

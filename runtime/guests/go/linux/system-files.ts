@@ -27,7 +27,8 @@ const DEVICES: { readonly [path: string]: (task: Task, length: number) => Uint8A
 
 /** Opens one of them. Undefined for another path, and if the disk has a file of that name. */
 export function systemFile(task: Task, volume: Volume, path: string): Resource | undefined {
-  const [device, text] = [DEVICES[path], TEXTS[path]];
+  const device = DEVICES[path];
+  const text = TEXTS[path];
   const close = (): number => 0;
   if (device !== undefined) {
     const read: Resource["read"] = (into) => task.memory.scatter(into, device(task, lengthOf(into)));

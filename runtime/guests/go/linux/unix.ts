@@ -38,7 +38,8 @@ export class UnixSocket implements Transport {
   /** Connects this socket to a new one. */
   pair(): UnixSocket {
     const peer = new UnixSocket(this.#volume, this.#names);
-    const [incoming, outgoing] = [new Pipe(this.#volume.task), new Pipe(this.#volume.task)];
+    const incoming = new Pipe(this.#volume.task);
+    const outgoing = new Pipe(this.#volume.task);
     for (const pipe of [incoming, outgoing]) pipe.watchers.push(this.readiness, peer.readiness);
     this.#link = { incoming, outgoing, peer };
     peer.#link = { incoming: outgoing, outgoing: incoming, peer: this };

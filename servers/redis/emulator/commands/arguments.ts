@@ -27,7 +27,8 @@ export const countOf = (text: string): number => integerFrom(0, text, "value is 
 
 /** Inclusive indexes, negative from the end, as a function from a length to the bounds for `slice`. */
 export function indexRangeOf(from: string, to: string): (length: number) => [number, number] {
-  const [first, last] = [integerOf(from), integerOf(to)];
+  const first = integerOf(from);
+  const last = integerOf(to);
   const place = (index: number, length: number): number => (index < 0 ? index + length : index);
   return (length) => [Math.max(0, place(first, length)), Math.max(0, place(last, length) + 1)];
 }

@@ -82,7 +82,8 @@ export const KEYS: Commands = {
     return 1;
   }),
   scan: reads(-2, ({ db }, [cursor, ...options]) => {
-    const [start, { pattern, type, count }] = [cursorOf(cursor!), scanOptions(options, ["type"])];
+    const start = cursorOf(cursor!);
+    const { pattern, type, count } = scanOptions(options, ["type"]);
     const rows = db.keys().map((key): Row => [key]);
     const [next, page] = pageOf(rows, start, count);
     const keys = page.flat().filter((key) => pattern === null || matches(pattern, key));
@@ -130,7 +131,8 @@ function rename({ db }: Call, from: string, to: string): void {
 }
 
 function copy({ db, redis }: Call, [from, to, ...options]: readonly string[]): Reply {
-  let [target, isReplacing] = [db, false];
+  let target = db;
+  let isReplacing = false;
   for (let i = 0; i < options.length; i++) {
     const option = options[i]!.toLowerCase();
     if (option === "replace") isReplacing = true;
@@ -159,7 +161,8 @@ function cloneOf(value: Value): Value {
 
 /** HSCAN, SSCAN and ZSCAN. A compact collection is one page, unless it has shrunk to that size during the scan. */
 export function scanMembers(kind: "set" | "hash" | "zset", args: readonly string[], find: () => Row[]): Reply {
-  const [start, rows] = [cursorOf(args[0]!), find()];
+  const start = cursorOf(args[0]!);
+  const rows = find();
   if (rows.length === 0) return ["0", []];
   const { pattern, count } = scanOptions(args.slice(1));
   const whole = start === 0 ? inCompactOrder(kind, rows) : null;
@@ -175,7 +178,8 @@ function cursorOf(text: string): number {
 function scanOptions(options: readonly string[], more: readonly string[] = []) {
   const found = { pattern: null as string | null, type: null as string | null, count: 10 };
   for (let i = 0; i < options.length; i += 2) {
-    const [name, value] = [options[i]!.toLowerCase(), options[i + 1]];
+    const name = options[i]!.toLowerCase();
+    const value = options[i + 1];
     if (value === undefined) throw syntaxError();
     if (name === "match") found.pattern = value;
     else if (name === "type" && more.includes(name)) found.type = value.toLowerCase();

@@ -114,7 +114,8 @@ function popMany(call: Call, args: readonly string[], timeout?: string): Reply {
 }
 
 function move(call: Call, [from, to, first, second, timeout]: readonly string[]): Reply {
-  const [out, into] = [keywordOf(first, SIDES), keywordOf(second, SIDES)];
+  const out = keywordOf(first, SIDES);
+  const into = keywordOf(second, SIDES);
   const timeoutMs = timeout === undefined ? null : timeoutMsOf(timeout);
   const transfer = (now: Call): Reply => {
     const source = now.db.view("list", from!);
@@ -135,7 +136,8 @@ function move(call: Call, [from, to, first, second, timeout]: readonly string[])
 function positions({ db }: Call, [key, value, ...options]: readonly string[]): Reply {
   const given: { rank?: number; count?: number; maxlen?: number } = {};
   for (let i = 0; i < options.length; i += 2) {
-    const [name, text] = [keywordOf(options[i], ["rank", "count", "maxlen"]), options[i + 1]];
+    const name = keywordOf(options[i], ["rank", "count", "maxlen"]);
+    const text = options[i + 1];
     if (text === undefined) throw syntaxError();
     given[name] = name === "rank" ? integerOf(text) : integerFrom(0, text, `${name.toUpperCase()} can't be negative`);
     if (given.rank === 0)

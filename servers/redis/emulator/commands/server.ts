@@ -58,7 +58,8 @@ function flush({ replicate }: Call, options: readonly string[], databases: reado
 function setConfig({ redis }: Call, args: readonly string[]): Reply {
   if (args.length % 2 !== 0) throw new RedisError("ERR wrong number of arguments for 'config|set' command");
   for (let i = 0; i < args.length; i += 2) {
-    const [name, value] = [args[i]!.toLowerCase(), args[i + 1]!];
+    const name = args[i]!.toLowerCase();
+    const value = args[i + 1]!;
     const setting = name === "appendfsync" ? parseSetting(name, value) : undefined;
     if (setting === undefined)
       throw new RedisError(

@@ -47,7 +47,10 @@ function evaluate(call: Call, [size, ...rest]: readonly string[], how: Combinati
   if (count > rest.length) throw syntaxError();
   const sources = rest.splice(0, count).map((key) => scoresAt(call, key));
   const isWeighted = how !== "diff" && suffix !== "card";
-  let [weights, aggregate, hasScores, limit] = [sources.map(() => 1), AGGREGATES.sum, false, 0];
+  let weights = sources.map(() => 1);
+  let aggregate = AGGREGATES.sum;
+  let hasScores = false;
+  let limit = 0;
   while (rest.length > 0) {
     const word = rest.shift()!.toLowerCase();
     if (word === "weights" && isWeighted && rest.length >= count)

@@ -42,7 +42,9 @@ function removing(by: By): Command {
 }
 
 function parseOptions(options: readonly string[], { by, isReversed, isStored }: Form) {
-  let [hasScores, offset, count] = [false, 0, -1];
+  let hasScores = false;
+  let offset = 0;
+  let count = -1;
   for (let i = 0; i < options.length; i++) {
     const word = options[i]!.toLowerCase();
     if (word === "withscores" && !isStored) hasScores = true;

@@ -119,7 +119,9 @@ function listPending(call: Call, [key, name, ...rest]: readonly string[]): Reply
   const idleMsMin = rest[0]!.toLowerCase() === "idle" ? integerOf(rest.splice(0, 2)[1]!) : 0;
   const [start, end, size, owner] = rest;
   if (size === undefined) throw syntaxError();
-  const [countMax, first, last] = [Math.max(0, integerOf(size)), boundOf(start!, "start"), boundOf(end!, "end")];
+  const countMax = Math.max(0, integerOf(size));
+  const first = boundOf(start!, "start");
+  const last = boundOf(end!, "end");
   const idleMsOf = ({ timeMs }: Delivery): number => Math.max(0, call.nowMs - timeMs);
   return pendingFrom(requireGroup(call, key!, name!).group, first)
     .filter(([id, each]) => id <= last && idleMsOf(each) >= idleMsMin && (owner ?? each.consumer) === each.consumer)

@@ -81,7 +81,9 @@ function trim(stream: Stream, { lengthMax = Infinity, idMin, isRough, limit = 10
 
 /** How many of the first `count` entries fill whole nodes. It estimates a listpack, which has the field names once. */
 function inWholeNodes({ entries }: Stream, count: number): number {
-  let [index, start, bytes] = [0, 0, 0];
+  let index = 0;
+  let start = 0;
+  let bytes = 0;
   for (const fields of entries.values()) {
     if (index - start === NODE_ENTRIES || bytes + fields.join("").length >= NODE_BYTES) [start, bytes] = [index, 0];
     const stored = fields.filter((_, i) => index === start || i % 2 === 1);
@@ -115,7 +117,8 @@ function add({ db, nowMs, replicate }: Call, [key, ...rest]: readonly string[]):
 }
 
 function range({ db }: Call, [key, start, end, ...options]: readonly string[], isReversed: boolean): Reply {
-  const [first, last] = [boundOf(start!, "start"), boundOf(end!, "end")];
+  const first = boundOf(start!, "start");
+  const last = boundOf(end!, "end");
   let count = Infinity;
   for (let i = 0; i < options.length; i += 2) {
     if (options[i]!.toLowerCase() !== "count" || i + 1 === options.length) throw syntaxError();

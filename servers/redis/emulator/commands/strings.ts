@@ -157,7 +157,8 @@ function getAndExpire({ db, nowMs, replicate }: Call, [key, ...rest]: readonly s
 }
 
 function range({ db }: Call, [key, from, to]: readonly string[]): Reply {
-  let [start, end] = [integerOf(from!), integerOf(to!)];
+  let start = integerOf(from!);
+  let end = integerOf(to!);
   const text = db.find("string", key!) ?? "";
   if (start < 0 && end < 0 && start > end) return "";
   if (start < 0) start = Math.max(0, start + text.length);

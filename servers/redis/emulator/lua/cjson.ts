@@ -18,7 +18,8 @@ const SPARSE_LENGTH_MAX = 10;
 /** A string, or a bare word. The colon keeps a number from passing as a key. */
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[\w+-][\w.+-]*(?:\s*:)?/g;
 /** The marks of tokens. They are not bytes, so no text contains them. */
-const [STRING, NUMBER] = ["\u0100", "\u0101"];
+const STRING = "\u0100";
+const NUMBER = "\u0101";
 
 export const CJSON: Library = {
   null: JSON_NULL,

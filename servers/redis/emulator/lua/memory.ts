@@ -8,7 +8,8 @@ type Engine = { instantiate(source: unknown, imports: unknown): Promise<unknown>
 const MEMORY_SECTION = 5;
 const HEADER_BYTES = 8;
 /** In pages of 64 KiB, as LEB128 of two bytes: 256 and 72. */
-const [USUAL, SMALL] = [Buffer.from([0x80, 0x02]), Buffer.from([0xc8, 0x00])];
+const USUAL = Buffer.from([0x80, 0x02]);
+const SMALL = Buffer.from([0xc8, 0x00]);
 
 /** The package has no option for this, so the module is changed on its way to the engine. */
 export async function withSmallMemory<T>(load: () => Promise<T>): Promise<T> {

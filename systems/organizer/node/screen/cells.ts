@@ -33,7 +33,8 @@ export function fitted(text: string, width: number): string {
   const head = text.slice(0, 16 * width);
   const line = shown(head).replaceAll("\n", "↵");
   if (head === text && widthOf(line) <= width) return line;
-  let [kept, cells] = ["", 1];
+  let kept = "";
+  let cells = 1;
   for (const cluster of clustersOf(line)) {
     if ((cells += cellsOf(cluster)) > width) break;
     kept += cluster;
@@ -46,7 +47,10 @@ export type Wrapped = { readonly lines: string[]; readonly row: number; readonly
 /** Any text as safe lines of at most `width` cells, broken after spaces, and the place of the offset `cursor`. */
 export function wrapped(text: string, width: number, cursor: number = 0): Wrapped {
   const lines = [""];
-  let [cells, offset, row, column] = [0, 0, 0, 0];
+  let cells = 0;
+  let offset = 0;
+  let row = 0;
+  let column = 0;
   const breakLine = (): void => {
     lines.push("");
     cells = 0;

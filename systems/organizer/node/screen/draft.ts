@@ -35,7 +35,8 @@ export class Draft {
 
   /** Handles a character, or a key that moves the cursor or deletes. */
   press(key: string): void {
-    const [before, after] = [this.text.slice(0, this.cursor), this.text.slice(this.cursor)];
+    const before = this.text.slice(0, this.cursor);
+    const after = this.text.slice(this.cursor);
     const left = this.cursor - (clustersOf(before).at(-1)?.length ?? 0);
     const right = this.cursor + (clustersOf(after.slice(0, CLUSTER_LENGTH_MAX))[0]?.length ?? 0);
     const wordStart = before.trimEnd().search(/(?<!\S)\S*$/);

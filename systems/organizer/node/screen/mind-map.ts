@@ -45,7 +45,8 @@ export function mapLines(rows: readonly Row[], { width, height, selected, labelO
     widths.slice(first, current.column + 1).reduce((sum, cells) => sum + cells, LEAF_WIDTH_MIN);
   while (first < current.column && reach() > width) first += 1;
   return Array.from({ length: bottom - top }, (_, i) => {
-    let [text, left] = ["", width];
+    let text = "";
+    let left = width;
     for (let column = first; column < columns.length && left > 0; column++) {
       const line = top + i;
       const own = columns[column]!.find((branch) => branch.line === line);
