@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { afterAll, expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
 import { blocksOf, readPage } from "../docs/pages.ts";
 import { nodeOf } from "../majors/nodes.ts";
@@ -46,8 +46,18 @@ async function runWorkflow(project: Project): Promise<void> {
   expect(await project.at("../checkout").expect(`export ${variables}; ${cached(script)}`)).toContain("held: 12 runs");
 }
 
-/** A repository with the files of this working tree, committed or not. */
-async function commitWorkingTree(clone: Project): Promise<void> {
+/** Holds the repository that the tests of git URLs share, and its builds. */
+const origin = Project.create();
+let committed: Promise<string> | undefined;
+afterAll(() => origin.remove(), 120_000);
+
+function gitUrl(): Promise<string> {
+  committed ??= commitWorkingTree(origin.at("clone"));
+  return committed;
+}
+
+/** Makes a repository with the files of this working tree, committed or not, and returns its URL. */
+async function commitWorkingTree(clone: Project): Promise<string> {
   const names = execFileSync("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], {
     cwd: repository,
   });
@@ -55,8 +65,21 @@ async function commitWorkingTree(clone: Project): Promise<void> {
     const file = path.join(repository, name);
     if (fs.lstatSync(file, { throwIfNoEntry: false })?.isFile()) fs.cpSync(file, path.join(clone.folder, name));
   }
+  const manifest = JSON.parse(clone.read("package.json"));
+  manifest.scripts.build = oncePerNpm(manifest.scripts.build);
+  clone.write({ "package.json": JSON.stringify(manifest) });
   const settings = "-c user.name=test -c user.email=test@localhost -c commit.gpgsign=false";
   await clone.expect(`git init -q && git add -A && git ${settings} commit -qm sources`);
+  return `git+file://${clone.folder}`;
+}
+
+/**
+ * Wraps the build script, so that each version of npm compiles the sources once. Later installations with that version
+ * still have to run the script, which then copies the first result.
+ */
+function oncePerNpm(build: string): string {
+  const kept = `"${origin.folder}/dist-$npm_config_npm_version"`;
+  return `if [ -d ${kept} ]; then cp -a ${kept} dist; else ${build} && cp -a dist ${kept}; fi`;
 }
 
 test.each([
@@ -94,9 +117,7 @@ test.each([
   "the git URL with %s",
   async (manager, row) => {
     const project = await projectWith(manager, 24);
-    const clone = project.at("../clone");
-    await commitWorkingTree(clone);
-    await project.expect(cached(commandIn(GIT_URLS, row)).replace("URL", `git+file://${clone.folder}`));
+    await project.expect(cached(commandIn(GIT_URLS, row)).replace("URL", await gitUrl()));
     if (manager === "npm@12") {
       await project.expect("npx seedbed init");
       await runWorkflow(project);
@@ -113,10 +134,8 @@ test(
   "a package without its build prints the command that repairs it",
   async () => {
     const project = await projectWith("npm@11", 24);
-    const clone = project.at("../clone");
-    await commitWorkingTree(clone);
     project.write({ ".npmrc": "ignore-scripts=true\n" });
-    await project.expect(`${NPM_INSTALL} git+file://${clone.folder}`);
+    await project.expect(`${NPM_INSTALL} ${await gitUrl()}`);
     const message = await project.expect("npx --no-install seedbed --version", 64);
     expect(message).toContain("installed without its build");
     await project.expect(cached(/Run: (.*)/.exec(message)[1]));

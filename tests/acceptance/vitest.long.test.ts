@@ -36,7 +36,10 @@ function variant(
 /** In the scenario itself. The loop of a program would take a minute to fail. */
 const HANGS = "node: () => { for (;;); }";
 const FILES = {
-  ...Object.assign({}, ...POOLS.map((pool) => variant(`${pool}/plain`, { head: 'import "zod";' }))),
+  ...Object.assign(
+    {},
+    ...POOLS.map((pool) => variant(`${pool}/plain`, { head: 'import "zod";', options: 'seeds: ["1"]' })),
+  ),
   "pools.config.mjs": `export default ${JSON.stringify({ test: { projects: POOLS.map((pool) => ({ test: { name: pool, root: pool, pool } })) } })}`,
   ...variant("odd/alias", { head: 'import "@nowhere";' }),
   ...variant("odd/swapped", { head: 'import "./real.ts";' }),
