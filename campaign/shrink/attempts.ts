@@ -189,10 +189,13 @@ export function inTurn(passes: readonly Pass[]): Pass {
   );
 }
 
-/** Again and again, until a whole round has changed nothing. */
+/**
+ * Repeats the pass until a whole round has changed nothing. Inputs are compared by value, because a run can undo what
+ * an attempt has changed. With `nodesAreClients`, for example, it resets the number of clients.
+ */
 export function untilNothingChanges(pass: Pass): Pass {
   const round: Pass = (failing, then) =>
-    pass(failing, (left) => (left.input === failing.input ? then(left) : round(left, then)));
+    pass(failing, (left) => (keyOf(left.input) === keyOf(failing.input) ? then(left) : round(left, then)));
   return round;
 }
 

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { execute, run } from "../../run/execute.ts";
 import { kindsOf } from "../failures/signature.ts";
 import { CALM, totals } from "../hard-histories.fixture.ts";
-import { inTurn } from "./attempts.ts";
+import { inTurn, untilNothingChanges } from "./attempts.ts";
 import { ownKey } from "./evidence.ts";
 import { calledIn, failingOf } from "./failing.ts";
 import { detailsOf, localLaboratory } from "./local-laboratory.fixture.ts";
@@ -41,6 +41,14 @@ test("attempts need no proof, and the result is one that is proved", async () =>
   expect((await run(scenario, smallest.input)).verdict).toBe("failed");
   const unproved = await shrink(watched(false), {}, failing, kept, limits);
   expect(unproved).toMatchObject({ smallest: { input: failing.input }, record: { isComplete: false } });
+});
+
+test("a round whose attempts succeed with an equal input is not repeated", () => {
+  const failing = { input: { seed: "1", settings: { clients: 3 } } };
+  const pass = (from, then) => ({ part: "clients", input: from.input, next: (found) => then(found ?? from) });
+  const first = untilNothingChanges(pass)(failing, () => null);
+  expect(first.next(structuredClone(failing))).toBeNull();
+  expect(first.next({ input: { seed: "1", settings: { clients: 2 } } })).not.toBeNull();
 });
 
 test("a large failure is looked for among small runs, unless it is small or the test has none", async () => {
