@@ -79,7 +79,7 @@ export class Run {
   // The parts of the run.
   /** The simulated world, with its hosts, network, disks and clocks. */
   readonly control: Control;
-  /** The nodes under test. It omits those whose program Seedbed provides, such as an emulated database. */
+  /** The nodes under test. It omits any node whose program Seedbed itself provides. */
   readonly testedNodes: string[] = [];
   /** Invokes the clients' operations, and records the history. */
   readonly workload: Workload;

@@ -280,7 +280,7 @@ export class Workload {
   #recordOutcome(slot: Slot, call: Call, outcome: GivenOutcome): void {
     this.counts[outcome.type]++;
     settle(call.fate, outcome, this.#stage.nowUs());
-    // Seedbed unwinds the stack of a killed guest with an error.
+    // Killing a host can unwind its program's stack with an error, which the program itself has not thrown.
     if (this.#stage.isDown?.(slot.host)) call.fate.isThrown = false;
     this.#record(slot, call, outcome);
   }
