@@ -43,7 +43,7 @@ export async function followUp({ floors }: Scenario, outcome: RunOutcome, execut
   }
   const large = await withAnsweredCalls(undecided, (input) => execute(input, { soleProperty: name! }));
   if (large?.verdict === "failed") return execute(large.input, {});
-  const searched = `\n${decided} runs near it, with fewer calls, were decided and held${large ? ", as did one with all answered calls" : ""}.`;
+  const searched = `\n${decided} variations of the run, with fewer calls, were decided and held${large ? ", as did one with all answered calls" : ""}.`;
   const properties = result.properties.map((it) => (it.name === name ? { ...it, reason: it.reason + searched } : it));
   const isAllowed = floors?.allowsUndecided === true && decided >= NEAR_RUNS.decided && large !== null;
   const tested = isAllowed && result.tested && { tested: { ...result.tested, searchedRuns: 1 } };

@@ -111,7 +111,7 @@ export type OperationRow = {
   readonly seed?: string;
 };
 
-/** What became of all that a scenario declares (docs/simulation/scenarios.md#the-account). A campaign adds it up. */
+/** What one run tested. A campaign adds up these counts (docs/simulation/scenarios.md#what-was-left-untested). */
 export type Tested = {
   /** The names after the first 100 of a run share the row "(other operations)". An action has "actions.NAME". */
   readonly operations: { readonly [f: string]: OperationRow };

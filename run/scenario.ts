@@ -287,8 +287,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   /** The monitors that may check nothing in a whole campaign, or true for all. Any other makes it unknown. */
   readonly optionalMonitors?: readonly string[] | true;
   /**
-   * The gaps that are intended (docs/simulation/scenarios.md#the-account), such as "writes" for a read-only test,
-   * "crashes", or "crashes: db" for one host. They get no remark, and do not make a campaign unknown.
+   * The gaps that are intended (docs/simulation/scenarios.md#what-was-left-untested), such as "writes" for a read-only
+   * test, "crashes", or "crashes: db" for one host. They get no remark, and do not make a campaign unknown.
    * Three other fields also accept a gap:
    * `floors.writes: []` accepts "writes", `faults.clientKinds: []` "clients", and `optionalMonitors` "monitors".
    */

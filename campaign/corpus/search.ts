@@ -115,7 +115,7 @@ export class CorpusSearch {
     if (!results.every((result) => result?.type === "done" && result.summary.verdict === "held")) return;
     const { scenario, kinds, property } = run.kept;
     const failure = `the last failure (${kinds?.join("; ") ?? property})`;
-    this.#options.onNotice?.(`${scenario}: ${failure} may be fixed: its own run holds. The runs near it follow.`);
+    this.#options.onNotice?.(`${scenario}: ${failure} may be fixed: its own run holds. Its variations run next.`);
   }
 
   progress(): Readonly<Record<"entriesToReplay" | "nearRuns" | "nearRunsMax" | "wallMs", number>> {

@@ -14,7 +14,7 @@ export type DeletedRule = { readonly kind: string; readonly isCertain: boolean }
 export type Rerun = { readonly kinds: readonly string[]; readonly digest: string | null };
 
 /** The end of a sentence about a deleted rule, if that is not certain. */
-export const OR_OBLIGATION: string = ", unless the failure was of an obligation";
+export const OR_OBLIGATION: string = ", unless the failure violated a correctness property";
 
 export function deletedRulesOf(repro: Pick<Repro, "kinds" | "input" | "digest">, rerun: Rerun): DeletedRule[] {
   return (repro.kinds ?? []).flatMap((kind) => {

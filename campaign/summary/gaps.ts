@@ -1,6 +1,7 @@
 /**
- * The rules for a scenario's account (docs/simulation/scenarios.md#the-account). Each finds one kind of gap. A gap
- * makes the campaign unknown if it leaves a pass without meaning, and chance cannot explain it. Any other is a remark.
+ * The rules that find what a scenario's runs left untested (docs/simulation/scenarios.md#what-was-left-untested). Each
+ * rule finds one kind of gap. A gap makes the campaign unknown if it leaves a pass without meaning, and chance cannot
+ * explain it. Any other gap is a remark.
  */
 import { writeTest } from "../../checkers/writes.ts";
 import { type FaultKind, familyOf, isLasting } from "../../nemesis/kinds/registry.ts";

@@ -13,7 +13,7 @@ export function undrawnValues(report: ScenarioReport, { leftOut }: Conclusion, s
   return coveredSettings(scenario).flatMap(({ name, values }) => {
     const missing = values.filter((value) => drawn[`${name}=${value}`] === undefined);
     if (missing.length === 0 || fixed.includes(name)) return [];
-    return { text: `no run of ${report.name} had ${name}=${missing.join(", ")}`, isUnknown: false };
+    return { text: `no run of ${report.name} had the setting ${name}=${missing.join(" or ")}`, isUnknown: false };
   });
 }
 

@@ -49,7 +49,7 @@ const CAMPAIGN_INPUT = {
     workers: WORKERS,
     bail: toggle("stop at the first failure that is not known", "x"),
     "max-failures": text("stop after this many failures"),
-    "corpus-runs": text("how many runs search near each entry of the corpus (default 100; 3 for Seedbed's own)"),
+    "corpus-runs": text("how many variations of each corpus entry to run (default 100; 3 for Seedbed's own)"),
     ...BASELINE,
     "last-failed": toggle("repeat only the failures of the last campaign"),
     grep: text("run only scenarios whose name matches this regular expression", "g"),
@@ -127,7 +127,7 @@ const keep = command({
   positionals: {
     repros: oneOrMore("numbers of failures of the last campaign, repro files, or directories of failures"),
   },
-  flags: { known: text("the failure is not fixed yet, for this reason: campaigns excuse its kind") },
+  flags: { known: text("the failure is not fixed yet, for this reason: campaigns tolerate its kind") },
   run: async (args) => {
     const { targetOf } = await import("../latest-campaign.ts");
     const repros = args.repros.map((each) => targetOf("keep", each).target);

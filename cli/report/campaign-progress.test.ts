@@ -21,10 +21,10 @@ test("the estimate leaves out the slow first runs, and respects the time limit",
   expect(after(steady, 1e6, 60_000).text(2000)).toContain("at most 58 s left");
 });
 
-test("runs near the corpus are progress, and have their own pace", () => {
+test("variations of corpus entries are progress, and have their own pace", () => {
   const progress = after(steady, 30);
   progress.add({ type: "search", done: 20, total: 30, nearRuns: 100, nearRunsMax: 300, wallMs: 1000 });
-  expect(progress.text(3000)).toBe("20 of 30 runs, 100 of 300 near the corpus, 0 failed, about 3 s left");
+  expect(progress.text(3000)).toBe("20 of 30 runs, 100 of 300 corpus variations, 0 failed, about 3 s left");
   progress.add({ type: "search", done: 0, total: 30, entriesToReplay: 7, nearRuns: 0, nearRunsMax: 30, wallMs: 1 });
-  expect(progress.text(3000)).toBe("0 of 30 runs, 7 of the corpus left to replay, 0 failed");
+  expect(progress.text(3000)).toBe("0 of 30 runs, 7 corpus entries left to replay, 0 failed");
 });

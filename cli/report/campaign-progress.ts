@@ -45,10 +45,12 @@ export class CampaignProgress {
   text(elapsedMs: number): string {
     const { done, total } = this.#runs;
     const { entriesToReplay = 0, nearRuns, nearRunsMax } = this.#search;
-    const near = nearRuns < nearRunsMax ? [`${grouped(nearRuns)} of ${grouped(nearRunsMax)} near the corpus`] : [];
+    const near = nearRuns < nearRunsMax ? [`${grouped(nearRuns)} of ${grouped(nearRunsMax)} corpus variations`] : [];
     return [
       Number.isFinite(total) ? `${grouped(done)} of ${counted(total, "run")}` : counted(done, "run"),
-      ...(entriesToReplay > 0 ? [`${grouped(entriesToReplay)} of the corpus left to replay`] : near),
+      ...(entriesToReplay > 0
+        ? [`${counted(entriesToReplay, "corpus entry", "corpus entries")} left to replay`]
+        : near),
       `${grouped(this.#failed)} failed`,
       ...this.#left(elapsedMs),
     ].join(", ");

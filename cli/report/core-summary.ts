@@ -34,7 +34,7 @@ export const CORE_SYSTEMS: readonly CoreSystem[] = [
 
 const LEGEND = [
   "stack: all four on the same machines, with the KV store behind the balancer",
-  "operations: those that succeeded; faults: those that had an effect",
+  "operations: those that succeeded; faults: those that had an effect; checks: properties verified",
 ];
 
 /**
@@ -85,7 +85,9 @@ function executedAgain({ determinism: { checked }, scenarios }: CampaignReport):
   const compared = scenarios.reduce((sum, { specification }) => sum + (specification?.runs ?? 0), 0);
   return [
     ...(checked === 0 ? [] : [`determinism: ${counted(checked, "run")} repeated in another process, all identical`]),
-    ...(compared === 0 ? [] : [`specifications: ${counted(compared, "run")} compared, no mismatch`]),
+    ...(compared === 0
+      ? []
+      : [`specifications: ${counted(compared, "run")} compared with a TLA+ specification, no mismatch`]),
   ];
 }
 

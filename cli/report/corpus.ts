@@ -22,7 +22,7 @@ export function keptLines({ target, outcome, repro }: KeptFailure): string[] {
   const head = `${OUTCOMES[outcome]} ${target}`;
   if (kept?.known === undefined) return [outcome === "updated" ? `${head}, as an ordinary entry` : head];
   return [
-    `${head}, as a known failure. Campaigns excuse:`,
+    `${head}, as a known failure. Campaigns tolerate:`,
     ...kinds.map((kind) => `  ${kind}${needsFaults(repro, kind) ? " (in runs that need faults)" : ""}`),
   ];
 }
@@ -59,7 +59,7 @@ export function entryLines(entry: ListedEntry): string[] {
 export function corpusLine({ corpus, stopped }: Report): string[] {
   if (corpus === undefined) return [];
   const { entries, known, nearRuns, unknownRuns, skipped, refused, inOtherShards } = corpus;
-  const near = `, with ${counted(nearRuns, "run")} near ${entries === 1 ? "it" : "them"}`;
+  const near = `, with ${counted(nearRuns, "variation")} of ${entries === 1 ? "it" : "them"}`;
   const unknown = unknownRuns === 0 ? "" : ` (${grouped(unknownRuns)} without a verdict)`;
   const ran = `${countedEntries(entries)} ran${known === 0 ? "" : ` (${grouped(known)} known)`}`;
   const parts = [
@@ -101,7 +101,7 @@ export function corpusConcerns({ corpus, failureKinds = [], vacuous = [] }: Repo
     ),
     ...failed.map(({ scenario, id, isNear, isOtherKind, ...repair }) => {
       const how = isNear
-        ? `fails in a run near it${isOtherKind ? ", with another kind" : ""}`
+        ? `fails in a variation${isOtherKind ? ", with another kind" : ""}`
         : isOtherKind
           ? "now fails with another kind"
           : "fails as recorded";
@@ -121,7 +121,7 @@ export function corpusConcerns({ corpus, failureKinds = [], vacuous = [] }: Repo
   return [
     ...lines.slice(0, ENTRIES_SHOWN_MAX),
     ...(more > 0 ? [`corpus: ${more} more, in report.json`] : []),
-    ...(cut === 0 ? [] : [`corpus: the search near ${countedEntries(cut)} was cut at half of --time-limit`]),
+    ...(cut === 0 ? [] : [`corpus: the variations of ${countedEntries(cut)} were stopped at half of --time-limit`]),
   ];
 }
 

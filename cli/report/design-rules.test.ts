@@ -72,7 +72,7 @@ test("the deleted rules of Raft's files get a note whatever the path, and their 
   expect(rulesOf("its file is not durable.")).toEqual([]);
 });
 
-test("a known entry of a shared kind is outdated if it was of an obligation, and otherwise gets a note", () => {
+test("a known entry of a shared kind is outdated if it violated a correctness property, and otherwise gets a note", () => {
   const line = { scenario: "a", corpusId: "abc", verdict: "held", properties: [], entry: { known: "gone" } };
   const reportOf = (input) =>
     corpusReport([line], undefined, [
@@ -81,5 +81,5 @@ test("a known entry of a shared kind is outdated if it was of an obligation, and
   expect(outdatedKnown(reportOf(OF_0_9))).toHaveLength(1);
   const corpus = reportOf(WITH_RULES);
   expect(outdatedKnown(corpus)).toEqual([]);
-  expect(corpusConcerns({ corpus }, String)).toEqual([expect.stringMatching(/deleted, unless the failure was of an/)]);
+  expect(corpusConcerns({ corpus }, String)).toEqual([expect.stringMatching(/deleted, unless the failure violated a/)]);
 });

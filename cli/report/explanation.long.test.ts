@@ -135,7 +135,7 @@ test("a fault after the violation is no suspect, and is the first thing that shr
   expect(attempt!.input.plan.faults).toMatchObject([{ atUs: 280_000 }]);
 });
 
-test("a system that reports nothing is explained by its messages, with the step whose timing decides", async () => {
+test("a system that reports nothing is explained by its messages, with the step whose timing matters", async () => {
   const { lines, explanation } = await explained(lessonStaleRead, STALE_READ);
   expect(lines.join("\n").replaceAll(/\.ts:\d+/g, ".ts:NN")).toMatchInlineSnapshot(`
     "linearizable fails: stale read: client c2 read null, although client c1's write of "v70" had
@@ -161,7 +161,7 @@ test("a system that reports nothing is explained by its messages, with the step 
        1087.567 ms  #16  c1 completes write "v70"
        2089.000 ms  #17  c1 invokes read  at systems/lessons/stale-read.ts:NN
        2089.000 ms  #17  c1 sends {"type":"read","id":2} to n2  at systems/lessons/stale-read.ts:NN
-       2089.000 ms  #18  c2 invokes read  at systems/lessons/stale-read.ts:NN  <- timing decides
+       2089.000 ms  #18  c2 invokes read  at systems/lessons/stale-read.ts:NN  <- timing matters here
        2089.000 ms  #18  c2 sends {"type":"read","id":1} to n3  at systems/lessons/stale-read.ts:NN
        2091.387 ms  #19  n2 sends {"type":"value","value":"v70","id":-2} to c1
                            at systems/lessons/stale-read.ts:NN
@@ -170,7 +170,7 @@ test("a system that reports nothing is explained by its messages, with the step 
        2093.774 ms  #21  c1 completes read "v70"
        2093.774 ms  #22  c2 completes read -> null  <- violation
     The trace last shows v70 at n2 (#9), and never at n3, which answered.
-    Timing decides at 2089.000 ms: 20 of 20 reruns fail if they keep that step, 7 if not."
+    Timing matters at 2089.000 ms: 20 of 20 reruns fail if they keep that step, 7 if not."
   `);
   const [file, line] = explanation.story!.findLast(({ step }) => step?.source)!.step!.source!.split(":");
   expect(fs.readFileSync(file!, "utf8").split("\n")[Number(line) - 1]).toContain('type: "value"');

@@ -49,8 +49,8 @@ export function remarksOf(kind: FailureKindReport): string[] {
     ...(known === undefined ? [] : [`known: ${JSON.stringify(known)}`]),
     ...rise(shareAtKeep, "at keep"),
     ...rise(shareInBaseline, "in the baseline"),
-    ...(knownWithFaults === undefined ? [] : ["not excused: the known failure needs faults, and this one does not"]),
-    ...(isRegression ? ["not excused: an ordinary entry of the corpus fails with its own kind"] : []),
+    ...(knownWithFaults === undefined ? [] : ["not tolerated: the known failure needs faults, and this one does not"]),
+    ...(isRegression ? ["not tolerated: an ordinary entry of the corpus fails with its own kind"] : []),
   ];
 }
 

@@ -25,7 +25,7 @@ test("the last line counts the runs of the corpus, as the table does", () => {
 test("unreached conditions are counted, and listed with --verbose", () => {
   const unreached = [{ name: "torn", scenario: "mine", runs: 1, seed: "1" }];
   const report = { ...reportOf([line("mine", "1", "held")]), unreached };
-  expect(summaryOf(report)).toContain("1 rare situation that no run reached");
+  expect(summaryOf(report)).toContain("1 situation that the test should reach, but no run did");
   expect(summaryOf(report)).not.toContain("torn");
   expect(summaryOf(report, true)).toContain("never reached: torn");
 });
@@ -69,7 +69,7 @@ test("a pass with everything to report has eight lines, and drops nothing", () =
     "no client was hit",
     "were not run",
     "aimed",
-    "was cut",
+    "were stopped at half",
     "mine: m",
   ])
     expect(text).toContain(part);

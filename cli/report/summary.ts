@@ -98,7 +98,9 @@ export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: Sum
     ...gapRemarks(scenarios, isVerbose),
     ...(unreached.length === 0 || isVerbose || report.stopped === "failures"
       ? []
-      : [`untested: ${counted(unreached.length, "rare situation")} that no run reached (see --verbose)`]),
+      : [
+          `untested: ${counted(unreached.length, "situation")} that the test should reach, but no run did (see --verbose)`,
+        ]),
   ];
   const notes = noteLines(scenarios, false);
   const remarks = scenarios.flatMap(remarkLines);
@@ -139,7 +141,7 @@ function testedLine(scenario: ScenarioReport): string {
   const effective = Object.values(faults).reduce((sum, each) => sum + each.effective, 0);
   const purposes = [
     ...(coveringRuns === undefined ? [] : [`${grouped(coveringRuns)} added to cover its settings`]),
-    ...(addedRuns === undefined ? [] : [`${grouped(addedRuns)} added in search of an effective fault`]),
+    ...(addedRuns === undefined ? [] : [`${grouped(addedRuns)} added in search of a fault with an effect`]),
     ...(baselineRuns === undefined ? [] : [`${grouped(baselineRuns)} of the baseline`]),
   ];
   const added = purposes.length === 0 ? "" : ` (${purposes.join(", ")})`;

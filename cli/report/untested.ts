@@ -34,7 +34,7 @@ function remarksOf(scenarios: readonly Remarked[], hasAll: boolean, areNotes: bo
   return scenarios.flatMap(({ name, gaps = [] }) => {
     const texts = gaps.flatMap(({ text, isUnknown, isNote = false }) => (isUnknown || isNote !== areNotes ? [] : text));
     const more = hasAll ? 0 : texts.length - REASONS_MAX;
-    return more > 1 ? [...texts.slice(0, REASONS_MAX), `${more} more gaps of ${name}, in report.json`] : texts;
+    return more > 1 ? [...texts.slice(0, REASONS_MAX), `${more} more remarks on ${name}, in report.json`] : texts;
   });
 }
 

@@ -54,9 +54,9 @@ export class LastFailures {
     if (failure === undefined) return true;
     const refusal = refusalOf(line);
     const { nearRuns = 0, unknownRuns = 0, isCut } = line.entry ?? {};
-    const near = counted(nearRuns - unknownRuns, "run");
+    const near = counted(nearRuns - unknownRuns, "variation");
     if (refusal !== undefined) this.#drop(failure, `not run again: ${refusal.replace(/\s*\n\s*/g, " ")}`, say);
-    else if (line.verdict === "held" && !isCut) this.#drop(failure, `gone: its run and ${near} near it hold`, say);
+    else if (line.verdict === "held" && !isCut) this.#drop(failure, `gone: its run and ${near} of it hold`, say);
     return refusal === undefined;
   }
 

@@ -179,7 +179,7 @@ function decisionIn({ recording, evidence, end }: Failure, { decision }: Explana
   const started = trace.find(({ action }) => action === "net.deliver" || action === "net.data")?.event ?? 0;
   if (call === undefined && event < started) return NO_REMARKS;
   const shares = `${after.failed} of ${after.of} reruns fail if they keep that step, ${before.failed} if not`;
-  return { texts: [`Timing decides at ${ms(timeUs)}: ${shares}.`], marks: [{ event, text: DECISIVE }] };
+  return { texts: [`Timing matters at ${ms(timeUs)}: ${shares}.`], marks: [{ event, text: DECISIVE }] };
 }
 
 /** The same run without the fault decides where the reruns could not, or where the fault had no effect in this run. */

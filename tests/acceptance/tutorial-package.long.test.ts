@@ -27,7 +27,7 @@ test("the tutorial's campaign finds the bug, its repro replays, and the fixed re
   expect(await project.expect("seedbed replay list/failures/*/repro.json")).toContain("the run no longer fails");
   await project.expect("seedbed keep list/failures/*/repro.json");
   const again = `seedbed campaign list.scenario.mjs --seeds 1 --base demo --corpus-runs 2 ${FLAGS}`;
-  expect(await project.expect(again)).toContain("corpus: 1 entry ran, with 2 runs near it");
+  expect(await project.expect(again)).toContain("corpus: 1 entry ran, with 2 variations of it");
 }, 600_000);
 
 test("the README's mutex fails at the seed, and with the words, that it shows", async () => {

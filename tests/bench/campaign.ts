@@ -78,7 +78,7 @@ function core({ sides, folder, seeds }: Bench): void {
   compare("  per event", "processor us", done, (each) => (1e6 * each.processor) / each.events, headline);
   compare("  per operation", "processor us", done, (each) => (1e6 * each.processor) / each.operations, headline);
   compare("  completed operations", "in all", done, (each) => each.operations);
-  compare("  effective faults", "in all", done, (each) => each.faults);
+  compare("  faults with an effect", "in all", done, (each) => each.faults);
 }
 
 /** What sizes a job in CI: counted seeds, so with aimed runs. */
@@ -96,7 +96,7 @@ function timed({ sides, folder, seconds }: Bench): void {
     const done = sides.map((side) => campaign(side, words, folder));
     compare(`${glob} for ${seconds} s on one worker`, "runs", done, ({ runs }) => runs);
     for (const what of ["operations", "faults"] as const) {
-      const name = what === "faults" ? "effective faults" : "completed operations";
+      const name = what === "faults" ? "faults with an effect" : "completed operations";
       compare(`  ${name}`, "in all", done, (each) => each[what]);
       const print = what === "operations" ? headline : row;
       compare(`  ${name} of \`${glob}\``, "per processor s", done, (each) => each[what] / each.processor, print);

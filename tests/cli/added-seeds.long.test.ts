@@ -105,5 +105,5 @@ test("seeds that `run` repeats cover every value of a setting, also over shards"
 test("a range gets no seeds, and names the values that it lacks, unless they are fixed", async () => {
   const { stdout } = await inProcess("campaign s.mjs -g typed -j 1 --seeds 1..2 --set type=a".split(" "), { cwd });
   expect(stdout).toContain("tested typed: 2 runs,");
-  expect(stdout.match(/typed had \w+=\w+/g)).toEqual(["typed had isRare=true"]);
+  expect(stdout.match(/typed had the setting \w+=\w+/g)).toEqual(["typed had the setting isRare=true"]);
 });

@@ -25,7 +25,7 @@ const [CORRECT, FAULTY] = ["return (sum += n)", "return (sum += sum === 3 ? 0 : 
 const SAME_SHRUNK = "is unchanged, so it is not shrunk again";
 const FLAGS = "--seeds 3 --base watch --workers 1 --corpus-runs 4 --no-shrink".split(" ");
 
-test("each round tests the present files, and a failure stays until the runs near it hold", async () => {
+test("each round tests the present files, and a failure stays until its variations hold", async () => {
   const files = { "test.ts": scenarioWith(), "counter.ts": CORRECT };
   const { child, until, edit, digests, freshDigests } = watching(files, ["test.ts", ...FLAGS]);
   expect(await until()).toContain("held: 3 runs");
@@ -36,7 +36,7 @@ test("each round tests the present files, and a failure stays until the runs nea
   expect(await edit("counter.ts", "const = ;", CHECKING)).toContain("counter.ts:1:6");
   expect(await edit("counter.ts", `${FAULTY}\n`, CHECKING)).toMatch(/in 3 of 3 runs.*failed: 3 runs, 3 failed/s);
   expect(await edit("counter.ts", CORRECT)).toMatch(
-    /its own run holds.*is gone: its run and 4 runs near it hold.*unconfirmed: held: 4 runs.*\nheld: 4 runs gave the same result in new processes\./s,
+    /its own run holds.*is gone: its run and 4 variations of it hold.*unconfirmed: held: 4 runs.*\nheld: 4 runs gave the same result in new processes\./s,
   );
   expect(descendantsOf(child.pid)[0]).toBe(conductor);
 

@@ -35,7 +35,7 @@ export const CASES: { readonly [name: string]: Case } = {
     cause: [
       /makes .*: insert 0 between the start and the end/,
       /merges .*shows \[(0, 6, 7, 8|6, 7, 8, 0)\]/,
-      /differs from n., which had the same updates: runs.*stamp 1.*stamp 1.*<- first wrong step/,
+      /differs from n., which had the same updates: runs.*stamp 1.*stamp 1.*<- first goes wrong here/,
     ],
   },
   "crdt-set-remove-not-deferred": {
@@ -61,24 +61,31 @@ export const CASES: { readonly [name: string]: Case } = {
     cause: [
       /n1 makes .*: insert 33 34 35 between/,
       "[24, 33, 34, 35, 25, 26]",
-      /breaks the specification.*<- first wrong step/,
+      /breaks the specification.*<- first goes wrong here/,
     ],
   },
   "crdt-tree-remove": {
     subject: catalogued("DECL-1"),
-    cause: [/makes .*: move t2 under t0/, /n1 refuses \(unknown-member\) the call to remove t2.*<- first wrong step/],
+    cause: [
+      /makes .*: move t2 under t0/,
+      /n1 refuses \(unknown-member\) the call to remove t2.*<- first goes wrong here/,
+    ],
   },
   "crdt-register-delta-omits-sibling": {
     subject: catalogued("CTX-1"),
     cause: [
       /set the register to v11.*had read no updates/,
       /n1 gets from n2 the delta .*live: \[v11\]/,
-      /expected \[v11,v9\].*<- first wrong step/,
+      /expected \[v11,v9\].*<- first goes wrong here/,
     ],
   },
   "crdt-snapshot-counts-too-much": {
     subject: catalogued("DUR-2"),
-    cause: [/n3 writes .*snapshot-2/, "n3 merges n1#1/1", /n3 counts n1#1\/1 as synced, but .*<- first wrong step/],
+    cause: [
+      /n3 writes .*snapshot-2/,
+      "n3 merges n1#1/1",
+      /n3 counts n1#1\/1 as synced, but .*<- first goes wrong here/,
+    ],
   },
   "crdt-snapshot-empty": {
     subject: subjects.onPatched("crdt-counters"),
@@ -92,13 +99,18 @@ export const CASES: { readonly [name: string]: Case } = {
     subject: subjects.onPatched("crdt-lists"),
     cause: [
       "insert 39 40 between 34 and 35",
-      /encoding is undecodable.*<- first wrong step/,
+      /encoding is undecodable.*<- first goes wrong here/,
       /n1 logs: refused an update: .*right neighbour/,
     ],
   },
   "crdt-journal-not-loaded": {
     subject: subjects.onPatched("crdt-maps"),
-    cause: [/n3 merges .*shows 5/, "n3 restarts", /n3 loads .*shows 2/, /shows 2, expected 5.*<- first wrong step/],
+    cause: [
+      /n3 merges .*shows 5/,
+      "n3 restarts",
+      /n3 loads .*shows 2/,
+      /shows 2, expected 5.*<- first goes wrong here/,
+    ],
   },
   "membership-silent-eviction": {
     subject: catalogued("PUB-27"),

@@ -77,7 +77,7 @@ function faultKinds(): string {
     const fields = ownFieldsOf(kind).filter((field) => !COMMON_FIELDS.includes(field));
     return [code(kind), fields.map(code).join(" "), KINDS[kind].does, KINDS[kind].effective];
   });
-  return table(["kind", "fields", "effect", "effective if"], rows);
+  return table(["kind", "fields", "effect", "has an effect if"], rows);
 }
 
 function table(head: Row, rows: readonly Row[]): string {

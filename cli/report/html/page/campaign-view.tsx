@@ -90,7 +90,7 @@ function Scenarios({ page }: { readonly page: CampaignPage }): JSX.Element {
     "completed per run",
     "invoked during faults",
     "outcome unknown",
-    "effective faults per run",
+    "faults with an effect per run",
   ];
   return (
     <div class="wide">
