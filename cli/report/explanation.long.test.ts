@@ -161,7 +161,7 @@ test("a system that reports nothing is explained by its messages, with the step 
        1087.567 ms  #16  c1 completes write "v70"
        2089.000 ms  #17  c1 invokes read  at systems/lessons/stale-read.ts:NN
        2089.000 ms  #17  c1 sends {"type":"read","id":2} to n2  at systems/lessons/stale-read.ts:NN
-       2089.000 ms  #18  c2 invokes read  at systems/lessons/stale-read.ts:NN  <- timing matters here
+       2089.000 ms  #18  c2 invokes read  at systems/lessons/stale-read.ts:NN  <- timing decides
        2089.000 ms  #18  c2 sends {"type":"read","id":1} to n3  at systems/lessons/stale-read.ts:NN
        2091.387 ms  #19  n2 sends {"type":"value","value":"v70","id":-2} to c1
                            at systems/lessons/stale-read.ts:NN

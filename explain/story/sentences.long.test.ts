@@ -149,7 +149,7 @@ test("a wrong step and its causes take the place of other steps, and a legend is
   const found = await explained(seats(flagging));
   expect(stepsOf(found)).toEqual([
     "n1 gives S1 to ann",
-    "n1 gives S4 to ann <- first goes wrong here",
+    "n1 gives S4 to ann <- first wrong step",
     "n1 runs a timer of its first boot or of the scenario",
     "n1 gives S1 to eve <- violation",
   ]);

@@ -35,7 +35,7 @@ export const CASES: { readonly [name: string]: Case } = {
     cause: [
       /makes .*: insert 0 between the start and the end/,
       /merges .*shows \[(0, 6, 7, 8|6, 7, 8, 0)\]/,
-      /differs from n., which had the same updates: runs.*stamp 1.*stamp 1.*<- first goes wrong here/,
+      /differs from n., which had the same updates: runs.*stamp 1.*stamp 1.*<- first wrong step/,
     ],
   },
   "crdt-set-remove-not-deferred": {
@@ -61,14 +61,14 @@ export const CASES: { readonly [name: string]: Case } = {
     cause: [
       /n1 makes .*: insert 33 34 35 between/,
       "[24, 33, 34, 35, 25, 26]",
-      /breaks the specification.*<- first goes wrong here/,
+      /breaks the specification.*<- first wrong step/,
     ],
   },
   "crdt-tree-remove": {
     subject: catalogued("DECL-1"),
     cause: [
       /makes .*: move t2 under t0/,
-      /n1 refuses \(unknown-member\) the call to remove t2.*<- first goes wrong here/,
+      /n1 refuses \(unknown-member\) the call to remove t2.*<- first wrong step/,
     ],
   },
   "crdt-register-delta-omits-sibling": {
@@ -76,7 +76,7 @@ export const CASES: { readonly [name: string]: Case } = {
     cause: [
       /set the register to v11.*had read no updates/,
       /n1 gets from n2 the delta .*live: \[v11\]/,
-      /expected \[v11,v9\].*<- first goes wrong here/,
+      /expected \[v11,v9\].*<- first wrong step/,
     ],
   },
   "crdt-snapshot-counts-too-much": {
@@ -84,7 +84,7 @@ export const CASES: { readonly [name: string]: Case } = {
     cause: [
       /n3 writes .*snapshot-2/,
       "n3 merges n1#1/1",
-      /n3 counts n1#1\/1 as synced, but .*<- first goes wrong here/,
+      /n3 counts n1#1\/1 as synced, but .*<- first wrong step/,
     ],
   },
   "crdt-snapshot-empty": {
@@ -99,7 +99,7 @@ export const CASES: { readonly [name: string]: Case } = {
     subject: subjects.onPatched("crdt-lists"),
     cause: [
       "insert 39 40 between 34 and 35",
-      /encoding is undecodable.*<- first goes wrong here/,
+      /encoding is undecodable.*<- first wrong step/,
       /n1 logs: refused an update: .*right neighbour/,
     ],
   },
@@ -109,7 +109,7 @@ export const CASES: { readonly [name: string]: Case } = {
       /n3 merges .*shows 5/,
       "n3 restarts",
       /n3 loads .*shows 2/,
-      /shows 2, expected 5.*<- first goes wrong here/,
+      /shows 2, expected 5.*<- first wrong step/,
     ],
   },
   "membership-silent-eviction": {

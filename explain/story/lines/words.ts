@@ -4,7 +4,7 @@ import { hasName } from "./line.ts";
 import type { Step } from "../state/steps.ts";
 
 /** The mark of the step at which the share of failing reruns rises. */
-export const DECISIVE = "timing matters here";
+export const DECISIVE = "timing decides";
 
 /** The steps that a reader gets, unless more than these must be shown. */
 export const STEPS_MAX = 25;

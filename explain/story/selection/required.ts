@@ -48,7 +48,7 @@ export type Basis = {
   readonly isEnough: boolean;
 };
 
-export const FIRST_WRONG = "first goes wrong here";
+export const FIRST_WRONG = "first wrong step";
 
 /** A first wrong step may have no effect before a second one. */
 const FLAWS_MAX = 2;

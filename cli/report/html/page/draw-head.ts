@@ -78,7 +78,7 @@ function drawCurve({ context, model, picture, x }: Painter): void {
     context.beginPath();
     context.arc(left, y(decisive.share), 3.5, 0, 2 * Math.PI);
     context.fill();
-    const label = `timing matters here (event ${decisive.event})`;
+    const label = `timing decides (event ${decisive.event})`;
     const room = context.measureText(label).width;
     const isRoomRight = left + room + 16 < width;
     const start = isRoomRight ? left + 8 : left - 8 - room;
