@@ -1,4 +1,6 @@
-/** Applies one checker to a history. It knows no checker by name, so a scenario loads only those that it imports. */
+/**
+ * Applies one checker to a history. This file imports no checker, so a scenario loads only the checkers that it uses.
+ */
 import { DEFAULT_BUDGET } from "./budget.ts";
 import { type CheckOptions, CheckUsageError, type HistoryChecker } from "./checker.ts";
 import type { RecordedHistory } from "./formats/read-history.ts";
@@ -7,7 +9,10 @@ import { plainSentence } from "./marked-values.ts";
 import { OptionError } from "./named-checker.ts";
 import type { Unknown, Verdict } from "./verdict.ts";
 
-/** Unlike `checkHistory`, it needs no successful write: a campaign asks that of all its runs together. */
+/**
+ * Validates the options and the history, runs the checker, and returns its verdict. Unlike `checkHistory`, it does not
+ * require a successful write, because a campaign requires that of all its runs together.
+ */
 export function applyChecker(
   checker: HistoryChecker,
   history: RecordedHistory,
@@ -44,12 +49,14 @@ function demandInit(checker: HistoryChecker, history: RecordedHistory): void {
   );
 }
 
-/** In every model a process has one operation at a time, and completes the one it invoked. Throws HistoryError. */
+/**
+ * Throws HistoryError unless each process has at most one open operation, and each completion matches its invocation.
+ */
 function demandOneAtATime(events: readonly HistoryEvent[]): void {
   const open = new Map<number, HistoryEvent | undefined>();
   for (const event of events) {
     const { process, type, f, index } = event;
-    if (process < 0) continue; // the file does not name one
+    if (process < 0) continue; // the event names no process
     const invocation = open.get(process);
     open.set(process, type === "invoke" ? event : undefined);
     if (invocation === undefined) continue;
@@ -61,14 +68,17 @@ function demandOneAtATime(events: readonly HistoryEvent[]): void {
   }
 }
 
-/** The verdict with its sentences free of marks (marked-values.ts). */
+/** Returns the verdict with the internal encoding of values (marked-values.ts) removed from its messages. */
 function forPeople(verdict: Verdict): Verdict {
   if (verdict.kind === "unknown") return { ...verdict, reason: plainSentence(verdict.reason) };
   if (verdict.kind === "valid") return verdict;
   return { ...verdict, evidence: { ...verdict.evidence, lines: verdict.evidence.lines.map(plainSentence) } };
 }
 
-/** Failed operations did not happen: if all failed, there is nothing to check, unless the model is about failures. */
+/**
+ * True if the history has a completed operation to check. Failed operations had no effect, so they count only for a
+ * checker that verifies failures.
+ */
 function hasCompletion(history: RecordedHistory, checker: HistoryChecker): boolean {
   if (history.operations !== undefined) return history.operations.some((operation) => !operation.isPending);
   const judgesFailures = checker.judgesFailures === true;

@@ -1,8 +1,8 @@
 /**
- * Budgets: how much a check may spend before it says unknown.
+ * Limits the work of a check. A check that exhausts its budget returns the verdict `unknown`.
  *
- * Counted in steps and bytes, not in wall time, so that a verdict is the same on every machine. A Meter is handed to
- * models too: a step that does much work spends it there, and the budget holds inside that step.
+ * Work is counted in steps and bytes, not in wall time, so that a verdict is the same on every machine. Models also
+ * receive the Meter, so the budget is enforced within an expensive step of a model.
  */
 
 export type Budget = {
@@ -24,7 +24,7 @@ export class BudgetSpent extends Error {
 
 export class Meter {
   readonly budget: Budget;
-  // Invariant: both stay within the budget, or BudgetSpent has been thrown.
+  // Invariant: the steps and bytes used are within the budget, or BudgetSpent has been thrown.
   #steps = 0;
   #bytes = 0;
 
@@ -40,13 +40,16 @@ export class Meter {
     return this.#bytes;
   }
 
-  /** Throws BudgetSpent when the steps are used up. */
+  /** Charges `steps` to the budget. Throws BudgetSpent if the total exceeds `stepsMax`. */
   spend(steps: number): void {
     this.#steps += steps;
     if (this.#steps > this.budget.stepsMax) throw new BudgetSpent(`stopped after ${this.budget.stepsMax} steps`);
   }
 
-  /** Accounts for a table that grows (or shrinks, when negative). Throws BudgetSpent when it would not fit. */
+  /**
+   * Charges `bytes` of memory to the budget; a negative number releases memory. Throws BudgetSpent if the total would
+   * exceed `bytesMax`.
+   */
   hold(bytes: number): void {
     if (this.#bytes + bytes > this.budget.bytesMax) {
       throw new BudgetSpent(

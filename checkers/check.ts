@@ -1,6 +1,4 @@
-/**
- * `checkHistory`: a recorded history and the name of a model in, a verdict out.
- */
+/** Implements `checkHistory`, which checks a recorded history against a named model and returns a verdict. */
 import { applyChecker, demandKnown, emptyVerdict } from "./apply.ts";
 import type { Budget } from "./budget.ts";
 import { CheckUsageError, type HistoryChecker } from "./checker.ts";
@@ -15,7 +13,7 @@ import type { Verdict } from "./verdict.ts";
 import { withoutWrites } from "./writes.ts";
 
 export type CheckRequest = {
-  /** A name from CHECKERS. By default, the model is detected from the history. */
+  /** The name of a checker in CHECKERS. By default, the model is detected from the history. */
   readonly model?: string;
   readonly options?: Readonly<Record<string, PlainJson>>;
   readonly budget?: Budget;
@@ -29,9 +27,11 @@ export const CHECKERS: readonly HistoryChecker[] = [
 ];
 
 /**
- * Checks a history. Throws CheckUsageError for an unknown model or option, or if the model cannot be detected. Throws
- * HistoryError if the history is malformed or does not fit the model. A history without a completed operation is
- * unknown, and so is a valid one with writes of which none succeeded or was seen by a read.
+ * Checks a history against a model. Throws CheckUsageError for an unknown model or option, or if the model cannot be
+ * detected. Throws HistoryError if the history is malformed or does not fit the model.
+ *
+ * The verdict is `unknown` if no operation completed. It is also `unknown`, instead of `valid`, if the history has
+ * writes but no write succeeded or was observed by a read.
  */
 export function checkHistory(history: RecordedHistory, request: CheckRequest = {}): Verdict {
   return checkWith(checkerFor(history, request.model), history, request);
@@ -46,8 +46,8 @@ export function checkWith(checker: HistoryChecker, history: RecordedHistory, req
 }
 
 /**
- * Options of a command line as a checker takes them: JSON where the option is a value, else the text. Throws
- * CheckUsageError for names that the checker does not have, and for text that is not JSON.
+ * Converts command-line options for a checker: parses those in its `jsonOptions` as JSON, and leaves the others as
+ * text. Throws CheckUsageError for an unknown option or invalid JSON.
  */
 export function optionsFromText(
   checker: HistoryChecker,
@@ -68,7 +68,10 @@ export function optionsFromText(
   );
 }
 
-/** A checker that reads events, for histories that have them. */
+/**
+ * Adapts a NamedChecker to a HistoryChecker. The result throws CheckUsageError for a history whose format records
+ * finished operations instead of events.
+ */
 function fromNamed(named: NamedChecker): HistoryChecker {
   return {
     name: named.name,

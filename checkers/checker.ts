@@ -1,6 +1,4 @@
-/**
- * What a named checker is: `seedbed check --model <name>`, and the same from a program.
- */
+/** The interface of the history checkers, which `seedbed check --model <name>` and `checkHistory` select by name. */
 import type { Budget } from "./budget.ts";
 import type { RecordedHistory } from "./formats/read-history.ts";
 import { type Operation, pairOperations, type PlainJson } from "./history.ts";
@@ -13,14 +11,17 @@ export type CheckOptions = {
   readonly budget: Budget;
   /** Whether to minimize the evidence of an invalid history. Default: true; false is faster. */
   readonly isShrinking: boolean;
-  /** If the search for a linearization spends the budget, these orders and two usual ones get a second budget. */
+  /**
+   * Candidate orders of the operations. If the search for a linearization exhausts the budget, the checker tries these
+   * orders and two built-in ones, with a second budget.
+   */
   readonly hints?: readonly Hint[];
 };
 
 export type HistoryChecker = {
-  /** The value of --model. */
+  /** The name that selects this checker, as in `seedbed check --model <name>`. */
   readonly name: string;
-  /** One line for `seedbed list`. */
+  /** A one-line description, which `seedbed list` prints. */
   readonly summary: string;
   /** A description of each option, by name. */
   readonly options: Readonly<Record<string, string>>;
@@ -28,16 +29,19 @@ export type HistoryChecker = {
   readonly jsonOptions?: readonly string[];
   /** True if the model can check a history in which every operation failed. */
   readonly judgesFailures?: boolean;
-  /** Throws HistoryError if the history does not fit this model. */
+  /** Returns the verdict for a history. Throws HistoryError if the history does not fit this model. */
   check(history: RecordedHistory, options: CheckOptions): Verdict;
 };
 
-/** Operations of a history, paired from its events where the format has events. Throws HistoryError. */
+/**
+ * Returns the operations of a history. If the format records events, pairs invocations with completions, and throws
+ * HistoryError if they do not match.
+ */
 export function operationsOf(history: RecordedHistory): readonly Operation[] {
   return history.operations ?? pairOperations(history.events);
 }
 
-/** An unknown model, option or format, or a model that cannot be detected from the file. */
+/** Thrown for an unknown model, option or format, or if the model cannot be detected from the file. */
 export class CheckUsageError extends Error {
   constructor(message: string) {
     super(message);

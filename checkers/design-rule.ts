@@ -1,35 +1,45 @@
 /**
- * An obligation holds for every correct implementation. A design rule describes how a system works today, so a correct
- * change may depart from it. A violation is of an obligation unless it has `designRule`.
+ * Distinguishes the two classes of rules that monitors check. An obligation holds for every correct implementation. A
+ * design rule describes how a system works today, so a correct change may break it. A violation counts as a broken
+ * obligation unless its field `designRule` is set.
  */
 import type { Violation } from "./monitor.ts";
 
 /** Options of the exported monitors `IdleMonitor` and `TrafficMonitor`. */
 export type AddedObligations = {
   /**
-   * Also reports a connection that stays long after it became idle, and a breaker that opens too early. Default: false,
-   * because these checks could fail a user's working test.
+   * If true, the monitors also report a connection that stays open long after it became idle, and a circuit breaker
+   * that opens too early. Default: false, because these checks could fail a user's working test.
    */
   readonly hasAddedObligations?: boolean;
   /** @deprecated No exported monitor has ever read this option. */
   readonly hasProgressBounds?: boolean;
 };
 
-/** The functions that only pass on what a rule has found. A bundler may number their names. */
+/**
+ * Matches the stack frames of helpers that only forward a violation, so that the frame of the rule itself can be found.
+ * A bundler may append digits to function names.
+ */
 const REPORTER = /[ .#](designRule|report|violate|violationAt|fail|equal|same|notBefore|pace|replies|duties)\d*[ \]]/;
 
-/** The value for `Violation.designRule`. Its stack is read only if the violation is reported. */
+/**
+ * Returns the value for `Violation.designRule`: an Error whose stack trace locates the rule. The stack is read only if
+ * the violation is reported.
+ */
 export function designRule(): Error {
   return new Error();
 }
 
-/** The file and line of the rule that called `designRule`. */
+/** Returns the file and line of the rule that called `designRule`, taken from the error's stack trace. */
 export function placeOfRule({ stack = "" }: Error): string {
   const frame = stack.split("\n").find((line, i) => i > 0 && !REPORTER.test(line));
   return /^.*\/(checkers\/.*:\d+):\d+/.exec(frame?.replaceAll("\\", "/") ?? "")?.[1] ?? "at an unknown place";
 }
 
-/** Each sort has its own limit, so that departures from the design cannot crowd out a broken obligation. */
+/**
+ * Appends a violation unless the list already has `countMax` of its class. Broken design rules and broken obligations
+ * are counted separately, so that warnings about the design cannot crowd out a real failure.
+ */
 export function addViolation<V extends Violation>(violations: V[], violation: V, countMax: number): void {
   const isAlike = (other: V): boolean => (other.designRule === undefined) === (violation.designRule === undefined);
   if (violations.filter(isAlike).length < countMax) violations.push(violation);
@@ -41,12 +51,18 @@ export function departureText(place: string, what: string): string {
   return `${DEPARTURE}${place}): ${what}`;
 }
 
-/** The place in a warning or reason that has a `departureText`. Reports group departures by it. */
+/**
+ * Extracts the rule's file and line from a message that contains a `departureText`; undefined for any other message.
+ * Reports group broken design rules by this location.
+ */
 export function placeIn(text: string): string | undefined {
   return text.split(DEPARTURE)[1]?.split("): ")[0];
 }
 
-/** Obligations or costs find all catalogued bugs of these rules. Stored failures may still have their kinds. */
+/**
+ * Kinds of failure whose design rules were deleted, because other checks or cost comparisons find all their catalogued
+ * bugs. Stored failures may still have these kinds.
+ */
 const DELETED_KINDS: readonly string[] = [
   "balancer-forwarding: balancer.forwarding",
   "balancer-history: balancer.cost",
@@ -67,10 +83,16 @@ const DELETED_KINDS: readonly string[] = [
   "raft.turns: raft.compaction",
 ];
 
-/** These kinds contain the path of a file. */
+/**
+ * Matches the kinds of failure of deleted design rules about Raft's files. They need a pattern, because they contain a
+ * file path.
+ */
 const DELETED_FILE_RULES = /^raft\.files: .*, but it (keeps|closed|appended to) /;
 
-/** Each of these kinds has lost its design rules in 0.10.0, and still has obligations. */
+/**
+ * Kinds of failure that covered both design rules and obligations. Their design rules were deleted in 0.10.0, and their
+ * obligations are still checked.
+ */
 export const SHARED_KINDS: readonly string[] = [
   "crdt-protocol: crdt-releases",
   "membership-protocol: membership-gossip",
@@ -88,7 +110,7 @@ export const SHARED_KINDS: readonly string[] = [
   "raft.turns: raft.responses",
 ];
 
-/** Whether all failures of this kind were of design rules that no longer exist. */
+/** True if this kind of failure was reported only by design rules that have been deleted. */
 export function isOfDeletedRule(kind: string): boolean {
   return DELETED_KINDS.includes(kind) || DELETED_FILE_RULES.test(kind);
 }

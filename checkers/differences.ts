@@ -1,25 +1,37 @@
-/** How a violation names its objects, and shows where their values differ from the expected ones. */
+/**
+ * Compares actual with expected values, so that a violation can name the objects involved and show the fields that
+ * differ.
+ */
 import { compareText } from "./values.ts";
 
 /** The actual and the expected value of one object. Both may be nested, with arrays, sets, maps and bytes. */
 export type Difference = {
-  /** The object, spelled as the scenario's sentences spell it: "entry 119", `key "k0"`. */
+  /** The object's name, as the scenario's messages spell it: "entry 119", `key "k0"`. */
   readonly about: string;
   /** The value that was found. */
   readonly actual: unknown;
-  /** The value that it should equal. */
+  /** The expected value. */
   readonly expected: unknown;
-  /** Where each value is from, the actual one first: ["on disk", "in memory"], ["at n1", "at n2"]. */
+  /** Labels for the sources of the actual and the expected value: ["on disk", "in memory"], ["at n1", "at n2"]. */
   readonly sides?: readonly [actual: string, expected: string];
 };
 
-/** What a violation is about. No part of it enters a failure's signature. verdict.json has it in the evidence. */
+/**
+ * The objects and values that a violation concerns. They are stored with the evidence in verdict.json, but are not part
+ * of the failure's signature.
+ */
 export type Mismatch = {
-  /** Objects besides those of `differences`. An explanation shows the last changes of each. */
+  /**
+   * The names of objects involved, besides those in `differences`. The explanation of the failure shows the last
+   * changes of each object.
+   */
   readonly about?: readonly string[];
   /** Actual and expected values. The report prints only the fields that differ. */
   readonly differences?: readonly Difference[];
-  /** The anomalies, each in a few fixed words without hosts, values, times or counts. Campaigns group by them. */
+  /**
+   * Short, fixed descriptions of the anomalies, without hosts, values, times or counts. Campaigns group failures by
+   * them.
+   */
   readonly kinds?: readonly string[];
 };
 
@@ -31,24 +43,27 @@ export type FieldDifference = {
   readonly actual: string;
   readonly expected: string;
   readonly sides?: readonly [actual: string, expected: string];
-  /** The line that is printed. */
+  /** The difference as one line of the report. */
   readonly text: string;
 };
 
-/** A mismatch as plain data, which later changes of its values do not affect. */
+/** A snapshot of a Mismatch as plain data, so that later mutation of the compared values does not affect it. */
 export type Comparison = Pick<Mismatch, "kinds"> & {
   readonly about: readonly string[];
   readonly differences: readonly FieldDifference[];
 };
 
-/** A value as a tree. Sets are sorted, and so are the names in `text`, so equal values have equal texts. */
+/**
+ * A value as a tree, in which each node has its printed `text`. Set elements and field names are sorted, so equal
+ * values have equal texts.
+ */
 type Tree = { readonly text: string; readonly items?: readonly Tree[]; readonly fields?: ReadonlyMap<string, Tree> };
 type Found = { readonly field: string; readonly actual: string; readonly expected: string };
 
 const ABSENT: Tree = { text: "absent" };
 const DIFFERENCES_MAX = 5;
 const VALUE_MAX = 72;
-/** Longer lists are not printed whole. */
+/** Maximum length, in characters, of a list that is printed whole. */
 const LIST_MAX = 40;
 const CONTEXT = 24;
 const DEPTH_MAX = 16;
@@ -75,7 +90,7 @@ export function compare({ about = [], differences = [], kinds = [] }: Mismatch):
   };
 }
 
-/** A value on one line, as differences print it. */
+/** Formats a value on one line, truncated to `lengthMax` characters. */
 export function showCompactly(value: unknown, lengthMax: number = VALUE_MAX): string {
   return shortened(treeOf(value).text, lengthMax);
 }
@@ -100,7 +115,10 @@ function differing(field: string, actual: Tree, expected: Tree): readonly Found[
   return [{ field, actual: from(actual), expected: from(expected) }];
 }
 
-/** Long lists: by position if items were changed or moved, and otherwise the items that only one of them has. */
+/**
+ * Compares two long lists. Reports differences by position if items were changed or moved, and otherwise reports the
+ * items that only one list has.
+ */
 function differingItems(field: string, actual: readonly Tree[], expected: readonly Tree[]): readonly Found[] {
   const extra = without(actual, expected);
   const missing = without(expected, actual);
@@ -116,7 +134,7 @@ function differingItems(field: string, actual: readonly Tree[], expected: readon
   return differing(`${field}[${actual.indexOf(extra[0]!)}]`, extra[0]!, missing[0]!);
 }
 
-/** The difference of two multisets. */
+/** Returns `items` minus `others`, treating both as multisets. */
 function without(items: readonly Tree[], others: readonly Tree[]): readonly Tree[] {
   const left = new Map<string, number>();
   for (const { text } of others) left.set(text, (left.get(text) ?? 0) + 1);
@@ -127,14 +145,14 @@ function without(items: readonly Tree[], others: readonly Tree[]): readonly Tree
   });
 }
 
-/** `path`: the objects that contain the value. */
+/** Converts a value to a Tree. `path` lists the enclosing objects, to detect cycles and limit the depth. */
 function treeOf(value: unknown, path: readonly unknown[] = []): Tree {
   if (value === undefined) return ABSENT;
   if (typeof value === "string") return { text: JSON.stringify(value) };
   if (typeof value !== "object" || value === null) return { text: String(value) };
   if (path.includes(value) || path.length >= DEPTH_MAX) return { text: "…" };
   const inner = (each: unknown): Tree => treeOf(each, [...path, value]);
-  // A guest's values come from another realm, where `instanceof` fails.
+  // Uses the type tag, because `instanceof` fails for values from a guest program, which runs in another realm.
   const type = Object.prototype.toString.call(value).slice(8, -1);
   if (type === "Date") return { text: JSON.stringify(value) };
   if (type === "Error") return { text: String(value) };

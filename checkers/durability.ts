@@ -1,14 +1,14 @@
 /**
- * Durability of acknowledged writes: what is in the store at the end must not have lost what clients were told is
- * there.
+ * Checks that the final contents of a store have lost no acknowledged write.
  *
- * A pure function of a history and of the final contents (read by a client after healing, or taken from what is durable
- * on disk). The last write of a key can only be one that no acknowledged write follows entirely, in real time; a write
- * that nobody answered may have happened at any later time, or never. So the final value must be what one of those
- * writes left, or the initial value when no write of the key was acknowledged. This is necessary for linearizability
- * and looks at no reads: a store may pass here and still be inconsistent, but what fails here has lost an acknowledged
- * write (or made one up). Keys are independent. Writes are put, write, delete and cas; a cas that compared unequal
- * writes nothing.
+ * The inputs are a history and the final contents, which a client reads after healing or which are taken from the
+ * durable data on disk. A write can be the last one of its key only if no acknowledged write was invoked after it
+ * returned. A write without a response may take effect at any later time, or never. The final value must come from one
+ * of these candidates, or be the initial value if no write of the key was acknowledged.
+ *
+ * This condition is necessary for linearizability, but not sufficient, because it ignores reads. A store that fails it
+ * has lost an acknowledged write or invented a value. Keys are independent. The writes are put, write, delete and cas;
+ * a cas whose comparison failed writes nothing.
  */
 import { type Operation, type PlainJson, show } from "./history.ts";
 import { casArgument, isRead, isWrite, writtenBy } from "./linearizability/models/register.ts";
@@ -58,7 +58,7 @@ export function checkDurability(operations: readonly Operation[], contents: Fina
   return { kind: "valid", checker: "durability", operations: operations.length };
 }
 
-/** What the operation leaves in its key, if it takes effect; undefined when it writes nothing. */
+/** Returns the value of the key after the operation takes effect, or undefined if the operation writes nothing. */
 function valueLeft(operation: Operation): PlainJson | undefined {
   if (isWrite(operation)) return writtenBy(operation);
   if (!operation.isPending && operation.output === false) return undefined;
@@ -66,7 +66,7 @@ function valueLeft(operation: Operation): PlainJson | undefined {
 }
 
 function judgeKey(key: string, writes: readonly Write[], final: PlainJson, init: PlainJson): Evidence | undefined {
-  // A write that returned before this call is followed by an acknowledged one.
+  // The latest invocation of an acknowledged write. Any write that returned before it has been overwritten.
   let latestAckedCall = Number.NEGATIVE_INFINITY;
   for (const { operation } of writes) {
     if (!operation.isPending && operation.call > latestAckedCall) latestAckedCall = operation.call;

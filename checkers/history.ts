@@ -1,21 +1,22 @@
 /**
- * Histories: what clients invoked and what they were told, in the order in which it happened.
+ * Defines histories: the operations that clients invoked and the responses that they received, in order.
  *
- * The order of a history is the index of its events, never their time: a simulator has many ties. An invocation is
- * completed by the next event of the same process: `ok` (it happened), `fail` (it did not happen) or `info` (nobody
- * knows). An operation without a completion, or with `info`, is pending forever: it may take effect at any later
- * point, or never. Formats in which `fail` says more than that are translated by their reader (see formats/).
+ * Events are ordered by their index, never by their time, because many events of a simulation have the same time. An
+ * invocation is completed by the next event of the same process: `ok` (it took effect), `fail` (it had no effect) or
+ * `info` (the outcome is unknown). An operation without a completion, or with `info`, is pending forever: it may take
+ * effect at any later point, or never. If `fail` has another meaning in a format, that format's reader translates it
+ * (see formats/).
  */
 
 import { readable } from "./marked-values.ts";
 import { isSameValue, keyOfValue } from "./values.ts";
 
-/** JSON, immutable. Numbers are integers wherever they are compared. */
+/** An immutable JSON value. Numbers that checkers compare are expected to be integers. */
 export type PlainJson = null | boolean | number | string | readonly PlainJson[] | { readonly [key: string]: PlainJson };
 
 export type EventType = "invoke" | "ok" | "fail" | "info";
 
-/** One line of `history-jsonl`. */
+/** An invocation or a completion in a history. It is one line of a `history-jsonl` file. */
 export type HistoryEvent = {
   /** Position in the history. Strictly increasing; checkers order entries by it. */
   readonly index: number;
@@ -25,17 +26,23 @@ export type HistoryEvent = {
   readonly process: number;
   /** An invocation, or a completion that took effect (`ok`), had none (`fail`), or may have one (`info`). */
   readonly type: EventType;
-  /** The function: get, put, cas, read, write, enq, … */
+  /** The name of the operation, such as get, put, cas, read, write or enq. */
   readonly f: string;
-  /** The key, for models that are partitioned. */
+  /** The key that the operation accesses, for models that check each key separately. */
   readonly key?: string;
-  /** The argument at the invocation; what was read at the completion. */
+  /** In an invocation, the argument. In a completion, the value that was read, or the argument again. */
   readonly value: PlainJson;
-  /** What the call returned where that is not `value`: true or false of a compare-and-set, null for no result. */
+  /**
+   * The call's return value, if `value` does not hold it: for example, true or false for a compare-and-set. Null means
+   * that the call returned nothing.
+   */
   readonly result?: PlainJson;
-  /** Why it ended in `fail` or `info`. */
+  /** The reason why the operation ended in `fail` or `info`. */
   readonly error?: PlainJson;
-  /** Another client had refused this work, or its own client did not wait for it. Checkers ignore that. */
+  /**
+   * How the operation reached its client, if not in the usual way. `forwarded`: another client refused it first.
+   * `open-loop`: the client does not wait for one call before it makes the next. Checkers ignore this field.
+   */
   readonly arrival?: "forwarded" | "open-loop";
 };
 
@@ -43,29 +50,31 @@ export type HistoryEvent = {
 export type Operation = {
   /** Position in the list of operations, in order of invocation. */
   readonly id: number;
-  /** The client process that invoked it. */
+  /** The client process that invoked the operation. */
   readonly process: number;
   /** The name of the operation, such as "read". */
   readonly f: string;
-  /** The key, for models that are partitioned. */
+  /** The key that the operation accesses, for models that check each key separately. */
   readonly key: string | undefined;
-  /** The argument. */
+  /** The argument of the invocation. */
   readonly input: PlainJson;
   /** The completion's `result`, or else its `value`. Null while pending. */
   readonly output: PlainJson;
-  /** True if it ended in `info` or never completed, so that it may take effect at any later time. */
+  /**
+   * True if the operation ended in `info` or never completed, so that it may take effect at any later time, or never.
+   */
   readonly isPending: boolean;
-  /** Index of the invocation. */
+  /** The index of the invocation in the history. */
   readonly call: number;
-  /** Index of the completion; Infinity when pending. */
+  /** The index of the completion in the history, or Infinity if the operation is pending. */
   readonly return: number;
   /** The time of the invocation, in microseconds. */
   readonly callUs: number;
-  /** -1 when pending, or where the format has no time. */
+  /** The time of the completion, in microseconds; -1 if the operation is pending or the format has no times. */
   readonly returnUs: number;
 };
 
-/** A history that cannot be read, with the place, what was expected and what was found. */
+/** Thrown for a malformed history. It has the line, what was expected and what was found. */
 export class HistoryError extends Error {
   /** The line in the file, from 1; 0 if the error has no line. */
   readonly line: number;
@@ -80,7 +89,7 @@ export class HistoryError extends Error {
   }
 }
 
-/** A value as it appears in messages: JSON, cut at 80 characters. */
+/** Formats a value for a message: as JSON, truncated to 80 characters. */
 export function show(value: unknown): string {
   const text = readable(value) ?? "nothing";
   return text.length <= 80 ? text : `${text.slice(0, 77)}...`;
@@ -91,13 +100,14 @@ export function show(value: unknown): string {
  * increase, a process invokes twice, or a completion has no invocation.
  */
 export function pairOperations(events: readonly HistoryEvent[]): Operation[] {
-  // Entries stay: a map that is deleted from keeps allocating new tables.
+  // Maps each process to the position of its open invocation. Entries are set to undefined instead of being deleted,
+  // because deletions make a Map reallocate its table.
   const open = new Map<number, number | undefined>();
   const completions = new Int32Array(events.length).fill(-1);
   const retired = new Set<number>();
   let last = Number.NEGATIVE_INFINITY;
   for (let position = 0; position < events.length; position += 1) {
-    const event = events[position]!; // position < length
+    const event = events[position]!; // defined, as position is in range
     if (!(event.index > last)) throw new HistoryError(0, `an index above ${last}`, `${event.index} ${where(event)}`);
     last = event.index;
     if (event.type === "invoke") {
@@ -123,7 +133,10 @@ export function pairOperations(events: readonly HistoryEvent[]): Operation[] {
   return buildOperations(events, completions);
 }
 
-/** Throws HistoryError when a completion names another function or key than its invocation. It may omit the key. */
+/**
+ * Throws HistoryError if a completion names another function or key than its invocation. The completion may omit the
+ * key.
+ */
 export function requireSameOperation(invocation: HistoryEvent, completion: HistoryEvent): void {
   const { f, key } = invocation;
   if (completion.f !== f) {
@@ -138,7 +151,10 @@ export function requireSameOperation(invocation: HistoryEvent, completion: Histo
 
 const KEYED_MICRO_OPERATIONS: ReadonlySet<PlainJson> = new Set(["r", "w", "append", "read", "write"]);
 
-/** A transaction may complete its micro-operations in another order, but only on the keys that it was invoked with. */
+/**
+ * Throws HistoryError if a transaction's completion has a key that its invocation lacks. The order of the
+ * micro-operations may differ.
+ */
 function requireSameKeys(invocation: HistoryEvent, completion: HistoryEvent): void {
   const invoked = microKeys(invocation.value);
   const completed = microKeys(completion.value);
@@ -160,7 +176,10 @@ function microKeys(transaction: PlainJson): PlainJson[] {
     .map((micro) => micro[1]);
 }
 
-/** A write that is answered repeats what was written, if anything; another answer goes into `result`. */
+/**
+ * Throws HistoryError if the `ok` completion of a write has a non-null `value` other than the invoked one. Any other
+ * return value belongs in `result`.
+ */
 function demandEcho(invocation: HistoryEvent, completion: HistoryEvent): void {
   if (completion.type !== "ok" || completion.result !== undefined || completion.value === null) return;
   if (invocation.f !== "write" && invocation.f !== "put") return;

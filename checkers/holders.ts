@@ -1,21 +1,33 @@
-/** The rules of a lock that can be lost, such as a lease or leadership, over the times in which hosts believed to hold it. */
+/**
+ * Checks the safety of a lock that can be lost, such as a lease or leadership, from the intervals in which hosts
+ * believed that they held it.
+ */
 
 export type Interval = { readonly startUs: number; readonly endUs: number };
 
-/** One holder's belief that it has the lock: from the grant until it releases, is notified of the loss, or crashes. */
+/**
+ * A period in which one host believes that it holds the lock: from the grant until the host releases the lock, is
+ * notified of its loss, or crashes.
+ */
 export type Tenure = Interval & {
   readonly holder: string;
-  /** When it asked for the lock; absent if it did not ask, as in an election. */
+  /** The time at which the holder requested the lock; absent if there was no request, as in an election. */
   readonly askedUs?: number | undefined;
   readonly token?: bigint | undefined;
 };
 
 export type HolderRules = {
-  /** How long a holder may need to notice its loss, without interruption. */
+  /**
+   * The tolerated overlap between holders: the uninterrupted time that a holder may need to notice that it lost the
+   * lock.
+   */
   readonly overlapUs: number;
-  /** How many may hold at once. */
+  /** Maximum number of simultaneous holders. */
   readonly permits: number;
-  /** When this holder could not have noticed a loss, for example because it was paused. */
+  /**
+   * Returns the intervals in which a holder could not have noticed that it lost the lock, for example because it was
+   * paused.
+   */
   readonly blindTimesOf: (holder: string) => readonly Interval[];
 };
 
@@ -23,13 +35,17 @@ export type HolderViolation = {
   readonly sentence: string;
   readonly timeUs: number;
   readonly tenures: Tenure[];
-  /** The kinds of this violation and of all later ones. */
+  /** Short, fixed descriptions of this violation and of all later ones in the run. Campaigns group failures by them. */
   readonly kinds: readonly string[];
 };
 
 export const ms = (us: number): string => `${Math.round(us / 100) / 10} ms`;
 
-/** The first overlap that is too long, or else the first replaced holder. `tenures` are in the order of their grants. */
+/**
+ * Returns the first time that too many hosts held the lock for longer than the tolerated overlap. If there is none,
+ * returns the first holder that was replaced and not notified in time, or null. The periods must be in the order of
+ * their grants.
+ */
 export function firstOverlap(tenures: readonly Tenure[], rules: HolderRules): HolderViolation | null {
   const aware = tenures
     .flatMap((tenure) => without(tenure, rules.blindTimesOf(tenure.holder)).map((part) => ({ ...part, tenure })))
@@ -42,7 +58,8 @@ export function firstOverlap(tenures: readonly Tenure[], rules: HolderRules): Ho
     const timeUs = part.startUs + rules.overlapUs;
     open = [...open.filter(({ endUs }) => endUs > timeUs), part];
     if (open.length <= rules.permits) continue;
-    // A grant can be delayed, so the later one need not be the rightful one: neither holder is blamed.
+    // The message blames no holder: a grant can be delayed, so the holder that started later need not be the rightful
+    // one.
     const names = open.map(({ tenure }) => tenure.holder).sort();
     const forUs = Math.min(...open.map(({ endUs }) => endUs)) - part.startUs;
     const sentence = `${names.join(" and ")} held at the same time, for ${ms(forUs)} from ${ms(part.startUs)}. ${allowed}`;
@@ -66,7 +83,10 @@ export function firstOverlap(tenures: readonly Tenure[], rules: HolderRules): Ho
 export const SAME_TOKEN = "two holders got the same token";
 export const SAME_TERM = "two leaders in one term";
 
-/** Two holders never have the same fencing token, and a grant that is certainly later has a higher one. */
+/**
+ * Returns the first violation of the rules for fencing tokens, or null. Two holders must never have the same token, and
+ * a grant that is certainly later must not have a lower token.
+ */
 export function firstBadToken(tenures: readonly Tenure[], isElection = false): HolderViolation | null {
   const fenced = tenures.filter(({ token }) => token !== undefined);
   const found: HolderViolation[] = [];
@@ -89,12 +109,12 @@ export function firstOf(found: readonly HolderViolation[]): HolderViolation | nu
   return found[0] === undefined ? null : { ...found[0], kinds: [...new Set(found.flatMap(({ kinds }) => kinds))] };
 }
 
-/** Only a request that follows the other's grant is certainly granted later. */
+/** True if `later` was certainly granted after `earlier`, because it was requested after the grant of `earlier`. */
 function isAfter(later: Tenure, earlier: Tenure): boolean {
   return later.askedUs !== undefined && later.askedUs > earlier.startUs;
 }
 
-/** The parts of `whole` that lie in no hole. */
+/** Returns the parts of the interval `whole` that none of the `holes` covers. */
 export function without(whole: Interval, holes: readonly Interval[]): Interval[] {
   const parts: Interval[] = [];
   let { startUs } = whole;

@@ -1,20 +1,24 @@
 /**
- * Values that JSON cannot hold exactly, as text that no file can contain by accident.
+ * Encodes the values that JSON cannot represent exactly as "marked" strings, which cannot be confused with ordinary
+ * ones.
  *
- * A checker compares values, so a reader must keep apart what its format keeps apart: EDN's keyword :a and string "a",
- * 1 and 1.0, integers beyond 2^53. Such a value is a string that begins with the noncharacter U+FFFF, followed by a
- * canonical form: equal values have equal text. What follows the mark:
- *   :name       a keyword
- *   'name       a symbol
- *   \c          a character
- *   digits      an integer beyond 2^53, a decimal that a double cannot hold, EDN's 1.0, 2.50M, 1/3, ##Inf
- *   #tag text   a tagged literal, a regular expression, a var
- *   "text       a string that itself began with U+FFFF
- * Readers make them, `show` and the writers print them; checkers need `nameOf` and `numberOf` at most.
+ * Checkers compare values, so a reader must preserve its format's distinctions: EDN's keyword :a and string "a", 1 and
+ * 1.0, integers beyond 2^53. A marked string is the noncharacter U+FFFF followed by a canonical form, so equal values
+ * have equal text. The forms are:
+ *
+ *     :name       a keyword
+ *     'name       a symbol
+ *     \c          a character
+ *     digits      an integer beyond 2^53, a decimal that a double cannot hold, EDN's 1.0, 2.50M, 1/3, ##Inf
+ *     #tag text   a tagged literal, a regular expression, a var
+ *     "text       a string that itself began with U+FFFF
+ *
+ * The readers of histories create marked strings, and `show` and the writers print them. Checkers need at most `nameOf`
+ * and `numberOf`.
  */
 import type { PlainJson } from "./history.ts";
 
-/** Begins every marked value. */
+/** The first character of a string that encodes a non-JSON value, such as an EDN keyword. */
 export const MARK = "\uffff";
 
 export function marked(text: string): string {
@@ -25,12 +29,12 @@ export function isMarked(value: PlainJson | undefined): value is string {
   return typeof value === "string" && value.startsWith(MARK);
 }
 
-/** A string of a file: itself, unless it begins with the mark. */
+/** Escapes a string read from a file if it begins with MARK, so that it is not mistaken for an encoded value. */
 export function markedString(text: string): string {
   return text.startsWith(MARK) ? `${MARK}"${text}` : text;
 }
 
-/** The name that a keyword, a symbol or a string gives; undefined for every other value. */
+/** Returns the name of an EDN keyword or symbol, or a plain string itself. Undefined for any other value. */
 export function nameOf(value: PlainJson | undefined): string | undefined {
   if (typeof value !== "string") return undefined;
   if (!value.startsWith(MARK)) return value;
@@ -41,7 +45,9 @@ export function isKeyword(value: PlainJson | undefined): value is string {
   return isMarked(value) && value[1] === ":";
 }
 
-/** The nearest number of a value that is one, marked or not; undefined for every other value. */
+/**
+ * Returns a plain or marked number as the nearest JavaScript number. Undefined for any other value, including a ratio.
+ */
 export function numberOf(value: PlainJson | undefined): number | undefined {
   if (typeof value === "number") return value;
   if (!isNumber(value)) return undefined;
@@ -49,7 +55,7 @@ export function numberOf(value: PlainJson | undefined): number | undefined {
   return Number.isFinite(number) ? number : undefined;
 }
 
-/** An integer as BigInt, however large; undefined for every other value. */
+/** Returns an integer of any size as a bigint, or undefined for any other value. */
 export function integerOf(value: PlainJson | undefined): bigint | undefined {
   if (typeof value === "number") return Number.isInteger(value) ? BigInt(value) : undefined;
   return isMarked(value) && /^-?\d+$/.test(value.slice(1)) ? BigInt(value.slice(1)) : undefined;
@@ -59,7 +65,7 @@ function isNumber(value: PlainJson | undefined): value is string {
   return isMarked(value) && /^-?\d/.test(value.slice(1));
 }
 
-/** JSON for people: marked values as their formats write them. */
+/** Formats a value as JSON for display, with marked values in their original notation, such as :a. */
 export function readable(value: unknown): string | undefined {
   return JSON.stringify(value)?.replace(MARKED_TEXT, (_, inner: string) => {
     const text = JSON.parse(`"${inner}"`) as string;
@@ -67,7 +73,10 @@ export function readable(value: unknown): string | undefined {
   });
 }
 
-/** JSON that a program reads back: large numbers as numbers, other marked values as strings. */
+/**
+ * Serializes a value as valid JSON. Marked numbers become JSON numbers with all their digits, and other marked values
+ * become strings.
+ */
 export function exactJson(value: unknown): string {
   return JSON.stringify(value).replace(MARKED_TEXT, (_, inner: string) => {
     const text = JSON.parse(`"${inner}"`) as string;
@@ -78,12 +87,12 @@ export function exactJson(value: unknown): string {
 
 const MARKED_TEXT = /"\uffff((?:[^"\\]|\\.)*)"/g;
 
-/** A sentence that may quote marked values, as people read it. */
+/** Removes the internal encoding from any marked values that a message quotes. */
 export function plainSentence(text: string): string {
   return text.includes(MARK) ? text.replace(MARKED_TEXT, "$1").replaceAll(MARK, "") : text;
 }
 
-/** The same value with its marked parts as plain strings, for `--json`. */
+/** Returns the value with each marked string replaced by its plain text, for `--json` output. */
 export function unmarked<T>(value: T): T {
   const text = JSON.stringify(value);
   if (text === undefined || !text.includes(MARK)) return value;
@@ -93,7 +102,7 @@ export function unmarked<T>(value: T): T {
   }) as T;
 }
 
-/** The name of a field as its file had it, where EDN's string keys are kept apart from keywords by their quotes. */
+/** Returns a field name without the quotes that the EDN reader adds to distinguish string keys from keywords. */
 export function fieldText(name: string): string {
   return /^".*"$/s.test(name) ? (JSON.parse(name) as string) : name;
 }

@@ -1,9 +1,9 @@
 /**
- * The protocol of monitors. A monitor hears the records that a system observes of itself, in the order of its steps,
- * and notes which rules they break.
+ * The interface of monitors. A monitor receives the records that a system publishes about itself, in order, and reports
+ * the rules that they violate.
  *
- * It knows nothing of the simulator: whoever runs the system hands it the records (run/monitors.ts), or a test does.
- * The types of the records stand in the record.ts of each system, which the system imports too.
+ * Monitors do not depend on the simulator: the runner (run/monitors.ts) or a test passes them the records. The types of
+ * the records are in each system's record.ts, which the system also imports.
  */
 import type { Mismatch } from "./differences.ts";
 
@@ -13,11 +13,14 @@ export type Moment = {
   readonly timeUs: number;
   /** The host that published the record. */
   readonly host: string;
-  /** The boot of that host, from 1. */
+  /** The boot number of the host that published the record, starting at 1. */
   readonly incarnation: number;
-  /** True if the host's disk lost data that peers rely on. Its messages then reach no peer. */
+  /** True if the host's disk lost data that its peers rely on, so that the simulator drops all its messages. */
   readonly isQuarantined: boolean;
-  /** When the host's latest blocking call ends or ended, in virtual time. No timer fires before. Absent if it made none. */
+  /**
+   * The virtual time at which the host's latest blocking call ends or ended; none of its timers fires before then.
+   * Absent if it made no such call.
+   */
   readonly blockedUntilUs?: number;
 };
 
@@ -38,34 +41,42 @@ export type HostRecords = {
 };
 
 export type Violation = Mismatch & {
-  /** A one-sentence description. Values that differ belong in `differences`. */
+  /** A one-sentence description of the violation. Put actual and expected values in `differences`. */
   readonly message: string;
   /** The violated rule, if the monitor has several. It becomes the name of the verdict's property. */
   readonly property?: string;
-  /** The host at which it happened. */
+  /** The host on which the violation happened. */
   readonly host?: string;
-  /** When the violation was found. */
+  /** The virtual time, in microseconds, at which the violation was found. */
   readonly timeUs?: number;
-  /** The values in the message, by name. */
+  /** The values that the message mentions, by name. */
   readonly evidence?: { readonly [name: string]: string | number };
-  /** Marks a design rule of a built-in system, which a correct change may break. The stack names the rule. */
+  /**
+   * Set if the broken rule only describes the current design of a built-in system, so that a correct change may break
+   * it. The error's stack trace locates the rule.
+   */
   readonly designRule?: Error | undefined;
 };
 
-/** Checks observations while the run goes on. `Records` maps each kind of observation to its type. */
+/** Checks observations during a run. `Records` maps each kind of observation to its type. */
 export type Monitor<Records> = {
   /** The name of the property that the monitor checks. */
   readonly name: string;
   /** A listener for each kind of observation. Its second argument says which host published the record, and when. */
   readonly listens: Listeners<Records & HostRecords>;
-  /** The monitor adds each violation to this list when it finds it. */
+  /** The violations so far. The monitor appends each one as soon as it finds it. */
   readonly violations: readonly Violation[];
-  /** The host's disk was wiped or damaged in or before this boot, so it may have lost durable data. */
+  /**
+   * Called if the host's disk was wiped or damaged in or before this boot, so that the monitor can tolerate the loss of
+   * its durable data.
+   */
   forgive?(host: string, incarnation: number, timeUs: number): void;
   /** Checks what is still in progress when the run ends. Called once, after the last record. */
   finish?(timeUs: number): void;
-  /** The number of operations or records checked. Default: the number of records that the monitor heard. */
+  /** Returns the number of operations or records checked. Default: the number of records that the monitor received. */
   judged?(): number;
-  /** Explains why the monitor had nothing to check, which makes its verdict unknown. Otherwise null. */
+  /**
+   * Returns the reason why the monitor had nothing to check, which makes its verdict unknown. Otherwise returns null.
+   */
   idle?(): string | null;
 };

@@ -1,28 +1,31 @@
 /**
- * Named checkers: what `--model NAME` looks up, and how options from a command line reach a checker.
+ * Defines the checkers that `--model NAME` selects, and the helpers that parse their options.
  *
- * A checker is a pure function from a history to a verdict. It declares its options; an option it does not know, or
- * a value it cannot read, is an OptionError and never silently ignored.
+ * A checker is a pure function from a history to a verdict. It declares its options. An unknown option or an invalid
+ * value causes an OptionError, and is never silently ignored.
  */
 import type { Budget } from "./budget.ts";
 import { type HistoryEvent, type PlainJson, show } from "./history.ts";
 import type { Verdict } from "./verdict.ts";
 
-/** Values as a scenario passes them (JSON) or as a command line does (strings). */
+/** A checker's option values by name: JSON from a scenario, or strings from the command line. */
 export type CheckerOptions = Readonly<Record<string, PlainJson>>;
 
 export type NamedChecker = {
-  /** The value of `--model`. */
+  /** The name that selects this checker, as in `--model NAME`. */
   readonly name: string;
   /** A one-line description for `seedbed list`. */
   readonly summary: string;
   /** A description of each option, by name. Any other option throws OptionError. */
   readonly options: Readonly<Record<string, string>>;
-  /** Options whose text on a command line is JSON. */
+  /** The options whose command-line text is parsed as JSON. */
   readonly jsonOptions?: readonly string[];
   /** True if the checker can check a history in which every operation failed. */
   readonly judgesFailures?: boolean;
-  /** Throws OptionError for invalid options. A malformed history gives an unknown verdict with the reason. */
+  /**
+   * Returns the verdict for a history. Throws OptionError for invalid options. A malformed history gives an unknown
+   * verdict with the reason.
+   */
   check(history: readonly HistoryEvent[], options: CheckerOptions, budget: Budget): Verdict;
 };
 
@@ -34,7 +37,7 @@ export class OptionError extends Error {
   }
 }
 
-/** Throws OptionError when a name is not declared. */
+/** Throws OptionError if `options` has a name that is not in `declared`. */
 export function demandKnownOptions(options: CheckerOptions, declared: Readonly<Record<string, string>>): void {
   for (const name of Object.keys(options)) {
     if (Object.hasOwn(declared, name)) continue;
@@ -52,7 +55,10 @@ export function booleanOption(options: CheckerOptions, name: string, fallback: b
   throw new OptionError(`option ${name}: expected true or false, found ${show(value)}.`);
 }
 
-/** An integer of at least `min`. */
+/**
+ * Returns an integer option, or `fallback` if it is absent. Throws OptionError unless it is an integer of at least
+ * `min`.
+ */
 export function integerOption(options: CheckerOptions, name: string, fallback: number, min: number): number {
   const value = options[name];
   if (value === undefined) return fallback;
@@ -61,7 +67,10 @@ export function integerOption(options: CheckerOptions, name: string, fallback: n
   throw new OptionError(`option ${name}: expected an integer of at least ${min}, found ${show(value)}.`);
 }
 
-/** One word out of a list. */
+/**
+ * Returns an option that must be one of `choices`, or `fallback` if it is absent. Throws OptionError for any other
+ * value.
+ */
 export function choiceOption<T extends string>(
   options: CheckerOptions,
   name: string,
@@ -75,7 +84,7 @@ export function choiceOption<T extends string>(
   throw new OptionError(`option ${name}: expected one of ${choices.join(", ")}, found ${show(value)}.`);
 }
 
-/** A list of words: a JSON array, or words with commas between. Undefined when the option is absent. */
+/** Returns a list option, given as a JSON array or as comma-separated text. Undefined if the option is absent. */
 export function listOption(options: CheckerOptions, name: string): readonly string[] | undefined {
   const value = options[name];
   if (value === undefined) return undefined;

@@ -1,6 +1,6 @@
 /**
- * The rules of rate limiters, over the calls that they admitted. A call takes effect at some time in its interval, so
- * only calls that lie wholly within a span count against it.
+ * Checks that a rate limiter did not admit too many calls. A call takes effect at an unknown time between its start and
+ * end, so it counts against a time span only if it lies wholly within that span.
  */
 import type { Interval } from "./holders.ts";
 
@@ -9,19 +9,22 @@ export const ALGORITHMS = ["any", "fixed-window", "sliding-window", "token-bucke
 export type RateRules = {
   readonly limit: number;
   readonly windowUs: number;
-  /** With "any", the calls must fit at least one of the algorithms. */
+  /** The algorithm whose limit applies. With "any", the calls must satisfy at least one of the algorithms. */
   readonly guarantee: (typeof ALGORITHMS)[number];
-  /** How much longer a span can appear on the clocks that the limiter reads. */
+  /** The tolerance for clock skew: how much longer a time span can appear on the limiter's clocks, in microseconds. */
   readonly skewUs: number;
 };
 
-/** More calls than the limiter may admit within this interval. */
+/** An interval in which the limiter admitted too many calls, and their `count`. */
 export type Excess = Interval & { readonly count: number };
 
-/** After so many windows without a call, every algorithm has forgotten all earlier ones. */
+/** After this many windows without a call, earlier calls no longer affect any rate-limiting algorithm. */
 export const QUIET_WINDOWS = 2;
 
-/** `calls` are all that may have reached the limiter, whatever their outcome, in the order of their starts. */
+/**
+ * Returns the first interval with too many admitted calls, or null. `calls` are all calls that may have reached the
+ * limiter, whatever their outcome, sorted by start.
+ */
 export function firstExcess(
   admitted: readonly Interval[],
   calls: readonly Interval[],
@@ -43,11 +46,13 @@ export function firstExcess(
   const sliding = (windows: number): number => limit * Math.ceil(windows);
   if (guarantee === "sliding-window") return excesses(startsUs, sliding)[0] ?? null;
   if (guarantee !== "fixed-window") {
-    // Rounded up, because a bucket may get its next token just after it was full. This covers sliding windows.
+    // The token bucket's limit is rounded up, because a full bucket may be about to get its next token. It also allows
+    // everything that a sliding window does.
     const [excess = null] = excesses(startsUs, (windows) => limit + Math.ceil(limit * windows));
     if (excess === null || guarantee === "token-bucket") return excess;
   }
-  // A fixed window begins either with the first call after the previous one, or on a grid.
+  // A fixed window starts either at the first call after the previous window, or at fixed multiples of its length.
+  // Accept both.
   const [opening] = excesses(afterQuiet(calls, QUIET_WINDOWS * windowUs), sliding);
   if (opening !== undefined && !fitsGrid(excesses(startsUs, sliding), rules)) return opening;
   return excesses(startsUs, (windows) => limit + sliding(windows))[0] ?? null;
@@ -62,7 +67,10 @@ function afterQuiet(calls: readonly Interval[], quietUs: number): number[] {
   });
 }
 
-/** Whether some grid has a boundary within each of the spans. If one has, so has one through the start of a span. */
+/**
+ * True if windows of fixed length can be aligned so that each span contains a boundary. Only alignments at the start of
+ * a span need to be tried.
+ */
 function fitsGrid(spans: readonly Interval[], { windowUs, skewUs }: RateRules): boolean {
   const untilNextUs = (fromUs: number, phaseUs: number): number =>
     (((phaseUs - fromUs) % windowUs) + windowUs) % windowUs;

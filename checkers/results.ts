@@ -1,19 +1,21 @@
 /**
- * Which operations of the built-in models return a result.
+ * Identifies the operations of the built-in models that return a result.
  *
- * When a client reports `ok` and nothing else, the completion repeats the argument. Where a model would take that for
- * the result, the history must also say `result: null`.
+ * If a client reports only `ok`, the completion repeats the argument. Where a model would mistake that for a result,
+ * the history must also have `result: null`.
  */
 import type { PlainJson } from "./history.ts";
 
 const QUERY = /^(read|get|generate|deq|dequeue|drain|poll|(pop|peek)(Front|Back|_front|_back)?)$/;
 
-/** True for a function whose completion carries a result and never the argument. */
+/**
+ * True for a function, such as read or dequeue, whose completion carries a result rather than repeating the argument.
+ */
 export function isQuery(f: string): boolean {
   return QUERY.test(f);
 }
 
-/** True when some model would take this argument of `f`, repeated in the completion, for a result. */
+/** True if some model would mistake this argument of `f` for a result if the completion repeated it. */
 export function resemblesResult(f: string, argument: PlainJson): boolean {
   // In Jepsen's independent form the argument is [key, value].
   const value: PlainJson = Array.isArray(argument) && argument.length === 2 ? argument[1] : argument;

@@ -1,22 +1,22 @@
-/** How long a lock is kept, and how soon a free one is granted, over the calls that asked for it. */
+/** Checks the liveness of a lock: that a holder keeps it long enough, and that a free lock is granted soon enough. */
 import { firstOf, type HolderViolation, type Interval, ms, type Tenure } from "./holders.ts";
 
-/** One call that asks for the lock, and what followed. A time that has not come is infinite. */
+/** One attempt to acquire the lock, and what followed. The time of an event that has not happened is Infinity. */
 export type Turn = {
   readonly holder: string;
   readonly askedUs: number;
   answeredUs: number;
   isGranted: boolean;
-  /** When the holder stopped believing that it holds. */
+  /** The time at which the holder stopped believing that it held the lock. */
   endUs: number;
   isLost: boolean;
-  /** When its release returned, or it was given up. */
+  /** The time at which the release returned, or the attempt was abandoned. */
   freedUs: number;
-  /** A call threw or the process died, so the lock may have stayed behind. */
+  /** True if a call threw or the process died, so that the lock may still be held. */
   isInDoubt: boolean;
 };
 
-/** How many cases were checked, and the first violation. */
+/** The number of cases that were checked, and the first violation or null. */
 export type Finding = { readonly judged: number; readonly violation: HolderViolation | null };
 
 export type KeptRules = {
@@ -25,7 +25,10 @@ export type KeptRules = {
   readonly faultTimesOf: (holder: string) => readonly Interval[];
 };
 
-/** A holder that no fault has affected since it asked is neither notified of a loss nor replaced before `keptUs`. */
+/**
+ * Checks that a holder keeps the lock for at least `keptUs`, without losing it or being replaced, unless a fault has
+ * affected it since its request.
+ */
 export function earlyLoss(turns: readonly Turn[], { keptUs, permits, faultTimesOf }: KeptRules): Finding {
   const grants = turns.filter(({ isGranted }) => isGranted).sort((x, y) => x.answeredUs - y.answeredUs);
   const isSpared = ({ holder, askedUs }: Turn, untilUs: number): boolean =>
@@ -41,7 +44,8 @@ export function earlyLoss(turns: readonly Turn[], { keptUs, permits, faultTimesO
     const { answeredUs, askedUs, endUs } = turn;
     if (turn.isLost && isOwed(turn, endUs)) add(turn, endUs, "lost it", "a lock was lost early");
     open = open.filter((each) => each.endUs > answeredUs);
-    // A grant that a fault has delayed may be the older one, unless it was requested after the other.
+    // The holders that are still entitled to the lock. This grant counts against one only if it was requested later, or
+    // no fault affected it; otherwise it may be an older grant that was delayed.
     const owed = open.filter(
       (each) => isOwed(each, answeredUs) && (askedUs > each.answeredUs || isSpared(turn, answeredUs)),
     );
@@ -58,7 +62,10 @@ export type GrantRules = {
   readonly nowUs: number;
 };
 
-/** While the lock is certainly free, no call waits for longer than `withinUs`, and a lone call is not rejected. */
+/**
+ * Checks that, while the lock is certainly free, no call waits for longer than `withinUs`, and no uncontended call is
+ * rejected.
+ */
 export function lateGrant(turns: readonly Turn[], rules: GrantRules): Finding {
   const { withinUs } = rules;
   const found: HolderViolation[] = [];
@@ -74,7 +81,8 @@ export function lateGrant(turns: readonly Turn[], rules: GrantRules): Finding {
       const { askedUs, answeredUs } = call;
       const fromUs = Math.max(startUs, askedUs);
       const waitedUs = Math.min(endUs, answeredUs) - fromUs;
-      // Of calls that overlap, one may have the lock before its reply arrives, or all may lose a vote.
+      // Only an uncontended call must succeed. Of overlapping calls, one may hold the lock before its reply arrives, or
+      // all may lose a vote.
       const isAlone = calls.every((each) => each === call || each.answeredUs < askedUs || each.askedUs > answeredUs);
       if (waitedUs > withinUs)
         add(fromUs + withinUs, `waited for ${ms(waitedUs)} from ${ms(fromUs)}`, "a free lock was granted late");
@@ -86,8 +94,9 @@ export function lateGrant(turns: readonly Turn[], rules: GrantRules): Finding {
 }
 
 /**
- * From a release until the next grant, fault or doubt. After a fault or doubt, the lock may belong to a dead holder or
- * to a call whose reply was lost, until a grant that was requested later proves otherwise.
+ * Returns the intervals in which the lock was certainly free: from a release until the next grant, fault or call with
+ * an unknown outcome. After either of the latter two, a dead holder or a call whose reply was lost may have the lock,
+ * until a grant that was requested later proves otherwise.
  */
 function freeTimes(turns: readonly Turn[], { faultTimes, nowUs }: GrantRules): (Interval & { readonly last: Turn })[] {
   const grants = turns.filter(({ isGranted }) => isGranted);

@@ -1,11 +1,12 @@
 /**
- * Values of histories as keys: equal values have equal keys, different ones different keys.
+ * Compares the values of histories, and converts them to keys that are equal exactly when the values are.
  *
- * The fields of an object have no order. Readers have made sets and numbers canonical (formats/nested-values.ts).
+ * The order of an object's fields is ignored. The readers have already made sets and numbers canonical
+ * (formats/nested-values.ts).
  */
 import type { PlainJson } from "./history.ts";
 
-/** A key of one value, cheap for numbers and strings. */
+/** Returns a Map key that is equal for equal values. It is cheap for numbers and strings. */
 export function keyOfValue(value: PlainJson): string | number {
   if (typeof value === "number") return value;
   if (typeof value === "string") return `"${value}`;
@@ -18,7 +19,7 @@ export function isSameValue(left: PlainJson, right: PlainJson): boolean {
   return canonicalText(left) === canonicalText(right);
 }
 
-/** JSON with the fields of each object in order of their names. */
+/** Serializes a value as JSON with each object's fields sorted by name, so that equal values have equal text. */
 export function canonicalText(value: PlainJson): string {
   if (typeof value === "number") return Number.isFinite(value) ? JSON.stringify(value) : String(value);
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
@@ -28,7 +29,10 @@ export function canonicalText(value: PlainJson): string {
   return `{${names.map((name) => `${JSON.stringify(name)}:${canonicalText(fields[name]!)}`).join(",")}}`;
 }
 
-/** By code points, a prefix first: the order of the UTF-8 bytes, on which every machine and language agrees. */
+/**
+ * Compares strings by code point, with a prefix first. This is the order of their UTF-8 bytes, which does not depend on
+ * the locale.
+ */
 export function compareText(left: string, right: string): number {
   const length = Math.min(left.length, right.length);
   for (let i = 0; i < length; i++) {
@@ -39,12 +43,15 @@ export function compareText(left: string, right: string): number {
   return left.length - right.length;
 }
 
-/** Surrogates stand for code points above all single units, so they rank above 0xe000 to 0xffff. */
+/**
+ * Ranks a UTF-16 code unit in code-point order. Surrogates encode code points above 0xffff, so they must rank above
+ * 0xe000 to 0xffff.
+ */
 function codePointRank(unit: number): number {
   return unit >= 0xd800 && unit <= 0xdfff ? unit + 0x10000 : unit;
 }
 
-/** How often each item occurs, in the order of their first occurrences. */
+/** Counts how often each item occurs. The keys are in order of first occurrence. */
 export function countsOf<T>(items: readonly T[]): Map<T, number> {
   const counts = new Map<T, number>();
   for (const item of items) counts.set(item, (counts.get(item) ?? 0) + 1);

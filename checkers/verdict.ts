@@ -1,8 +1,8 @@
 /**
- * Verdicts: valid, invalid with the evidence, or unknown with the reason and how far the check got.
+ * Defines verdicts: valid, invalid with evidence, or unknown with the reason and the check's progress.
  *
- * Every checker returns one of these; a verdict is never a guess. Evidence is told in sentences for people and
- * repeated as plain data for `--json`.
+ * Every checker returns one of these, and never guesses. Evidence has readable sentences, and the same facts as plain
+ * data for `--json`.
  */
 import { type Comparison, compare, type FieldDifference, type Mismatch } from "./differences.ts";
 import type { Operation, PlainJson } from "./history.ts";
@@ -13,13 +13,14 @@ export type Verdict = Valid | Invalid | Unknown;
 export type Valid = {
   /** No violation was found. */
   readonly kind: "valid";
-  /** The algorithm that decided: "frontier", "zones", "list-append", … */
+  /** The name of the algorithm that reached the verdict, such as "frontier", "zones" or "list-append". */
   readonly checker: string;
   /** The number of operations checked. */
   readonly operations: number;
   /**
-   * Linearizability: ids of operations in the order of a legal sequential execution, key by key; pending ones only if
-   * used. Keys are independent, so any merge of their orders that respects real time is an order of the whole.
+   * For linearizability: the ids of the operations in a legal sequential order, one key after another. Pending
+   * operations appear only if they took effect. Keys are independent, so any merge of their orders that respects real
+   * time is a linearization of the whole history.
    */
   readonly linearization?: readonly number[];
   /** Further results of the checker, as structured data. */
@@ -39,44 +40,76 @@ export type Evidence = {
   /** What was violated, in a few words: "linearizability", "lost update". */
   readonly property: string;
   /**
-   * "safety": something wrong happened. "liveness": something never did. A run fills it in: "liveness" for a deadline,
-   * and for a monitor's verdict that names no moment; otherwise "safety".
+   * "safety" if something wrong happened, and "liveness" if something required never did. If absent, the run sets
+   * "liveness" for a missed deadline or a monitor's verdict without a time, and otherwise "safety".
    */
   readonly sort?: "safety" | "liveness";
-  /** The index of the history's entry that shows the violation. By default, the first with which the check fails. */
+  /**
+   * The index of the history entry that shows the violation. By default, it is the first entry with which the check
+   * fails.
+   */
   readonly entry?: number;
-  /** The explanation in at most ten lines. Failure signatures derive from the first, so keep its wording stable. */
+  /**
+   * The explanation, in at most ten lines. The failure's signature is derived from the first line, so keep its wording
+   * stable.
+   */
   readonly lines: readonly string[];
-  /** The line from which a check's signature derives instead, so that the first of `lines` can be more specific. */
+  /**
+   * If set, the failure's signature is derived from this line instead of `lines[0]`, which can then be more specific.
+   */
   readonly signatureLine?: string;
   /**
-   * Each distinct anomaly, in a few fixed words without hosts, values, times or counts. Campaigns group failures by
-   * them. Without it, the signature is the only kind.
+   * A short, fixed description of each distinct anomaly, without hosts, values, times or counts. Campaigns group
+   * failures by these. If absent, the failure's signature is its only kind.
    */
   readonly kinds?: readonly string[];
-  /** The name that an earlier release gave these kinds, under which a corpus or a baseline may have them. */
+  /**
+   * The name that an earlier release used for these kinds of failure, under which a corpus or baseline may have stored
+   * them.
+   */
   readonly formerKind?: string;
-  /** Errors of the system, each with at most one frame. Without `kinds`, the stable words of each are a kind. */
+  /**
+   * Errors that the system threw, each with at most one stack frame. If `kinds` is absent, the stable words of each
+   * error serve as a kind of failure.
+   */
   readonly errors?: readonly string[];
   /** For a monitor: the message of its first violation, without the time or other prefix that `lines` adds. */
   readonly sentence?: string;
-  /** The operations that prove it, in order of invocation. */
+  /** The operations that demonstrate the violation, in order of invocation. */
   readonly proof: readonly Operation[];
-  /** If a model's `keyOf` splits the history: when each operation on the key of the proof was invoked. */
+  /**
+   * The invocation time of each operation on the violating key, if a model's `keyOf` splits the history into several
+   * keys.
+   */
   readonly keyCallsUs?: readonly number[];
-  /** When the violation happened, for a monitor that checks only at the end of the run. No later fault can be its cause. */
+  /**
+   * The time of the violation, for a monitor that checks only at the end of the run. No later fault can be its cause.
+   */
   readonly timeUs?: number;
-  /** The file and line of a design rule. The run went on after the code had departed from it. */
+  /**
+   * The file and line of the broken rule, if it only describes the current design. The run continued after such a
+   * violation.
+   */
   readonly designRule?: string;
-  /** The objects that the violation is about. */
+  /** The names of the objects that the violation concerns, such as a key or a log entry. */
   readonly about?: readonly string[];
-  /** What the first of `lines` names, as data. An explanation shows these calls, and follows a lost value. */
+  /**
+   * The values, keys and calls that the first of `lines` mentions, as data. The explanation of the failure shows these
+   * calls, and traces a lost value.
+   */
   readonly named?: Named;
-  /** The fields of those objects that differ from what was expected. Their texts follow the first of `lines`. */
+  /**
+   * The fields of the objects in `about` that differ from their expected values. Their texts are also inserted after
+   * the first of `lines`.
+   */
   readonly differences?: readonly FieldDifference[];
-  /** The line of a script that failed, or the function of a loop that never ends. */
+  /**
+   * The source location of the failure: the line of a script that failed, or the function with a loop that never ends.
+   */
   readonly place?: string;
-  /** For an uncaught error: a heading, and the calls that it came from. They also end `lines`. */
+  /**
+   * For an uncaught error: a heading, and the calls that led to the error. These lines are also at the end of `lines`.
+   */
   readonly origin?: readonly string[];
   /** The evidence as structured data. */
   readonly details?: PlainJson;
@@ -84,25 +117,29 @@ export type Evidence = {
 
 /** The values, keys and calls of a violation. */
 export type Named = {
-  /** Each as it appears in messages and files: a text without its quotes, and any other value as JSON. */
+  /**
+   * The values involved, as they appear in messages and files: a string without its quotes, and any other value as
+   * JSON.
+   */
   readonly values: readonly string[];
-  /** Their keys, in the same form. */
+  /** The keys involved: a string without its quotes, and any other key as JSON. */
   readonly keys: readonly string[];
-  /** The indexes of the invocations in the history. */
+  /** The history indexes of the invocations involved. */
   readonly calls: readonly number[];
-  /** The first of the calls wrote the values, and the others should have found them. */
+  /** True if the values were lost: the first of `calls` wrote them, and the other calls should have found them. */
   readonly isLost?: boolean;
 };
 
-/** `calls` begins with the one that wrote the value. */
+/** Describes a lost value for the evidence of a violation. The first of `calls` must be the call that wrote it. */
 export function namedLoss(value: unknown, key: unknown, calls: readonly number[]): Named {
   const textOf = (each: unknown): string => (typeof each === "string" ? each : JSON.stringify(each));
   return { values: [textOf(value)], keys: key === undefined ? [] : [textOf(key)], calls, isLost: true };
 }
 
 /**
- * With `isThin`, there was too little to check. A campaign tolerates one such run in ten. `unexplained` has the call
- * that no likely order explains, and the evidence that a proof would probably have.
+ * The verdict of a check that could not decide. `isThin` means that there was too little to check; a campaign tolerates
+ * that in one run in ten. `unexplained` has a call that none of the orders tried explains, with the evidence of the
+ * suspected violation.
  */
 export type Unknown = {
   readonly kind: "unknown";
@@ -115,13 +152,15 @@ export type Unknown = {
 };
 
 export type Progress = {
-  /** Operations whose completion the search has passed. */
+  /** The number of operations that the search had accounted for when it stopped. */
   readonly operationsPassed: number;
-  /** Steps of the budget that were spent. */
+  /** The number of budget steps that were spent. */
   readonly steps: number;
-  /** Bytes held at the end. */
+  /** The memory charged to the budget when the check stopped, in bytes. */
   readonly bytes: number;
-  /** Most configurations alive at one point of the history, where the search counts them. */
+  /**
+   * The largest number of search configurations at one point of the history, or 0 if the search does not count them.
+   */
   readonly widest: number;
 };
 
@@ -137,12 +176,15 @@ export function withComparison(given: Evidence, { about, differences, kinds }: C
   return { ...evidence, lines: [first, ...differences.map(({ text }) => text), ...rest], about, differences };
 }
 
-/** Gives an invalid verdict these fields, unless it has them. */
+/**
+ * Adds `defaults` to the evidence of an invalid verdict, without replacing existing fields. Other verdicts are returned
+ * unchanged.
+ */
 export function withDefaults(verdict: Verdict, defaults: Partial<Evidence>): Verdict {
   return verdict.kind === "invalid" ? { ...verdict, evidence: { ...defaults, ...verdict.evidence } } : verdict;
 }
 
-/** The lines of the evidence other than those of its differences. */
+/** Returns the lines of the evidence, without those that were inserted for its `differences`. */
 export function sentencesOf({ lines, differences = [] }: Evidence): readonly string[] {
   return lines.filter((line) => !differences.some(({ text }) => text === line));
 }
@@ -152,7 +194,10 @@ export function thin(verdict: Verdict): Verdict {
   return verdict.kind === "unknown" ? { ...verdict, isThin: true } : verdict;
 }
 
-/** The worst of several verdicts: invalid before unknown before valid; the first among equals. */
+/**
+ * Returns the worst verdict: invalid, then unknown, then unknown for too little to check, then valid. The first wins a
+ * tie. Undefined for an empty list.
+ */
 export function worstVerdict(verdicts: readonly Verdict[]): Verdict | undefined {
   return (
     verdicts.find((verdict) => verdict.kind === "invalid") ??
@@ -162,7 +207,7 @@ export function worstVerdict(verdicts: readonly Verdict[]): Verdict | undefined 
   );
 }
 
-/** Whether the verdict only says that the code differs from a rule of its design. */
+/** True if the verdict reports only a broken design rule, which a correct change may cause. */
 export function isDeparture(verdict: Verdict | undefined): boolean {
   return verdict?.kind === "invalid" && verdict.evidence.designRule !== undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * Whether the writes of a history came to anything. Reads of a store that never changed satisfy every model, so a
- * pass without a successful write says nothing. Histories do not mark their writes: they are recognized by name.
+ * Determines whether any write of a history succeeded. Reads of a store that never changed satisfy every model, so a
+ * pass without a successful write proves nothing. Histories do not label their writes, so these are recognized by name.
  */
 import type { RecordedHistory } from "./formats/read-history.ts";
 import type { HistoryEvent, Operation, PlainJson } from "./history.ts";
@@ -8,7 +8,7 @@ import type { HistoryEvent, Operation, PlainJson } from "./history.ts";
 export type Writes = {
   readonly invoked: number;
   readonly hasSucceeded: boolean;
-  /** Their functions, in order of first use. */
+  /** The names of the write operations that were invoked, in order of first use. */
   readonly functions: readonly string[];
 };
 
@@ -20,12 +20,15 @@ const WRITES =
 const READS = /^(r|read|get|head|options|scan|range|list|select|query|contains|peek|poll|watch|ping)$/;
 const NAMES_MAX = 4;
 
-/** `declared` names the functions that write. By default they are recognized. */
+/**
+ * Returns a predicate that recognizes writes. `declared` names the functions that write; without it, they are inferred
+ * from their names.
+ */
 export function writeTest(calls: readonly Call[], declared?: readonly string[]): IsWrite {
   return declared === undefined ? recognizer(calls) : (call) => declared.includes(call.f) && !isReadOnly(call);
 }
 
-/** Whether a function has the name of a read that returns data. */
+/** True if a function is named like a read that returns data, such as get, scan or list. */
 export function isNamedRead(f: string): boolean {
   return /^(r|read|get|scan|range|list|select|query|contains|peek)$/.test(firstWord(f));
 }
@@ -34,7 +37,8 @@ export function writesOf(events: readonly HistoryEvent[], declared?: readonly st
   const calls = events.filter(({ type }) => type === "invoke");
   const isWrite = writeTest(calls, declared);
   const writes = calls.filter(isWrite);
-  // A completion need not repeat the argument, which decides for a transaction.
+  // Whether each process's open call is a write. This is decided at the invocation, because a transaction's completion
+  // need not repeat its micro-operations.
   const isWriting = new Map<number, boolean>();
   const hasSucceeded = events.some((event) => {
     if (event.type === "invoke") isWriting.set(event.process, isWrite(event));
@@ -44,7 +48,10 @@ export function writesOf(events: readonly HistoryEvent[], declared?: readonly st
   return { invoked: writes.length, hasSucceeded, functions: [...new Set(writes.map(({ f }) => f))] };
 }
 
-/** Why these writes make a pass meaningless; null if one succeeded, or there were none. */
+/**
+ * Returns the message that no write succeeded, which makes a pass meaningless. Null if one succeeded or none was
+ * invoked.
+ */
 export function noWriteReason({ invoked, hasSucceeded, functions }: Writes): string | null {
   if (hasSucceeded || invoked === 0) return null;
   const names = [...functions.slice(0, NAMES_MAX), ...(functions.length > NAMES_MAX ? ["…"] : [])].join(", ");
@@ -52,8 +59,8 @@ export function noWriteReason({ invoked, hasSucceeded, functions }: Writes): str
 }
 
 /**
- * If no write of the history is known to have succeeded: the reason, and the history in which those with an unknown
- * outcome have failed. That one is invalid if a read saw any of them.
+ * If a history has writes but none is known to have succeeded, returns that reason, and a copy in which the pending
+ * writes have failed. The copy is invalid if a read observed any of them. Otherwise returns null.
  */
 export function withoutWrites(history: RecordedHistory): { reason: string; history: RecordedHistory } | null {
   const events = history.operations?.flatMap(eventsOf) ?? history.events;
@@ -84,8 +91,9 @@ function eventsOf({ id, f, input, output, isPending }: Operation): HistoryEvent[
 }
 
 /**
- * Calls with the name of a write, if there are any: the success of a `delete` or of a function with an unknown name
- * does not make up for them. Otherwise every call that is not a read.
+ * Returns a predicate that recognizes writes by name. If any call is named like a write, only such calls count, so that
+ * a successful `delete` or unknown function does not hide their failure. Otherwise every call that is not a read
+ * counts.
  */
 function recognizer(calls: readonly Call[]): IsWrite {
   const verbs = new Map<string, string>();
@@ -98,7 +106,10 @@ function recognizer(calls: readonly Call[]): IsWrite {
   return calls.some(isNamed) ? isNamed : (call) => !isRead(call);
 }
 
-/** Of "pushBack", "get-all" or "POST /orders", and after the service in "kv/put". */
+/**
+ * Returns the read or write verb that starts a name such as "pushBack", "get-all" or "POST /orders", or follows the
+ * service in "kv/put". Empty if there is none.
+ */
 function firstWord(f: string): string {
   const words = f.split(/[/.]/, 2).map((part) => /^([A-Z]+\b|[A-Za-z][a-z]*)?/.exec(part)![0].toLowerCase());
   return words.find((word) => WRITES.test(word) || READS.test(word)) ?? "";
@@ -110,7 +121,7 @@ function isReadOnly({ f, value }: Call): boolean {
   );
 }
 
-/** A compare-and-set that returned false has changed nothing. */
+/** True for a compare-and-set that returned false, and so changed nothing. */
 function isMismatch(f: string, result: PlainJson): boolean {
   return f === "cas" && result === false;
 }

@@ -1,5 +1,6 @@
 /**
- * `history-jsonl`, our own format: one event a line, in Jepsen's words. The reader streams and is strict.
+ * Reads and writes `history-jsonl`, Seedbed's own history format: one JSON event per line, with Jepsen's field names.
+ * The reader is streaming and strict.
  */
 import { type EventType, type HistoryEvent, HistoryError, type PlainJson, show } from "../history.ts";
 import { exactJson } from "../marked-values.ts";
@@ -8,7 +9,7 @@ import { readOneValue } from "./nested-values.ts";
 
 const EVENT_TYPES: readonly EventType[] = ["invoke", "ok", "fail", "info"];
 const ARRIVALS: readonly PlainJson[] = ["forwarded", "open-loop"];
-/** The type makes the reader accept each field that a run can write. */
+/** The fields that the reader accepts. The `satisfies` clause ensures that the set has every field of HistoryEvent. */
 const FIELDS = new Set(
   Object.keys({
     index: true,
@@ -25,12 +26,12 @@ const FIELDS = new Set(
 );
 
 /**
- * The newest version that can be read. A line may state its version in the field `format`. Version 1 is written without
- * that field, because the readers of earlier releases refuse fields that they do not know.
+ * The newest version of `history-jsonl` that can be read. A line may state its version in the field `format`. Version 1
+ * is written without that field, because the readers of earlier releases reject unknown fields.
  */
 const VERSION = 1;
 
-/** Checkers keep processes in 32 bits. */
+/** The highest process number accepted, because checkers store process numbers in 32-bit integers. */
 const PROCESS_MAX = 1_000_000_000;
 
 /** Yields the events of a file. Throws HistoryError at the first invalid line. */
@@ -45,7 +46,7 @@ export function* readHistoryJsonl(chunks: Iterable<string>): Generator<HistoryEv
   }
 }
 
-/** One event as a line, line feed included; fields in a fixed order. */
+/** Serializes an event as one line of JSON, including the line feed, with its fields in a fixed order. */
 export function writeHistoryEvent(event: HistoryEvent): string {
   const { index, timeUs, process, type, f, key, value, result, error } = event;
   return `${exactJson({ index, timeUs, process, type, f, key, value, result, error })}\n`;
@@ -57,7 +58,7 @@ export function writeHistoryJsonl(events: Iterable<HistoryEvent>): string {
   return text;
 }
 
-/** JSON of one line as an object; HistoryError when it is none. */
+/** Parses one line as a JSON object. Throws HistoryError if the line contains anything else. */
 export function parseObject(text: string, line: number): Record<string, PlainJson> {
   const parsed = readOneValue(text, "json", line);
   if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed)) {
@@ -112,9 +113,12 @@ function integer(
   return value;
 }
 
-/** Also for the formats of Jepsen, which use the same four words. */
+/**
+ * Parses an event type, or throws HistoryError. The readers of Jepsen's formats use it too, since the four types are
+ * the same.
+ */
 export function eventType(value: PlainJson | undefined, line: number): EventType {
-  // The constant takes no memory, unlike the text that was read.
+  // Returns the shared constant instead of the parsed string, to save memory.
   for (const type of EVENT_TYPES) if (value === type) return type;
   throw new HistoryError(line, "invoke, ok, fail or info as type", show(value));
 }

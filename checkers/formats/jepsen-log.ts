@@ -1,16 +1,17 @@
 /**
- * `jepsen-log`: the lines that Jepsen logs about operations, in the layouts of several years.
+ * Reads `jepsen-log`: the lines that Jepsen logs about operations. The layout has changed over the years:
  *
- *   INFO  jepsen.util - 3 :invoke :cas [4 2]                                            2014, Jepsen's first etcd tests
- *   INFO [2024-01-30 20:00:09,733] jepsen worker 3 - jepsen.util 3 :invoke :write 64    jepsen.log
- *   2024-08-10 23:29:43,970{GMT} INFO [jepsen worker 7] jepsen.util: 7 :invoke :write 4 jepsen.log of 2018 to 2024
- *   3 :invoke :write 64                                                                 history.txt
+ *     INFO  jepsen.util - 3 :invoke :cas [4 2]                                            2014, first etcd tests
+ *     INFO [2024-01-30 20:00:09,733] jepsen worker 3 - jepsen.util 3 :invoke :write 64    jepsen.log
+ *     2024-08-10 23:29:43,970{GMT} INFO [jepsen worker 7] jepsen.util: 7 :invoke :write 4 jepsen.log of 2018 to 2024
+ *     3 :invoke :write 64                                                                 history.txt
  *
- * Fields are apart by tabs or by runs of spaces; the argument is EDN, and the error may follow it. Other lines (the
- * nemesis, the databases, stacks) are not ours, but a file without a line of ours is an error. `fail` says that the
- * operation did not happen, as in Jepsen's other formats. In the layout of 2014, and only there, it says more:
- *   - a failed cas compared unequal. That is an answer about the state, so it is read as ok with the result false;
- *   - a failed read told nothing, and reads change nothing: it did not happen.
+ * Fields are separated by tabs or runs of spaces. The argument is EDN, and an error may follow it. Other lines (of the
+ * nemesis, the databases, stack traces) are skipped, but a file without any operation is an error.
+ *
+ * `fail` means that the operation had no effect, as in Jepsen's other formats. Only the layout of 2014 differs:
+ * - A failed cas means that the comparison failed. That reveals the state, so it is read as `ok` with the result false.
+ * - A read that timed out is logged as `fail`. It returned nothing and changed nothing, so it stays a `fail`.
  */
 import { type HistoryEvent, HistoryError, type PlainJson, show } from "../history.ts";
 import { marked, nameOf, unmarked } from "../marked-values.ts";
@@ -23,32 +24,35 @@ const OLD_MARK = /^INFO\s+jepsen\.util - (.*)$/;
 const OLD_FIELDS = /^(\d+)\s+:([a-z]+)\s+:([a-z]+)\s+(\S.*)$/;
 const OLD_NEMESIS = /^:nemesis(\s|$)/;
 
-/** What stands before the process in a line of a log; nothing in history.txt. */
+/** Matches the logger's prefix before the process number. The prefix is optional, because history.txt has none. */
 const PREFIX = /^(?:.*?\bjepsen\.util(?::|\s-)?\s+)?/;
 const OPERATION = new RegExp(
   `${PREFIX.source}(:?[\\w.-]+)\\s+:(invoke|ok|fail|info)\\s+:([^\\s"()\\[\\]{}]+)(?:\\s+(\\S.*))?$`,
 );
-/** A line that speaks of an operation although it cannot be read. */
+/**
+ * Matches any log line that mentions an operation. If such a line cannot be parsed, it is an error and is not skipped.
+ */
 const SPEAKS = /\bjepsen\.util:?\s.*\s:(invoke|ok|fail|info)\b/;
 
-/** A line of history.txt that cannot be read: a process, then a keyword or a type without its colon. */
+/**
+ * Recognizes a damaged operation among the unparsable lines of history.txt: a process number followed by a keyword or
+ * by an event type, or an event type followed by a keyword.
+ */
 const DAMAGED = /^\s*\d+\s+(:\S|(invoke|ok|fail|info)\b)|^\s*\S*\s*:?(invoke|ok|fail|info)\s+:\S/i;
 
-/** True for the beginning of a file that is such a log. */
+/** True if `head`, the beginning of a file, looks like a Jepsen log or history.txt. */
 export function isJepsenLog(head: string): boolean {
   if (/^INFO\s+jepsen\.util - /m.test(head) || SPEAKS.test(head)) return true;
   if (/^\s*(\d+|:nemesis)\s+:(invoke|ok|fail|info)\s+:/.test(head)) return true;
   return /^(INFO|WARN|ERROR|DEBUG)\s+\[\d{4}-\d\d-\d\d /.test(head) || /^\d{4}-\d\d-\d\d [\d:,.]+\{\w+\}\s/.test(head);
 }
 
-/** True when the file has the layout of 2014, whose operations are those of a cas-register. */
+/** True if the file has the layout of Jepsen's logs of 2014, whose operations are those of a cas-register. */
 export function isOldJepsenLog(head: string): boolean {
   return /^INFO\s+jepsen\.util - /m.test(head);
 }
 
-/**
- * Yields the clients' events. Throws HistoryError at a line that is cut or damaged, or when no line is an operation.
- */
+/** Yields the clients' events. Throws HistoryError for a truncated or damaged line, or if the file has no operation. */
 export function* readJepsenLog(chunks: Iterable<string>): Generator<HistoryEvent> {
   const processes = new ProcessNames();
   let index = 0;
@@ -105,7 +109,7 @@ function readOldLine(text: string, index: number, line: number): Read {
   const fields = OLD_FIELDS.exec(text.trimEnd());
   if (fields === null) throw new HistoryError(line, "process, type, function and argument", show(text));
   const type = eventType(fields[2], line);
-  const f = fields[3]!; // four groups, as OLD_FIELDS says
+  const f = fields[3]!; // defined, as OLD_FIELDS has four groups
   const argument = fields[4]!;
   const common = { index, timeUs: -1, process: Number(fields[1]), f };
   const value = readFirstValue(argument, "edn", line).value;

@@ -1,11 +1,16 @@
 /**
- * Jepsen's histories, as EDN (`jepsen-edn`) or JSON (`jepsen-json`): operation maps in one vector or one after another.
+ * Reads Jepsen's histories in EDN (`jepsen-edn`) or JSON (`jepsen-json`): maps of operations, either in one vector or
+ * one after another.
  *
- * Here `fail` means that the operation did not happen, for cas too (in `jepsen-log` it does not). Times are nanoseconds
- * in the file. Processes are integers or names; what is the nemesis' is left out. Some published histories lack
- * :process (then :client, or -1), :f (then "txn", where the value is a list of micro-operations) or :index (then the
- * position counts). The fields of `history-jsonl` have their meaning here too, because a file of that format is read
- * here if it is an array or omits `timeUs`. Other fields say nothing about the operation and are not read.
+ * `fail` means that the operation had no effect, even for a cas (unlike in the 2014 layout of `jepsen-log`). Times in
+ * the file are nanoseconds. Processes are integers or names, and the nemesis's events are omitted. Some published
+ * histories lack fields, which have these fallbacks:
+ * - :process falls back to :client, or -1.
+ * - :f falls back to "txn" if the value is a list of micro-operations.
+ * - :index falls back to the position in the file.
+ *
+ * The fields of `history-jsonl` are also understood, because a file of that format is read here if it is an array or
+ * omits `timeUs`. All other fields are ignored.
  */
 import { type HistoryEvent, HistoryError, type PlainJson, show } from "../history.ts";
 import { nameOf, numberOf, unmarked } from "../marked-values.ts";
@@ -16,7 +21,7 @@ import { ProcessNames } from "./processes.ts";
 
 export type Fields = { readonly [name: string]: PlainJson };
 
-/** Yields the clients' events. Throws HistoryError for what is cut, damaged or out of order. */
+/** Yields the clients' events. Throws HistoryError if the input is truncated, damaged or out of order. */
 export function* readJepsen(
   chunks: Iterable<string>,
   syntax: Syntax,
@@ -57,7 +62,7 @@ function toEvent(
   const timeAtUs = timeNs === undefined ? (typeof timeUs === "number" ? timeUs : -1) : Math.floor(timeNs / 1000);
   const type = eventType(nameOf(fields["type"]) ?? fields["type"], line);
   const f = functionOf(fields["f"], value, line);
-  // An object that is built with spreads takes about twice the memory.
+  // Uses two object literals, because an object built with spreads takes about twice the memory.
   const event: HistoryEvent =
     key === undefined
       ? { index, timeUs: timeAtUs, process, type, f, value }
@@ -70,7 +75,10 @@ function anyKeyOf({ key = null }: Fields): string | undefined {
   return key === null ? undefined : keyText(key);
 }
 
-/** A key as text: a string as it is, unless it reads as another value, and every other value in its canonical form. */
+/**
+ * Converts a key to text. A string stays as it is, but is quoted if it could be mistaken for a value of another type.
+ * Any other value becomes its canonical text.
+ */
 export function keyText(key: PlainJson): string {
   if (typeof key !== "string") return canonicalText(key);
   return /^(-?\d|[[{"]|true$|false$|null$)/.test(key) ? JSON.stringify(key) : key;

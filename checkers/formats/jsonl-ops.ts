@@ -1,9 +1,10 @@
 /**
- * `jsonl-ops`: a header line, then one finished operation a line with the times of its call and return.
+ * Reads `jsonl-ops`: a header line, then one operation per line, with the times of its call and return.
  *
- * {"p":process,"f":function,"k":key?,"v":argument,"r":result,"c":call,"e":return or null}. A null return means that the
- * call never came back. At equal times a call comes before a return, so the two operations are concurrent. Read, never
- * written.
+ *     {"p":process,"f":function,"k":key?,"v":argument,"r":result,"c":call,"e":return or null}
+ *
+ * A null return means that the call never returned. At equal times a call is ordered before a return, so the two
+ * operations are concurrent. Seedbed never writes this format.
  */
 import { HistoryError, type Operation, type PlainJson, show } from "../history.ts";
 import { integerOf } from "../marked-values.ts";
@@ -23,19 +24,19 @@ type Row = {
   readonly fields: Record<string, PlainJson>;
   readonly line: number;
   readonly call: Time;
-  /** Undefined when the call never came back. */
+  /** The time of the return, or undefined if the call never returned. */
   readonly end: Time | undefined;
 };
 
 /**
- * Times beyond 2^53, as nanoseconds since 1970 are, would coincide as numbers. They are compared with others as they
- * are.
+ * A timestamp from the file. Values beyond 2^53, such as nanoseconds since 1970, are bigints, because distinct times
+ * could be equal as numbers. The comparison operators work across both types.
  */
 type Time = number | bigint;
 
 const ROW_FIELDS: ReadonlySet<string> = new Set(["p", "f", "k", "v", "r", "c", "e"]);
 
-/** Reads a whole file. Throws HistoryError. */
+/** Reads a whole `jsonl-ops` file. Throws HistoryError if it is malformed. */
 export function readJsonlOps(chunks: Iterable<string>): JsonlOps {
   let header: Record<string, PlainJson> | undefined;
   const rows: Row[] = [];
@@ -84,7 +85,10 @@ function timeOf(value: PlainJson | undefined): Time | undefined {
   return typeof value === "number" ? value : integerOf(value);
 }
 
-/** Times to ranks: one index for each call and return, calls first among equals. */
+/**
+ * Converts rows to operations, in order of invocation. Each call and return gets its rank in time order as its index;
+ * at equal times, calls are ranked before returns.
+ */
 function rankRows(rows: readonly Row[]): Operation[] {
   type Moment = { readonly row: number; readonly time: Time; readonly isReturn: boolean };
   const moments: Moment[] = [];

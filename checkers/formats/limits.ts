@@ -2,17 +2,17 @@
 import { HistoryError } from "../history.ts";
 
 export const HISTORY_LIMITS = {
-  /** Size of a file that `seedbed check` reads. */
+  /** Maximum size, in MiB, of a file that `seedbed check` reads. */
   fileMibMax: 2_048,
   operationsMax: 5_000_000,
-  /** Characters in one line, or in one entry of a format that has no lines. */
+  /** Maximum number of characters in one line, or in one entry of a format that has no lines. */
   entryLengthMax: 67_108_864,
-  /** Characters in one number. Converting a number takes time that grows faster than its length. */
+  /** Maximum number of characters in one number, because the time to convert a number grows faster than its length. */
   digitsMax: 10_000,
   depthMax: 200,
 } as const;
 
-/** The error for input beyond a limit. `line` is 0 where no single line is at fault. */
+/** Returns the error for input that exceeds a limit. `line` is 0 if no single line is at fault. */
 export function limitError(line: number, max: number, what: string): HistoryError {
   return new HistoryError(line, `at most ${max} ${what}`, "more");
 }

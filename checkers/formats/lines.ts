@@ -1,17 +1,17 @@
-/**
- * Lines of a text that arrives in chunks: nothing but the current line is held.
- */
+/** Splits text that arrives in chunks into lines, and keeps only the current line in memory. */
 import { HISTORY_LIMITS, limitError } from "./limits.ts";
 
 export type Line = {
   readonly text: string;
-  /** From 1. */
+  /** The line number, starting at 1. */
   readonly number: number;
   /** False only for a last line that has no line ending. */
   readonly isWhole: boolean;
 };
 
-/** Yields every line without its ending; an empty last line is left out. Throws HistoryError for a line too long. */
+/**
+ * Yields each line without its line ending, and omits an empty last line. Throws HistoryError if a line is too long.
+ */
 export function* readLines(chunks: Iterable<string>): Generator<Line> {
   let rest = "";
   let number = 0;
@@ -29,8 +29,8 @@ export function* readLines(chunks: Iterable<string>): Generator<Line> {
 }
 
 /**
- * The text without a byte order mark, and with "\n" for every line ending. Text that a program passes to the library
- * then reads the same as a file that the command line decodes.
+ * Yields the text without a byte order mark, and with "\n" for every line ending. Text that a program passes to the
+ * library is thus read the same way as a file that the command line decodes.
  */
 export function* normalizeText(chunks: Iterable<string>): Generator<string> {
   let skipped = "\uFEFF";

@@ -1,15 +1,16 @@
 /**
  * A streaming reader of EDN and JSON values, for histories of any size.
  *
- * Hand-written rather than by edn-data: that library parses one whole string to one value, keeps no line numbers, and
- * so can neither stream a vector of a million maps nor say where a file was cut. This reader yields the elements of a
- * top-level vector, list or array one by one, and the values of a plain stream likewise; only one is held at a time.
+ * The library edn-data is not used, because it parses one whole string to one value and keeps no line numbers. It could
+ * neither stream a vector of a million maps nor report where a file was truncated. This reader yields the elements of a
+ * top-level vector, list or array one at a time, and likewise a series of top-level values.
  *
- * Values become plain JSON where JSON can hold them exactly: nil is null, lists are arrays, maps are objects without an
- * order, sets are arrays in one order without repeats. What JSON would confuse is marked (marked-values.ts): keywords,
- * symbols, characters, integers beyond 2^53, 1.0 beside 1, and tagged literals. Names are taken as names where only
- * names can be: the keywords that are fields of a map or head a micro-operation ([:r :x nil]). The tags of maps and
- * vectors are dropped, as the JVM prints records with them. #_ discards, ; comments. JSON is read strictly.
+ * Values become plain JSON where JSON represents them exactly: nil is null, lists are arrays, maps are objects with
+ * sorted keys, and sets are sorted arrays without duplicates. Values that JSON would conflate are encoded as marked
+ * strings (marked-values.ts): keywords, symbols, characters, integers beyond 2^53, 1.0 as opposed to 1, and tagged
+ * literals. A keyword becomes a plain name only if it is a map key or the function of a micro-operation ([:r :x nil]).
+ * Tags on maps and vectors are dropped, because the JVM prints records with them. EDN's discards (#_) and comments (;)
+ * are skipped. JSON is parsed strictly.
  */
 import { HistoryError, type PlainJson, show } from "../history.ts";
 import { isKeyword, marked, markedString, nameOf } from "../marked-values.ts";
@@ -25,7 +26,10 @@ const HASH = 35;
 const COLON = 58;
 const CLOSERS: Readonly<Record<string, string>> = { "[": "]", "(": ")", "{": "}" };
 
-/** Heads of micro-operations, which stand for functions and not for values. */
+/**
+ * Keywords that name the function of a micro-operation, such as :r in [:r :x nil]. At the head of a sequence they are
+ * read as plain names.
+ */
 const MICRO_FUNCTIONS: ReadonlySet<string> = new Set(
   ["r", "w", "rp", "read", "write", "get", "put", "append", "insert", "add", "send", "poll"].map((name) =>
     marked(`:${name}`),
@@ -34,7 +38,10 @@ const MICRO_FUNCTIONS: ReadonlySet<string> = new Set(
 
 export type Syntax = "edn" | "json";
 
-/** Yields top-level values; a top-level sequence is opened, and its elements come instead. Throws HistoryError. */
+/**
+ * Yields each top-level value. For a top-level vector, list or array, yields its elements instead. Throws HistoryError
+ * for malformed input.
+ */
 export function* readNestedValues(chunks: Iterable<string>, syntax: Syntax): Generator<LineValue> {
   const scanner = new Scanner(normalizeText(chunks), syntax === "edn");
   const reader = new ValueReader(scanner, syntax);
@@ -60,7 +67,7 @@ function* readElements(reader: ValueReader, closer: string, openedAt: number): G
   }
 }
 
-/** The one value of a text, such as a line of JSON. Throws HistoryError when there is none, or more than one. */
+/** Parses a text that contains exactly one value, such as a line of JSON. Throws HistoryError otherwise. */
 export function readOneValue(text: string, syntax: Syntax, line: number): PlainJson {
   const { value, rest } = readFirstValue(text, syntax, line);
   const more = rest.trim();
@@ -69,7 +76,7 @@ export function readOneValue(text: string, syntax: Syntax, line: number): PlainJ
   return value;
 }
 
-/** The first value of a text, and what follows it. Throws HistoryError. */
+/** Parses the first value of a text, and returns it with the remaining text. Throws HistoryError if it is malformed. */
 export function readFirstValue(text: string, syntax: Syntax, line: number): { value: PlainJson; rest: string } {
   const scanner = new Scanner([text], syntax === "edn");
   scanner.line = line;
@@ -88,7 +95,10 @@ class ValueReader {
     this.#isJson = syntax === "json";
   }
 
-  /** One entry of a history, within the length limit; undefined for a discarded one. */
+  /**
+   * Reads one entry of a history, and enforces the length limit. Returns undefined for an entry discarded with EDN's
+   * #_.
+   */
   readEntry(depth: number): LineValue | undefined {
     const { line } = this.#text;
     this.#text.beginEntry();
@@ -97,7 +107,10 @@ class ValueReader {
     return value === undefined ? undefined : { value, line };
   }
 
-  /** True when the sequence ends here; its closing bracket is taken. In JSON the comma between elements is demanded. */
+  /**
+   * Consumes the closing bracket and returns true if the sequence ends here. Otherwise, in JSON, requires and consumes
+   * the comma before any element but the first.
+   */
   endsWith(closer: string, openedAt: number, isFirst: boolean): boolean {
     let next = this.#text.skipBlank(!this.#isJson);
     if (next === END) throw this.#text.cut(`${show(closer)} for the bracket of line ${openedAt}`);
@@ -114,7 +127,7 @@ class ValueReader {
     return false;
   }
 
-  /** One value; undefined for a discarded one. */
+  /** Reads one value. Returns undefined for a value discarded with EDN's #_. */
   readValue(depth: number): PlainJson | undefined {
     if (depth > HISTORY_LIMITS.depthMax)
       throw limitError(this.#text.line, HISTORY_LIMITS.depthMax, "levels of nesting");
@@ -136,7 +149,7 @@ class ValueReader {
   #readSequence(opener: string, depth: number): PlainJson {
     const line = this.#text.line;
     this.#text.take();
-    const closer = CLOSERS[opener]!; // only called with openers
+    const closer = CLOSERS[opener]!; // callers pass only opening brackets
     const items: PlainJson[] = [];
     for (let isFirst = true; !this.endsWith(closer, line, isFirst); isFirst = false) {
       const value = this.readValue(depth + 1);
@@ -178,14 +191,17 @@ class ValueReader {
     return this.readValue(depth + 1);
   }
 
-  /** #{set}, #_discarded, #tag value, ##Inf, #"regex", #'var, #:namespace{map}, #<unreadable>. */
+  /**
+   * Reads an EDN form that starts with #: #{set}, #_discarded, #tag value, ##Inf, #"regex", #'var, #:namespace{map} or
+   * #<unreadable>. Returns undefined for a discarded value.
+   */
   #readDispatch(depth: number): PlainJson | undefined {
     this.#text.take();
     const next = this.#text.peek();
     if (next === 123) return setOf(this.#readSequence("{", depth) as readonly PlainJson[]);
     if (next === 95) {
       this.#text.take();
-      // What is discarded may itself be discarded: #_ #_ a b leaves out both.
+      // Discards can be nested: `#_ #_ a b` skips both a and b.
       while (this.readValue(depth + 1) === undefined);
       return undefined;
     }
@@ -197,12 +213,15 @@ class ValueReader {
     if (tag.startsWith(":") && this.#text.skipBlank(true) === 123) return this.#readMap(depth, `${tag.slice(1)}/`);
     let value = this.readValue(depth + 1);
     while (value === undefined) value = this.readValue(depth + 1);
-    // Records, errors and Java's objects are what they hold; a tagged text or number is another value than the bare
-    // one.
+    // A tag on a map or vector (a record, an error, a Java object) is dropped. A tagged scalar keeps its tag, so that
+    // it differs from the untagged value.
     return typeof value === "object" && value !== null ? value : marked(`#${tag} ${canonicalText(value)}`);
   }
 
-  /** #<Object java.lang.Object@1b2c3d4e>, as old versions of Clojure print what cannot be read back. */
+  /**
+   * Reads a form such as #<Object java.lang.Object@1b2c3d4e>, which old versions of Clojure print for an object that
+   * has no readable form.
+   */
   #readUnreadable(): PlainJson {
     const line = this.#text.line;
     let text = "#";
@@ -236,7 +255,8 @@ class ValueReader {
 }
 
 /**
- * Text by which a key of an EDN map is told from every other: a keyword's name, a string in quotes, JSON of the rest.
+ * Returns a distinct field name for a key of an EDN map: the name of a keyword, or the canonical JSON of any other key.
+ * `prefix` is the map's namespace, which is added to keywords that have none.
  */
 function fieldName(key: PlainJson, prefix: string): string {
   if (!isKeyword(key)) return canonicalText(key);
@@ -245,7 +265,7 @@ function fieldName(key: PlainJson, prefix: string): string {
   return name.includes("/") ? name : prefix + name;
 }
 
-/** A set's elements in one order; equal ones are one. */
+/** Returns the elements of a set as a sorted array without duplicates. */
 function setOf(items: readonly PlainJson[]): PlainJson {
   const byText = new Map(items.map((item) => [canonicalText(item), item]));
   const isNumbers = items.every((item) => typeof item === "number");

@@ -1,13 +1,20 @@
 /**
- * Numbers of EDN and JSON, exactly: a JavaScript number where it stands for the text and no other, else a marked value.
+ * Parses the numbers of EDN and JSON without loss. The result is a JavaScript number if that identifies the value
+ * exactly, and otherwise a marked string (marked-values.ts).
  */
 import { marked } from "../marked-values.ts";
 
 const JSON_NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?$/;
-/** Zeros that are written out behind a large number, so that 1e22 and 10000000000000000000000 are one. */
+/**
+ * Maximum number of trailing zeros to which an exponent is expanded. The expansion gives 1e22 and
+ * 10000000000000000000000 the same text, with all digits.
+ */
 const ZEROS_MAX = 400;
 
-/** JSON has one kind of number: 1, 1.0 and 10e-1 are equal. Undefined when the text is not a number. */
+/**
+ * Parses a JSON number, or returns undefined if the text is not one. 1, 1.0 and 10e-1 are equal. A value that a
+ * JavaScript number cannot represent exactly becomes a marked string.
+ */
 export function jsonNumber(text: string): number | string | undefined {
   if (!JSON_NUMBER.test(text)) return undefined;
   const value = Number(text);
@@ -17,7 +24,10 @@ export function jsonNumber(text: string): number | string | undefined {
   return isExact && decimalText(String(value)) === exact ? value : marked(exact);
 }
 
-/** Decimal text in one form: no zeros at either end, an exponent only where it cannot be written out. */
+/**
+ * Returns the canonical text of a decimal number: an integer with all its digits (up to ZEROS_MAX trailing zeros), or
+ * else the significant digits and an exponent.
+ */
 function decimalText(text: string): string {
   const [, sign, whole, fraction = "", exponent = "0"] = /^(-?)(\d+)(?:\.(\d+))?(?:[eE]\+?(-?\d+))?$/.exec(text)!;
   const digits = `${whole}${fraction}`.replace(/^0+/, "");
@@ -29,8 +39,8 @@ function decimalText(text: string): string {
 }
 
 /**
- * Clojure's numbers: integers of any size and base, ratios, doubles, decimals. Kinds differ: 1 is neither 1.0 nor 1M.
- * Undefined when the text is not a number.
+ * Parses a Clojure number: an integer of any size and base, a ratio, a double or a decimal. The types are distinct, so
+ * 1 equals neither 1.0 nor 1M. Returns undefined if the text is not a number.
  */
 export function ednNumber(text: string): number | string | undefined {
   const [, sign, body] = /^([-+]?)(.*)$/s.exec(text)!;

@@ -1,12 +1,17 @@
 /**
- * `porcupine-kv-edn`: porcupine's key-value test data, one EDN map a line with :key beside :value.
+ * Reads `porcupine-kv-edn`, the format of Porcupine's key-value test data: one EDN map per line, with a field :key.
  *
- * {:process 0, :type :invoke, :f :get, :key "k", :value nil}. A process without a last :ok is pending.
+ *     {:process 0, :type :invoke, :f :get, :key "k", :value nil}
+ *
+ * An invocation without a completion is pending.
  */
 import { type HistoryEvent, HistoryError, show } from "../history.ts";
 import { type Fields, readJepsen } from "./jepsen.ts";
 
-/** Yields the events. Any file of Jepsen's with such keys is read here, so it keeps all fields. Throws HistoryError. */
+/**
+ * Yields the events of a Porcupine file. It uses the full Jepsen reader, because any Jepsen history with a string as
+ * :key is also detected as this format. Throws HistoryError for malformed input.
+ */
 export function readPorcupineKv(chunks: Iterable<string>): Generator<HistoryEvent> {
   return readJepsen(chunks, "edn", keyOf);
 }

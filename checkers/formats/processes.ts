@@ -1,20 +1,24 @@
 /**
- * Processes of recorded histories: integers stay what they are, names ("c1") are numbered as they come.
+ * Maps the processes of a recorded history to numbers. Integers keep their value, and names such as "c1" are numbered
+ * in order of appearance.
  */
 import { HistoryError, type PlainJson, show } from "../history.ts";
 import { isKeyword, nameOf } from "../marked-values.ts";
 
-/** The process of events that name none. */
+/** The process number of an event that names no process. */
 export const NO_PROCESS = -1;
 
-/** Integers below this are process numbers; from here on numbers stand for names. */
+/** The first number that is assigned to named processes. Integer processes below it keep their own value. */
 const NAMES_FROM = 1_000_000_000;
 
-/** One history's processes. */
+/** Assigns numbers to the processes of one history. */
 export class ProcessNames {
   readonly #numbers = new Map<string, number>();
 
-  /** The number of a client; undefined for the nemesis, whose events are not a client's. Throws HistoryError. */
+  /**
+   * Returns the number of a client process, or undefined for the nemesis. Throws HistoryError if `process` is neither
+   * an integer nor a name.
+   */
   numberOf(process: PlainJson | undefined, line: number): number | undefined {
     if (process === undefined || process === null) return NO_PROCESS;
     if (typeof process === "number" && Number.isSafeInteger(process)) {

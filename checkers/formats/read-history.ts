@@ -1,7 +1,8 @@
 /**
- * Reads a recorded history in any known format, told by name or detected from its beginning.
+ * Reads a recorded history in any supported format, which the caller names or which is detected from the first
+ * characters.
  *
- * The input is an iterable of chunks of text, read once; the file is never held as a whole.
+ * The input is an iterable of text chunks and is read once. The text of the whole file is never in memory.
  */
 import { CheckUsageError } from "../checker.ts";
 import { type HistoryEvent, HistoryError, type Operation, type PlainJson, show } from "../history.ts";
@@ -28,9 +29,12 @@ export type FormatName = (typeof FORMATS)[number];
 
 export type RecordedHistory = {
   readonly format: FormatName;
-  /** Empty for formats that record finished operations instead of events. */
+  /** The invocations and completions. Empty for formats that record finished operations instead of events. */
   readonly events: readonly HistoryEvent[];
-  /** Set only for formats that record finished operations. operationsOf works for every format. */
+  /**
+   * The operations, for formats that record finished operations; otherwise undefined. `operationsOf` works for every
+   * format.
+   */
   readonly operations: readonly Operation[] | undefined;
   /** The model that the file names, or that its format implies. */
   readonly model: string | undefined;
@@ -38,10 +42,10 @@ export type RecordedHistory = {
   readonly init: PlainJson | undefined;
 };
 
-/** What a file with a zero byte most likely is. */
+/** Describes a file that contains a zero byte, for the error message that rejects it. */
 export const BINARY = "a binary file, such as DBCop's history.bincode or Cobra's logs";
 
-/** Characters looked at to detect a format. */
+/** Minimum number of characters that are read from the start of a file to detect its format. */
 const HEAD_LENGTH = 4096;
 
 /**
@@ -83,7 +87,10 @@ export function detectFormat(head: string): FormatName | undefined {
   return undefined;
 }
 
-/** Formats of other tools that are recognised so that they can be refused by name. */
+/**
+ * Recognizes unsupported formats of other tools. Returns a description for the error message, or undefined if none
+ * matches.
+ */
 function unreadFormat(head: string): string | undefined {
   if (/^\s*[rw]\(-?\d+,\s*-?\d+,\s*-?\d+,\s*-?\d+\)/.test(head))
     return "the text of Plume and PolySI, r(key,value,session,txn)";
@@ -140,10 +147,13 @@ function readAs(format: FormatName, chunks: Iterable<string>, head: string): Rec
   }
 }
 
-/** Throws HistoryError at the first event beyond the limit. Some formats record completions only, so both are counted. */
+/**
+ * Collects the events into an array, and throws HistoryError as soon as there are too many operations. The limit
+ * applies to invocations and to completions, because some formats record only completions.
+ */
 function collect(events: Iterable<HistoryEvent>): HistoryEvent[] {
   const all: HistoryEvent[] = [];
-  // Events share the few names of functions, of which each was read as a text of its own.
+  // Interns function names to save memory: the parser allocates a new string for each event.
   const names = new Map<string, string>();
   let invocations = 0;
   for (const event of events) {

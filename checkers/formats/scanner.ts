@@ -1,4 +1,4 @@
-/** The characters, tokens and strings of EDN or JSON text that arrives in chunks. */
+/** Scans the characters, tokens and strings of EDN or JSON text that arrives in chunks. */
 import { HistoryError, show } from "../history.ts";
 import { HISTORY_LIMITS, limitError } from "./limits.ts";
 
@@ -15,7 +15,7 @@ export class Scanner {
   readonly #hasComments: boolean;
   #buffer = "";
   #at = 0;
-  /** Characters in the chunks before the current one. */
+  /** The number of characters in all chunks before the current one. */
   #passed = 0;
   #entry: { readonly start: number; readonly line: number } | undefined;
   line = 1;
@@ -44,12 +44,15 @@ export class Scanner {
     return code;
   }
 
-  /** What is left of the current chunk. */
+  /** Returns the unread part of the current chunk. */
   rest(): string {
     return this.#buffer.slice(this.#at);
   }
 
-  /** Until `endEntry`, reading past the length limit of one entry throws HistoryError. */
+  /**
+   * Marks the start of a history entry. Until `endEntry`, reading past the length limit of one entry throws
+   * HistoryError.
+   */
   beginEntry(): void {
     this.#entry = { start: this.#passed + this.#at, line: this.line };
   }
@@ -59,7 +62,10 @@ export class Scanner {
     this.#entry = undefined;
   }
 
-  /** Skips white space, comments and, if asked, commas; returns the next character without taking it. */
+  /**
+   * Skips white space, EDN comments and, if `commaIsBlank`, commas. Returns the next character code without consuming
+   * it.
+   */
   skipBlank(commaIsBlank: boolean): number {
     for (;;) {
       const code = this.peek();
@@ -73,13 +79,13 @@ export class Scanner {
     }
   }
 
-  /** The characters up to the next delimiter. */
+  /** Reads up to the next delimiter. With `atLeastOne`, the first character is consumed even if it is a delimiter. */
   readToken(atLeastOne: boolean): string {
     const first = atLeastOne && this.peek() !== END ? String.fromCharCode(this.take()) : "";
     return first + this.readUntil(isDelimiter);
   }
 
-  /** The string that begins at the next character, a quote. */
+  /** Reads a quoted string and decodes its escapes. The next character must be the opening quote. */
   readString(): string {
     const line = this.line;
     this.take();
@@ -93,7 +99,7 @@ export class Scanner {
     }
   }
 
-  /** The characters before the first that `isEnd` accepts, or up to the end of the text. */
+  /** Reads up to, but not including, the first character that `isEnd` accepts, or to the end of the text. */
   readUntil(isEnd: (code: number) => boolean): string {
     let text = "";
     while (this.peek() !== END) {
@@ -160,7 +166,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
 };
 
 function isDelimiter(code: number): boolean {
-  if (code <= 32) return true; // END too
+  if (code <= 32) return true; // includes END, which is -1
   switch (code) {
     case QUOTE:
     case COMMA:

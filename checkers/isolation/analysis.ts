@@ -1,8 +1,8 @@
 /**
- * From edges and findings to the analysis: which anomalies there are, which of them matter, and what they rule out.
+ * Analyses the dependency graph of a history: finds its anomalies, and the consistency models that they rule out.
  *
- * An anomaly matters when one of the wanted models forbids it, or when it was asked for by name. The models ruled out
- * are computed from everything that was found, wanted or not.
+ * An anomaly makes the history invalid if a requested model forbids it, or if the options name it. The models that are
+ * ruled out are computed from all anomalies found, whether forbidden or not.
  */
 import { BudgetSpent, type Budget } from "../budget.ts";
 import { type CheckerOptions, choiceOption, listOption, OptionError } from "../named-checker.ts";
@@ -32,10 +32,10 @@ export type AnalysisOptions = {
   readonly orders: Exclude<Orders, "auto">;
 } & (
   | {
-      /** Models that must hold, by their names in the lattice; none when only anomalies were asked for. */
+      /** The consistency models that must hold, as lattice.ts names them. Empty if the options name only anomalies. */
       readonly models: readonly string[];
     }
-  // Callers may leave `models` out, and still read it without a check for undefined (see Omittable in sim/).
+  // This alternative lets callers omit `models`, yet read it without a check for undefined (see Omittable in sim/).
   | { readonly [key: `models${string}`]: readonly string[] }
 );
 
@@ -47,7 +47,7 @@ export const ANALYSIS_OPTIONS: Readonly<Record<string, string>> = {
 
 const ORDERS: readonly Orders[] = ["auto", "none", "process", "realtime", "both"];
 
-/** Throws OptionError for models and anomalies that do not exist. */
+/** Parses the options of an analysis. Throws OptionError for an unknown consistency model or anomaly. */
 export function readAnalysisOptions(options: CheckerOptions): AnalysisOptions {
   const anomalies = listOption(options, "anomalies") ?? [];
   for (const anomaly of anomalies) {
@@ -64,7 +64,8 @@ export function readAnalysisOptions(options: CheckerOptions): AnalysisOptions {
   const forbidden = new Set([...anomaliesForbiddenBy(models), ...anomaliesImplying(anomalies)]);
   const orders = choiceOption(options, "orders", ORDERS, "auto");
   if (orders !== "auto") return { forbidden, models, orders };
-  // Real-time order holds process order, as a client waits for its answers: one of the two is enough.
+  // Real-time order includes process order, because a client waits for each response. "auto" therefore never needs
+  // both.
   const isForbidden = (suffix: string): boolean => [...forbidden].some((type) => type.endsWith(suffix));
   return {
     forbidden,
@@ -73,7 +74,9 @@ export function readAnalysisOptions(options: CheckerOptions): AnalysisOptions {
   };
 }
 
-/** Explains one dependency between two transactions. */
+/**
+ * Returns the reason for the dependency edge with this label between two transactions, or undefined if none is found.
+ */
 export type Explain = (from: number, to: number, label: number) => Step | undefined;
 
 export type CycleCases = { count: number; readonly cases: Cycle[] };
@@ -81,17 +84,22 @@ export type CycleCases = { count: number; readonly cases: Cycle[] };
 export type Analysis = {
   readonly records: TransactionRecords;
   readonly validity: boolean | "unknown";
-  /** The forbidden anomalies and the statuses that were found, sorted. */
+  /**
+   * The names of the forbidden anomalies that were found, and of any reasons why the analysis was inconclusive, sorted.
+   */
   readonly anomalyTypes: readonly string[];
-  /** Everything found, forbidden or not. */
+  /** All cycles found, by anomaly type, whether the type is forbidden or not. */
   readonly cycles: ReadonlyMap<string, CycleCases>;
   readonly findings: Findings;
   readonly statuses: readonly string[];
-  /** Existence proofs without a typed cycle. */
+  /**
+   * Anomalies named "<model>-cycle-exists": a cycle that violates the model is proven to exist, but no example was
+   * found.
+   */
   readonly existence: readonly string[];
   readonly not: readonly string[];
   readonly alsoNot: readonly string[];
-  /** Components with a cycle, and the transactions in the largest. */
+  /** The number of strongly connected components that contain a cycle. */
   readonly components: number;
   readonly largestComponent: number;
 };
@@ -105,7 +113,10 @@ export type AnalysisInput = {
   readonly budget: Budget;
 };
 
-/** Adds the orders to the edges and searches the cycles. Throws BudgetSpent when the graph would not fit. */
+/**
+ * Adds the requested process and real-time edges to the dependency graph, and searches it for cycles. Throws
+ * BudgetSpent if the graph exceeds the memory budget.
+ */
 export function analyse({ records, options, findings, edges, explain, budget }: AnalysisInput): Analysis {
   let isEmpty = edges.count === 0;
   if (options.orders === "realtime" || options.orders === "both") {
@@ -142,7 +153,7 @@ export function analyse({ records, options, findings, edges, explain, budget }: 
   };
 }
 
-/** The same analysis with more anomalies that are no cycles. */
+/** Returns a copy of the analysis with additional non-cycle anomalies, and with its conclusions recomputed. */
 export function withFindings(analysis: Analysis, options: AnalysisOptions, more: Findings): Analysis {
   const findings: Findings = new Map([...analysis.findings, ...more]);
   const { cycles, existence, statuses } = analysis;
@@ -157,7 +168,7 @@ function conclude(
   statuses: readonly string[],
 ): Pick<Analysis, "validity" | "anomalyTypes" | "existence" | "not" | "alsoNot"> {
   const shown = [...findings.keys(), ...cycles.keys()];
-  // An existence proof says nothing new once the models it rules out have fallen to something that can be shown.
+  // Drop each "<model>-cycle-exists" whose model is already ruled out by an anomaly that has an example.
   const ruledOut = impossibleModels(shown);
   for (const type of existence) if (ruledOut.has(type.replace(/-cycle-exists$/, ""))) existence.delete(type);
   const found = [...shown, ...existence];

@@ -1,7 +1,7 @@
 /**
- * Reads the text format of AWDIT's tests: `r KEY VALUE` and `w KEY VALUE`, one a line; `-----` between the transactions
- * of a session, `=====` between sessions. Transactions have no times, so the events are completions only: sessions
- * are processes, and nothing is known of real time.
+ * Reads the text format of AWDIT's tests: one `r KEY VALUE` or `w KEY VALUE` per line, with `-----` between the
+ * transactions of a session and `=====` between sessions. Each session becomes a process. The format has no times, so
+ * the history has only completions, and no real-time order.
  */
 import { type HistoryEvent, HistoryError, type PlainJson, show } from "../history.ts";
 import { requireDigitCount } from "../formats/limits.ts";
@@ -10,7 +10,7 @@ import { jsonNumber } from "../formats/numbers.ts";
 import type { TransactionRecords } from "./records.ts";
 import { RecordsBuilder } from "./records-builder.ts";
 
-/** Yields one ok event for each transaction. Throws HistoryError with the line for anything else. */
+/** Yields one `ok` event for each transaction. Throws HistoryError for a malformed line. */
 export function* readAwditEvents(chunks: Iterable<string>): Generator<HistoryEvent> {
   let session = 0;
   let index = 0;
@@ -34,15 +34,15 @@ export function* readAwditEvents(chunks: Iterable<string>): Generator<HistoryEve
   yield* flush();
 }
 
-/** The records of a whole file. Throws HistoryError. */
+/** Reads a whole file in AWDIT's format as transaction records. Throws HistoryError if it is malformed. */
 export function readAwdit(chunks: Iterable<string>): TransactionRecords {
   const builder = new RecordsBuilder("rw-register", { events: 1024, ops: 4096, pooled: 0 });
   for (const event of readAwditEvents(chunks)) builder.add(event);
   return builder.finish();
 }
 
-/** Exact, also beyond 2^53. */
+/** Parses an integer without loss of precision, even beyond 2^53. */
 function integer(text: string, line: number): PlainJson {
   requireDigitCount(text, line);
-  return jsonNumber(text.replace(/^(-?)0+(?=\d)/, "$1"))!; // the pattern of a line admits digits only
+  return jsonNumber(text.replace(/^(-?)0+(?=\d)/, "$1"))!; // the caller has matched an integer
 }

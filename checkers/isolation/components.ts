@@ -7,14 +7,16 @@ import type { Graph } from "./edges.ts";
 
 export type Components = {
   readonly count: number;
-  /** Component of each node. Components are numbered against the edges: an edge never leads to a higher number. */
+  /**
+   * The component number of each node. The numbers are in reverse topological order: no edge leads to a higher number.
+   */
   readonly of: Int32Array;
 };
 
 export function findComponents(graph: Graph, mask: number): Components {
   const { nodes, starts, targets, labels } = graph;
   const of = new Int32Array(nodes).fill(-1);
-  const order = new Int32Array(nodes); // 0: not seen
+  const order = new Int32Array(nodes); // discovery time; 0 if unvisited
   const low = new Int32Array(nodes);
   const next = new Int32Array(nodes);
   const path = new Int32Array(nodes);
@@ -66,7 +68,10 @@ export function findComponents(graph: Graph, mask: number): Components {
   return { count, of };
 }
 
-/** Members of each component with at least two nodes, nodes ascending, components by their smallest node. */
+/**
+ * Returns the nodes of each component that has at least two. Nodes are in ascending order, and components are ordered
+ * by their smallest node.
+ */
 export function cyclicComponents(graph: Graph, components: Components): Int32Array[] {
   const sizes = new Int32Array(components.count);
   for (let node = 0; node < graph.nodes; node += 1) sizes[components.of[node]!]! += 1;

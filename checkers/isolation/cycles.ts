@@ -1,14 +1,17 @@
 /**
- * Cycle anomalies of one strongly connected component: which types exist, and a short cycle of each.
+ * Finds the types of cycle anomaly in one strongly connected component, and a short cycle of each type.
  *
- * Existence is decided type by type, worst first, on projections and on a product graph: G0 and G1c by components of
- * the dependency edges; G-single and G-nonadjacent by components of (transaction, was the last step an
- * anti-dependency), the latter of which closes no two in a row; G2 by components of all edges. Only then is one cycle
- * looked for, through an edge that is known to lie on one: no search can come back empty-handed. Each is linear, but
- * for the choice between G-single and G-nonadjacent (single-search.ts), which has a budget.
+ * Existence is decided for each type, the most severe first, by computing strongly connected components:
+ * - G0 and G1c: of the graph restricted to dependency edges.
+ * - G-single and G-nonadjacent: of a product graph with the nodes (transaction, whether the last edge was an
+ *   anti-dependency), in which no path has two consecutive anti-dependencies.
+ * - G2: of the graph with all edges.
  *
- * The -process and -realtime variants may also use those edges. A variant is looked for only where it would rule out a
- * model that the cycles already found in the component do not: timing is no news about data that are wrong anyway.
+ * Only then is a cycle searched for, through an edge that is known to lie on one. Each step takes linear time, except
+ * for distinguishing G-single from G-nonadjacent (single-search.ts), which has a budget.
+ *
+ * The -process and -realtime variants may also use process and real-time edges. A variant is searched for only if it
+ * would rule out a model that the cycles already found in the component do not.
  */
 import { type Components, findComponents } from "./components.ts";
 import type { Graph } from "./edges.ts";
@@ -21,21 +24,30 @@ export type FoundCycle = { readonly type: string; readonly hops: readonly Hop[] 
 
 export type ComponentReport = {
   readonly cycles: readonly FoundCycle[];
-  /** Models ruled out by existence alone, where the budget did not reach for a typed cycle: "<model>-cycle-exists". */
+  /**
+   * Anomalies named "<model>-cycle-exists": a cycle that violates the model is proven to exist, but the search found no
+   * example.
+   */
   readonly existence: readonly string[];
-  /** False when a search gave up; types that were not reported may then be present. */
+  /** False if a search exhausted its budget. Anomaly types that were not reported may then be present. */
   readonly isComplete: boolean;
 };
 
 export type CycleLimits = {
-  /** Edges looked at when telling G-single from G-nonadjacent, for each component. */
+  /**
+   * Maximum number of edges that one search examines to distinguish G-single from G-nonadjacent cycles in a component.
+   */
   readonly stepsMax: number;
 };
 
 const ANTI = RW | RW_PREDICATE;
-/** Cycles tried for one type before the shortest is taken. */
+/**
+ * The number of candidate edges that are tried for a short cycle of one type, before the step limit may end the search.
+ */
 const TRIES_MIN = 24;
-/** Edges looked at to find a shorter cycle of a type that is already known. */
+/**
+ * Maximum number of edges examined in search of a shorter cycle of one type, once TRIES_MIN candidates have been tried.
+ */
 const SHORTEN_STEPS_MAX = 4_000_000;
 
 const VARIANTS: readonly (readonly [suffix: string, order: number, existence: string])[] = [
@@ -48,7 +60,7 @@ export function findCycles(graph: Graph, limits: CycleLimits): ComponentReport {
   const search = new ComponentSearch(graph, limits);
   const present = labelsPresent(graph);
   for (const [suffix, order, existence] of VARIANTS) {
-    // Only the variant whose own kind of order edge occurs can add anything.
+    // A -process or -realtime variant can add a cycle only if the graph has an edge of that kind, so skip it otherwise.
     const own = suffix === "-realtime" ? REALTIME : order;
     if (own !== 0 && (present & own) === 0) continue;
     search.findVariant(suffix, order, existence, present);
@@ -91,7 +103,10 @@ class ComponentSearch {
     if (this.#isWanted(`G2${suffix}`)) this.#findThrough(RW_PREDICATE, dependencies | ANTI);
   }
 
-  /** False when a cycle found here implies the type, or when the type would rule out no further model. */
+  /**
+   * True if this anomaly type is worth searching for. False if a cycle already found implies it, or if it is a -process
+   * or -realtime variant that would rule out no further model.
+   */
   #isWanted(type: string): boolean {
     const types = this.#cycles.map((cycle) => cycle.type);
     if (impliedAnomalies(types).has(type)) return false;
@@ -100,7 +115,9 @@ class ComponentSearch {
     return [...impossibleModels([type])].some((model) => !ruledOut.has(model));
   }
 
-  /** A cycle within `mask` through an edge with one of the `wanted` labels. */
+  /**
+   * Records a short cycle, if there is one, that uses only labels in `mask` and has an edge with a label in `wanted`.
+   */
   #findThrough(wanted: number, mask: number): void {
     const components = findComponents(this.#graph, mask);
     const candidates = edgesInside(this.#graph, components, wanted);
@@ -126,7 +143,10 @@ class ComponentSearch {
     if (this.#cycles.length === found && this.#isWanted(existence)) this.#existence.push(existence);
   }
 
-  /** Anti-dependencies on a closed walk without two in a row: those inside a component of the product graph. */
+  /**
+   * Returns the anti-dependency edges that lie on a closed walk without two consecutive anti-dependencies. These are
+   * the ones within a strongly connected component of the product graph.
+   */
   #nonadjacentEdges(dependencies: number, anti: number): readonly Candidate[] {
     const product = productGraph(this.#graph, dependencies, anti);
     const components = findComponents(product, 0xff);
@@ -141,7 +161,10 @@ class ComponentSearch {
     return candidates;
   }
 
-  /** Adds the shortest cycle found through one of the candidates, under the type that its edges make it. */
+  /**
+   * Records the shortest cycle found through one of the candidate edges, unless a cycle of the same type is already
+   * recorded.
+   */
   #addShortest(candidates: readonly Candidate[], mask: number, isNonadjacent: boolean): void {
     let best: readonly Hop[] | undefined;
     const stepsBefore = this.#paths.steps;
@@ -159,7 +182,10 @@ class ComponentSearch {
   }
 }
 
-/** Edges with one of these labels that leave a transaction and stay inside its component. */
+/**
+ * Returns the edges with a label in `wanted` that start at a transaction and stay within its strongly connected
+ * component.
+ */
 function edgesInside(graph: Graph, components: Components, wanted: number): readonly Candidate[] {
   const candidates: Candidate[] = [];
   for (let source = 0; source < graph.transactions; source += 1) {
@@ -171,7 +197,10 @@ function edgesInside(graph: Graph, components: Components, wanted: number): read
   return candidates;
 }
 
-/** Node 2n: in n, the last step was not an anti-dependency; node 2n + 1: it was. */
+/**
+ * Builds a graph in which no path has two consecutive anti-dependencies. Each node n becomes node 2n + 1 when reached
+ * by an anti-dependency, and node 2n otherwise.
+ */
 function productGraph(graph: Graph, dependencies: number, anti: number): Graph {
   const starts = new Int32Array(graph.nodes * 2 + 1);
   const targets = new Int32Array(graph.targets.length * 2);
@@ -196,7 +225,7 @@ function isSimple(hops: readonly Hop[]): boolean {
   return new Set(hops.map((hop) => hop.from)).size === hops.length;
 }
 
-/** The type of a cycle (Adya 1999, with Elle's names for what lies between G-single and G2). */
+/** Returns the anomaly type of a cycle (Adya 1999, with Elle's names for the types between G-single and G2). */
 export function classify(hops: readonly Hop[]): string {
   const antis = hops.filter((hop) => (hop.label & ANTI) !== 0);
   const hasAdjacent = hops.some(

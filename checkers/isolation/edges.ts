@@ -1,9 +1,9 @@
 /**
- * Edges of a graph, collected in growing typed arrays and then packed by source (compressed sparse rows).
+ * Collects the edges of a graph in typed arrays, and then packs them by source node (compressed sparse rows).
  *
- * Nodes below `transactions` are transactions; nodes above are helpers that keep the number of edges linear where many
- * precede many. A step from a helper is ONWARD: it goes on with the label that entered the helper, and helpers never
- * lie on a cycle of their own.
+ * Nodes below `transactions` are transactions. The others are helper nodes, which keep the number of edges linear when
+ * many transactions precede many others. An edge that leaves a helper has the label ONWARD, which continues the label
+ * of the edge that entered the helper. No cycle consists of helpers alone.
  */
 import { ONWARD } from "./types.ts";
 
@@ -12,10 +12,10 @@ const CHUNK = 1 << 16;
 type Chunk = { readonly from: Int32Array; readonly to: Int32Array; readonly label: Uint8Array };
 
 export class EdgeList {
-  // Chunks instead of doubling: nothing is copied, and no array is larger than the graph needs.
+  // Edges are stored in fixed-size chunks, so that growing copies nothing and leaves at most one chunk partly unused.
   readonly #chunks: Chunk[] = [];
   #last: Chunk = { from: new Int32Array(0), to: new Int32Array(0), label: new Uint8Array(0) };
-  #used = CHUNK; // of the last chunk
+  #used = CHUNK; // edges in the last chunk
   // Invariant: every node of every edge is below #nodes.
   #nodes: number;
   readonly transactions: number;
@@ -52,9 +52,9 @@ export class EdgeList {
   }
 
   /**
-   * Each of `from` precedes each of `to` other than itself. Few pairs become edges; many go through helpers: a chain
-   * that reaches the first j of `to`, and one that reaches those from j on, so that a node in both lists never reaches
-   * itself.
+   * Orders each node of `from` before each node of `to` other than itself. Small lists get an edge per pair. Large
+   * lists are connected through two chains of helper nodes: one reaches any prefix of `to`, and the other any suffix,
+   * so that a node in both lists never reaches itself.
    */
   addAll(from: ArrayLike<number>, to: ArrayLike<number>, label: number): void {
     if (from.length * to.length <= 4 * (from.length + to.length)) {
@@ -81,7 +81,7 @@ export class EdgeList {
     }
   }
 
-  /** Adds all edges of a list over the same nodes. */
+  /** Adds all edges of another list, which must use the same node numbers. */
   addEdgesOf(other: EdgeList): void {
     const count = other.count;
     for (const [i, { from, to, label }] of other.#chunks.entries()) {
@@ -128,15 +128,18 @@ function fillRows({ from, to, label }: Chunk, length: number, { next, targets, l
 
 export type Graph = {
   readonly nodes: number;
-  /** Nodes below this number are transactions, the others helpers. */
+  /** The number of transactions. Nodes below this number are transactions, and the rest are helper nodes. */
   readonly transactions: number;
-  /** Edges of node n lie from starts[n] to starts[n + 1] - 1. */
+  /** The edges of node n have the indexes starts[n] to starts[n + 1] - 1 in `targets` and `labels`. */
   readonly starts: Int32Array;
   readonly targets: Int32Array;
   readonly labels: Uint8Array;
 };
 
-/** The nodes in `members` with the edges among them; members[i] becomes node i, transactions first. */
+/**
+ * Returns the subgraph induced by `members`, in which members[i] becomes node i. `members` must list transactions
+ * before helper nodes.
+ */
 export function subgraph(graph: Graph, members: Int32Array): Graph {
   const place = new Map<number, number>();
   let transactions = 0;

@@ -1,9 +1,10 @@
 /**
- * Histories of transactions that are strict-serializable by construction, for tests and benchmarks.
+ * Generates transaction histories that are strict-serializable by construction, for tests and benchmarks.
  *
- * Processes invoke, execute atomically at a moment of their own, and complete, in a random interleaving. Keys come from
- * a small pool of live ones; a key is replaced by a new one after this many writes, so that lists stay short. All
- * numbers come from one 32-bit generator, so a seed gives the same history everywhere.
+ * Each process invokes a transaction, executes it atomically, and completes it; the steps of the processes are
+ * interleaved at random. Keys are drawn from a small pool. A key is replaced by a new one after `writesPerKey` writes,
+ * so that lists stay short. All random numbers come from one 32-bit generator, so a seed gives the same history on
+ * every machine.
  */
 import type { HistoryEvent, PlainJson } from "../history.ts";
 
@@ -21,12 +22,12 @@ type Value = number | null | readonly number[];
 
 type Client = { phase: "idle" | "invoked" | "executed"; operations: [string, number, Value][] };
 
-/** Events of a strict-serializable history: every transaction completes with ok. */
+/** Returns the events of a random strict-serializable history, in which every transaction completes with `ok`. */
 export function generateTransactions(options: GeneratorOptions): HistoryEvent[] {
   return [...generateEvents(options)];
 }
 
-/** The same events one at a time, for histories that need not be held. */
+/** Yields the events of `generateTransactions` one at a time, so that the history need not fit in memory. */
 export function* generateEvents(options: GeneratorOptions): Generator<HistoryEvent> {
   const below = randomBelow(options.seed);
   const store = new Store(options);
@@ -73,7 +74,8 @@ class Store {
   }
 
   /**
-   * Draws the micro-operations of one transaction: half reads, half writes of values that no other writes to the key.
+   * Draws the micro-operations of one transaction. Each is a read or a write with equal probability, and written values
+   * are unique per key.
    */
   draw(below: (bound: number) => number): [string, number, Value][] {
     const operations: [string, number, Value][] = [];
@@ -115,7 +117,10 @@ class Store {
   }
 }
 
-/** A 32-bit generator (Marsaglia's xorshift, J. Stat. Soft. 8(14), 2003); modulo bias does not matter here. */
+/**
+ * Returns a seeded function that draws an integer below `bound`. It uses Marsaglia's 32-bit xorshift (J. Stat. Soft.
+ * 8(14), 2003); modulo bias does not matter here.
+ */
 export function randomBelow(seed: number): (bound: number) => number {
   let state = Math.imul(seed | 0, 0x9e3779b1) ^ 0x6d2b79f5 || 1;
   return (bound) => {

@@ -1,8 +1,8 @@
 /**
- * Who reads from whom, for the isolation levels, and the reads that no level allows.
+ * Computes the reads-from relation for the checks of isolation levels, and finds the reads that no level allows.
  *
- * A read of a value that its own transaction wrote before is left out. Nil, and (unless keys begin empty) one unwritten
- * value of each key, were written by the initial transaction, which is numbered after all others.
+ * Reads of a transaction's own earlier writes are omitted. A virtual initial transaction, numbered after all others, is
+ * the writer of nil and (unless keys start empty) of one otherwise unwritten value per key.
  */
 import { show } from "../history.ts";
 import { describeKey, isAborted, NIL, READ, scalarOf, type TransactionRecords, title, WRITE } from "./records.ts";
@@ -16,16 +16,16 @@ export type BaseViolation = { readonly kind: string; readonly op: number; readon
 export type ReadsFrom = {
   readonly records: TransactionRecords;
   readonly index: WriteIndex;
-  /** Rows of each session, in order; aborted ones left out. */
+  /** The transactions (row numbers) of each session, in session order, without the aborted ones. */
   readonly sessions: readonly (readonly number[])[];
   readonly sessionOf: Int32Array;
   readonly placeOf: Int32Array;
   readonly sessionPairs: readonly (readonly [number, number])[];
-  /** [writer, reader] for each pair of different transactions. */
+  /** The reads-from relation: each distinct pair [writer, reader] of different transactions. */
   readonly writerPairs: readonly (readonly [number, number])[];
   /**
-   * Reads that contradict every level: of aborted, intermediate, unwritten values, and of the reader's own past or
-   * future.
+   * Reads that every isolation level forbids: those of aborted, intermediate or never-written values, and those that
+   * contradict the reader's own earlier or later writes.
    */
   readonly violations: readonly BaseViolation[];
   of(row: number): readonly Read[];
@@ -36,7 +36,7 @@ export type ReadsFrom = {
 
 const NO_READS: readonly Read[] = [];
 
-/** Throws HistoryError when two writes give a key the same value. */
+/** Computes the reads-from relation of a history. Throws HistoryError if two writes give a key the same value. */
 export function readsFrom(records: TransactionRecords): ReadsFrom {
   const index = new WriteIndex(records);
   const { sessions, sessionOf, placeOf, sessionPairs } = groupSessions(records);
@@ -87,7 +87,7 @@ function groupSessions(
   for (let row = 0; row < records.count; row += 1) {
     if (records.status[row] === FAIL) continue;
     const process = records.process[row]!;
-    // Below 0 it is unknown who ran it: a session of its own.
+    // A negative process number means that the client is unknown, so the transaction gets a session of its own.
     const known = process < 0 ? undefined : numbers.get(process);
     const session = known ?? sessions.length;
     if (known === undefined) {
@@ -106,7 +106,10 @@ function groupSessions(
 type Collection = {
   readonly records: TransactionRecords;
   readonly index: WriteIndex;
-  /** By key: the one value, nil or unwritten, that is taken for the initial one. */
+  /**
+   * Maps each key to the code of the value that is assumed to be its initial one: nil, or a value that no transaction
+   * wrote.
+   */
   readonly initialCodes: Map<number, number>;
   readonly violations: BaseViolation[];
 };

@@ -1,6 +1,4 @@
-/**
- * The weak isolation levels as named checkers: read-committed, read-atomic, causal-consistency.
- */
+/** Provides the weak isolation levels as named checkers: read-committed, read-atomic and causal-consistency. */
 import type { PlainJson } from "../history.ts";
 import { demandKnownOptions, type NamedChecker } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";

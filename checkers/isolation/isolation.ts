@@ -1,16 +1,16 @@
 /**
- * Weak isolation levels by saturation: read committed, read atomic, causal consistency.
+ * Checks the weak isolation levels: read committed, read atomic and causal consistency.
  *
- * Given who reads from whom, each level demands that some writers precede others in the commit order; the level holds
- * iff session order, reads-from and these demands together have no cycle (Biswas and Enea, "On the Complexity of
- * Checking Transactional Consistency", OOPSLA 2019). When t3 reads x from t1, another writer t2 of x must come before
- * t1 if
- *   read committed:  t3 has read from t2 before, in program order;
- *   read atomic:     t3 reads from t2 at all, or t2 is before t3 in its session;
- *   causal:          t2 is before t3 by any chain of session order and reads-from.
- * Only the last writer of a session that qualifies is linked, the others follow by session order (AWDIT, PLDI 2025).
- * The cost is linear for read atomic in the number of reads times the transactions read from, and for causal times
- * sessions.
+ * Given the reads-from relation, each level requires some writers to precede others in the commit order. The level
+ * holds if and only if session order, reads-from and these constraints together have no cycle (Biswas and Enea, "On the
+ * Complexity of Checking Transactional Consistency", OOPSLA 2019). When t3 reads x from t1, another writer t2 of x must
+ * precede t1 if:
+ * - read committed: t3 has read from t2 earlier in program order;
+ * - read atomic: t3 reads from t2 at all, or t2 precedes t3 in its session;
+ * - causal: t2 precedes t3 by any chain of session order and reads-from.
+ *
+ * Only the last such writer of each session gets an edge; the earlier ones follow by session order (AWDIT, PLDI 2025).
+ * The cost is the number of reads times the transactions read from for read atomic, and times the sessions for causal.
  */
 import { BudgetSpent, type Budget } from "../budget.ts";
 import { findComponents } from "./components.ts";
@@ -23,21 +23,26 @@ import { PROCESS, WR, WW } from "./types.ts";
 export type IsolationLevel = "read-committed" | "read-atomic" | "causal-consistency";
 export const ISOLATION_LEVELS: readonly IsolationLevel[] = ["read-committed", "read-atomic", "causal-consistency"];
 
-/** `before` must precede `after` in the commit order, because of this read. */
+/**
+ * A constraint on the commit order: transaction `before` must precede `after`, because of the micro-operation `read`.
+ */
 export type Demand = { readonly before: number; readonly after: number; readonly read: number };
 
 export type IsolationResult = {
   readonly level: IsolationLevel;
   readonly holds: boolean;
-  /** Reads that no level allows. */
+  /** The reads that every isolation level forbids, such as reads of aborted writes. */
   readonly base: readonly BaseViolation[];
-  /** A shortest cycle through one of the edges that lie on cycles; empty when there is none. */
+  /** A short cycle among the constraints on the commit order, which violates the level. Empty if there is no cycle. */
   readonly cycle: readonly Hop[];
-  /** The demand behind a step of the cycle. */
+  /** Returns the constraint that caused a step of the cycle, or undefined for a step of session order or reads-from. */
   demandOf(hop: Hop): Demand | undefined;
 };
 
-/** The initial transaction is node `records.count`: it wrote every key first. */
+/**
+ * Checks whether a history satisfies an isolation level. In the result, node `records.count` is a virtual transaction
+ * that wrote the initial value of every key.
+ */
 export function checkIsolation(records: TransactionRecords, level: IsolationLevel, budget: Budget): IsolationResult {
   const reads = readsFrom(records);
   const base = reads.violations;
@@ -94,7 +99,10 @@ function demandReadCommitted(reads: ReadsFrom, demands: Demand[]): void {
   }
 }
 
-/** If `other` wrote the key that this read took from `writer`, it must come first. */
+/**
+ * Adds the constraint that `other` commits before `writer`, if `other` also wrote the key that the read `op` got from
+ * `writer`.
+ */
 function demandBefore(
   reads: ReadsFrom,
   other: number,
@@ -128,9 +136,9 @@ function demandCausal(reads: ReadsFrom, demands: Demand[], budget: Budget): void
   if (bytes > budget.bytesMax) {
     throw new BudgetSpent(`vector clocks need ${bytes} bytes, ${budget.bytesMax} are allowed`);
   }
-  const order = causalOrder(reads)!; // the caller has made sure that there is one
+  const order = causalOrder(reads)!; // the caller has ruled out a cycle
   const width = sessions.length;
-  const clocks = new Int32Array(records.count * width); // how many transactions of each session come before
+  const clocks = new Int32Array(records.count * width); // a vector clock per transaction
   const writersOf = writersByKey(reads);
   for (const row of order) {
     for (const before of reads.predecessors(row)) {
@@ -151,7 +159,7 @@ function demandCausal(reads: ReadsFrom, demands: Demand[], budget: Budget): void
   }
 }
 
-/** For each key and session: the transactions that wrote the key, in session order. */
+/** Returns, for each key and session, the transactions that wrote the key, in session order. */
 function writersByKey(reads: ReadsFrom): Map<number, Map<number, number[]>> {
   const byKey = new Map<number, Map<number, number[]>>();
   for (const [session, rows] of reads.sessions.entries()) {
@@ -166,7 +174,9 @@ function writersByKey(reads: ReadsFrom): Map<number, Map<number, number[]>> {
   return byKey;
 }
 
-/** The last of `rows` whose place in the session is below `place`, -1 when there is none. */
+/**
+ * Returns the last of the transactions `rows` whose position in its session is below `place`, or -1 if there is none.
+ */
 function lastBelow(rows: readonly number[], placeOf: Int32Array, place: number): number {
   let low = 0;
   let high = rows.length;
@@ -178,7 +188,7 @@ function lastBelow(rows: readonly number[], placeOf: Int32Array, place: number):
   return low === 0 ? -1 : rows[low - 1]!;
 }
 
-/** Transactions in an order that respects sessions and reads-from; undefined when these have a cycle. */
+/** Sorts the transactions topologically by session order and reads-from. Returns undefined if these have a cycle. */
 function causalOrder(reads: ReadsFrom): readonly number[] | undefined {
   const { count } = reads.records;
   const waiting = new Int32Array(count);

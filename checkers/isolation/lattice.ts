@@ -1,13 +1,15 @@
 /**
- * The lattice of consistency models, the anomalies that each forbids, and what a set of anomalies rules out.
+ * Defines the lattice of consistency models and the anomalies that each forbids, and computes which models a set of
+ * anomalies rules out.
  *
  * Sources: Adya, "Weak Consistency" (PL-n, G-n); Bailis et al., "Highly Available Transactions"; Cerone, Bernardi,
- * Gotsman, "A Framework for Transactional Consistency Models with Atomic Visibility"; Daudjee and Salem, "Lazy
- * Database Replication with Snapshot Isolation" (session variants). The map of names is the one that Elle publishes,
- * so that both tools speak of the same levels. A model lists only what it forbids beyond the weaker models it implies.
+ * Gotsman, "A Framework for Transactional Consistency Models with Atomic Visibility"; Daudjee and Salem, "Lazy Database
+ * Replication with Snapshot Isolation" (session variants). The names are those that Elle publishes, so that the results
+ * of both tools can be compared. A model also forbids every anomaly of the weaker models that it implies, which its
+ * entry need not repeat.
  */
 
-/** Model -> models that follow from it directly. */
+/** Maps each consistency model to the weaker models that it directly implies. */
 const WEAKER: Readonly<Record<string, readonly string[]>> = {
   "strict-serializable": [
     "serializable",
@@ -75,7 +77,7 @@ const ALIASES: Readonly<Record<string, string>> = {
   "strong-PL-2": "strong-read-committed",
 };
 
-/** Model -> anomalies that it forbids directly. */
+/** Maps each consistency model to the anomalies that it forbids directly, rather than through a weaker model. */
 const FORBIDS: Readonly<Record<string, readonly string[]>> = {
   "read-uncommitted": ["G0", "duplicate-elements", "cyclic-versions"],
   "read-committed": ["G1"],
@@ -123,7 +125,7 @@ const FORBIDS: Readonly<Record<string, readonly string[]>> = {
   "strict-serializable": ["G1", "G1c-realtime", "G2-realtime", "no-serial-order-realtime"],
 };
 
-/** Anomaly -> anomalies that are present whenever it is. */
+/** Maps each anomaly to the more general anomalies that it directly implies. */
 const IMPLIES: Readonly<Record<string, readonly string[]>> = {
   G0: ["G1c", "G0-process"],
   "G0-process": ["G1c-process", "G0-realtime"],
@@ -156,9 +158,9 @@ const IMPLIES: Readonly<Record<string, readonly string[]>> = {
   "G-SIb": ["G-SI"],
   "incompatible-order": ["G1a"],
   "dirty-update": ["G1a"],
-  // A value that nobody wrote was never committed either.
+  // A value that no transaction wrote was never committed, so reading it counts as an aborted read (G1a).
   "garbage-read": ["G1a"],
-  // No order of the transactions satisfies the model (register-decision.ts).
+  // The "no-…-order" anomalies mean that no order of the transactions satisfies a model (register-decision.ts).
   "no-snapshot-order": ["no-serial-order", "no-snapshot-order-process"],
   "no-snapshot-order-process": ["no-serial-order-process", "no-snapshot-order-realtime"],
   "no-snapshot-order-realtime": ["no-serial-order-realtime"],
@@ -170,7 +172,10 @@ const IMPLIES: Readonly<Record<string, readonly string[]>> = {
   "write-skew": ["G2"],
 };
 
-/** Statuses: they say that the analysis could not conclude, not that something is wrong. */
+/**
+ * Statuses that are listed among the anomaly types, but mean that the analysis was inconclusive, not that the history
+ * is invalid.
+ */
 export const STATUS_TYPES: ReadonlySet<string> = new Set(["empty-transaction-graph", "cycle-search-budget"]);
 
 function invert(graph: Readonly<Record<string, readonly string[]>>): Record<string, string[]> {
@@ -185,40 +190,40 @@ const STRONGER = invert(WEAKER);
 const IMPLIED_BY = invert(IMPLIES);
 const FORBIDDEN_BY = invert(FORBIDS);
 
-/** The model and all that follow from it. */
+/** Returns a consistency model together with all weaker models that it implies. */
 export function impliedModels(model: string): Set<string> {
   return closure(WEAKER, [model]);
 }
 
-/** Everything reachable from the starts, the starts included. */
+/** Returns all nodes of the graph that are reachable from `starts`, including `starts`. */
 function closure(graph: Readonly<Record<string, readonly string[]>>, starts: Iterable<string>): Set<string> {
   const reached = new Set<string>(starts);
   for (const name of reached) {
-    for (const next of graph[name] ?? []) reached.add(next); // a Set iterates over what is added meanwhile
+    for (const next of graph[name] ?? []) reached.add(next); // the outer loop also visits added nodes
   }
   return reached;
 }
 
-/** Every model, under the name that this tool uses. */
+/** The canonical names of all consistency models, sorted. */
 export const MODELS: readonly string[] = [
   ...new Set([...Object.keys(WEAKER), ...Object.values(WEAKER).flat(), ...Object.keys(FORBIDS)]),
 ].sort();
 
-/** Every anomaly that some model forbids, directly or because it implies one. */
+/** Every anomaly that some model forbids, either directly or because it implies a forbidden anomaly. */
 export const ANOMALIES: readonly string[] = [...closure(IMPLIED_BY, Object.values(FORBIDS).flat())].sort();
 
-/** The name this tool uses for a model; undefined for one that it does not know. */
+/** Resolves an alias to the canonical name of a consistency model. Returns undefined for an unknown name. */
 export function modelName(name: string): string | undefined {
   const canonical = ALIASES[name] ?? name;
   return MODELS.includes(canonical) ? canonical : undefined;
 }
 
-/** The anomalies, and all that are present whenever they are. */
+/** Returns the given anomalies together with all anomalies that they imply. */
 export function impliedAnomalies(anomalies: Iterable<string>): Set<string> {
   return closure(IMPLIES, anomalies);
 }
 
-/** The anomalies, and all whose presence would imply one of them. */
+/** Returns the given anomalies together with all anomalies that imply one of them. */
 export function anomaliesImplying(anomalies: Iterable<string>): Set<string> {
   return closure(IMPLIED_BY, anomalies);
 }
@@ -240,7 +245,7 @@ export function impossibleModels(anomalies: Iterable<string>): Set<string> {
 export type Boundary = {
   /** The weakest models that are ruled out, sorted. */
   readonly not: readonly string[];
-  /** All stronger ones, which fall with them, sorted. */
+  /** The other models that are ruled out, sorted. Each is stronger than a model in `not`. */
   readonly alsoNot: readonly string[];
 };
 

@@ -1,9 +1,9 @@
 /**
- * The list-append checker: transactions of appends and reads of whole lists.
+ * The list-append checker, for transactions that append to lists and read whole lists.
  *
- * Each element is appended at most once to its key, lists begin empty. Reads then show the version order, and with it
- * every dependency (Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations", VLDB
- * 2020).
+ * Lists start empty, and each element is appended at most once to its key. Reads therefore reveal the version order,
+ * and with it the dependencies (Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental
+ * Observations", VLDB 2020).
  */
 import type { Budget } from "../budget.ts";
 import type { HistoryEvent } from "../history.ts";

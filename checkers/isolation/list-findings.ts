@@ -1,9 +1,9 @@
 /**
- * Anomalies of a list-append history that are no cycles: G1a, G1b, garbage-read, duplicate-elements,
- * incompatible-order, dirty-update, lost-update. (internal and future-read are in list-internal.ts.)
+ * Finds the non-cycle anomalies of a list-append history: G1a, G1b, garbage-read, duplicate-elements,
+ * incompatible-order, dirty-update and lost-update. list-internal.ts finds internal and future-read.
  *
- * Everything is linear in the size of the history: a read is scanned element by element only when it is not a prefix of
- * its key's longest read, or when that one holds an aborted, unknown or repeated element.
+ * The time is linear in the size of the history. A read is scanned element by element only if it is not a prefix of its
+ * key's longest read, or if the longest read has an aborted, never-appended or repeated element.
  */
 import { type PlainJson, show } from "../history.ts";
 import { elementAt, type ListIndex, versionRead } from "./list-index.ts";
@@ -26,7 +26,7 @@ export function findListAnomalies(index: ListIndex, findings: Findings): void {
   findLostUpdates(index, findings);
 }
 
-/** Marks keys whose longest read holds an element that is aborted, unknown or repeated. */
+/** Returns a flag for each key: 1 if its longest read has an element that was aborted, never appended, or repeated. */
 function suspiciousKeys({ records, base, appendAt, lengths }: ListIndex): Uint8Array {
   const marks = new Uint8Array(lengths.length);
   for (let key = 0; key < lengths.length; key += 1) {
@@ -38,7 +38,10 @@ function suspiciousKeys({ records, base, appendAt, lengths }: ListIndex): Uint8A
   return marks;
 }
 
-/** Where a micro-operation stands, for the details of a finding. */
+/**
+ * Returns the location of a micro-operation for a finding's details: its event index, its position in the transaction,
+ * and its key.
+ */
 function at(records: TransactionRecords, op: number): { readonly [key: string]: PlainJson } {
   const row = records.opRow[op]!;
   return { op: eventIndex(records, row), mop: op - records.opsStart[row]!, key: keyName(records, op) };
@@ -82,7 +85,10 @@ function scanRead({ records, appends }: ListIndex, read: number, findings: Findi
   }));
 }
 
-/** G1b: the last element read was not the last that its writer appended. */
+/**
+ * Reports G1b (intermediate read) if the read ends with an element after which its writer, another transaction,
+ * appended more to the key.
+ */
 function findIntermediateRead(index: ListIndex, read: number, findings: Findings): void {
   const { records } = index;
   const position = versionRead(index, read);
@@ -100,7 +106,10 @@ function findIntermediateRead(index: ListIndex, read: number, findings: Findings
   }));
 }
 
-/** Distinct reads of a key, by length: each must begin the next one. */
+/**
+ * Reports reads of one key that disagree on the order of elements. Sorted by length, each distinct read must be a
+ * prefix of the next.
+ */
 function findIncompatibleOrders({ records, isPrefix }: ListIndex, findings: Findings): void {
   const distinct = new Map<number, Map<string, number>>();
   for (let op = 0; op < records.opCount; op += 1) {
@@ -144,7 +153,10 @@ function addIncompatible(records: TransactionRecords, shorter: number, longer: n
   });
 }
 
-/** An aborted element below a committed one, with at most transactions of unknown outcome between. */
+/**
+ * Reports dirty updates of a key: a committed element that follows an aborted one, with only elements of unknown
+ * outcome between them.
+ */
 function findDirtyUpdates(index: ListIndex, key: number, findings: Findings): void {
   const { records } = index;
   let aborted = -1;
@@ -173,13 +185,13 @@ function addDirtyUpdate(index: ListIndex, key: number, range: readonly [number, 
   }));
 }
 
-/** At least two committed transactions read the same version of a key and then append to it. */
+/** Reports lost updates: two or more committed transactions read the same version of a key and then append to it. */
 function findLostUpdates({ records, base, isPrefix, appendAt, lengths }: ListIndex, findings: Findings): void {
   const { opKey, opRow, opLength } = records;
   const firstRead = new Int32Array(appendAt.length + lengths.length).fill(-1);
   const latestRow = new Int32Array(lengths.length).fill(-1);
   const collisions = new Map<number, number[]>();
-  const odd = new Map<string, number[]>(); // versions that are no prefix of the longest read
+  const odd = new Map<string, number[]>(); // reads that are not a prefix of the longest read
   for (let op = 0; op < records.opCount; op += 1) {
     const key = opKey[op]!;
     if (records.opKind[op] !== READ || latestRow[key] === opRow[op]) continue; // only the first read of a key counts
@@ -201,7 +213,7 @@ function findLostUpdates({ records, base, isPrefix, appendAt, lengths }: ListInd
   }
 }
 
-/** True when the transaction appends to the key of this read after it, and not before. */
+/** True if the transaction's first append to the key of this read comes after the read. */
 function appendsAfter(records: TransactionRecords, read: number): boolean {
   const row = records.opRow[read]!;
   const key = records.opKey[read]!;

@@ -1,11 +1,14 @@
 /**
- * Dependencies between the transactions of a list-append history, and why each holds.
+ * Builds and explains the dependency edges between the transactions of a list-append history.
  *
- * Version order: the elements of the longest read, then the appends that nobody read, in no order among themselves
- * (they came after all that was observed). ww: from an element's writer to the next one's. wr: from the writer of the
- * last element of a read to the reader. rw: from a reader to the writer of the next element. Elements without a
- * known, possibly committed writer are skipped: the order of the others is the same without them. A never-read append
- * has no successors, so an `info` transaction that left no trace can lie on no cycle.
+ * The version order of a key is the elements of its longest read, followed by the appends that were never read, which
+ * are unordered among themselves. The edges are:
+ * - ww: from the writer of an element to the writer of the next.
+ * - wr: from the writer of a read's last element to the reader.
+ * - rw: from a reader to the writer of the next element.
+ *
+ * Elements whose writer is unknown or aborted are skipped, which does not change the order of the others. An append
+ * that was never read has no successors, so an `info` transaction that was never observed lies on no cycle.
  */
 import type { EdgeList } from "./edges.ts";
 import { elementAt, type ListIndex, versionRead, writerAt } from "./list-index.ts";
@@ -15,12 +18,13 @@ import { FAIL, RW, type Step, WR, WW } from "./types.ts";
 export type ListGraph = {
   readonly index: ListIndex;
   /**
-   * For each version: the next position, from its own on, whose writer is known; the key's length when there is none.
+   * For each version, the first position at or after it whose writer is known and not aborted. The length of the key's
+   * list if there is none.
    */
   readonly knownFrom: Int32Array;
-  /** For each key: the last position whose writer is known, -1 when there is none. */
+  /** For each key, the last position in its list whose writer is known and not aborted, or -1 if there is none. */
   readonly lastKnown: Int32Array;
-  /** For each key: appends of ok and info transactions that nobody read. */
+  /** For each key, the appends of `ok` and `info` transactions that are missing from its longest read. */
   readonly unread: ReadonlyMap<number, readonly number[]>;
 };
 
@@ -92,7 +96,10 @@ function findUnread(index: ListIndex): Map<number, number[]> {
   return unread;
 }
 
-/** Why `from` precedes `to` by an edge of this label; undefined when it does not. */
+/**
+ * Returns the key and values that cause the edge with this label from transaction `from` to `to`, or undefined if there
+ * is no such edge.
+ */
 export function explainListEdge(graph: ListGraph, from: number, to: number, label: number): Step | undefined {
   if (label === WR) return explainRead(graph.index, from, to);
   if (label === WW) return explainWrite(graph, from, to);
@@ -152,7 +159,10 @@ function explainAntiDependency(graph: ListGraph, from: number, to: number): Step
   return undefined;
 }
 
-/** The append by `writer` that follows the version at `last` directly, -1 when another one does. */
+/**
+ * Returns the append by `writer` that directly follows position `last` of the key's list, or -1 if the next append is
+ * not by `writer`.
+ */
 function nextWrite(graph: ListGraph, key: number, last: number, writer: number): number {
   const { index } = graph;
   const length = index.lengths[key]!;
@@ -163,11 +173,11 @@ function nextWrite(graph: ListGraph, key: number, last: number, writer: number):
 
 type Between = {
   readonly type: Step["type"];
-  /** Micro-operations: of the first transaction, of the second, and one that names the key. */
+  /** The micro-operation of the first transaction. `to` is that of the second, and `key` is either of the two. */
   readonly from: number;
   readonly to: number;
   readonly key: number;
-  /** Value code of the version; undefined: the empty list. */
+  /** The value code of the element that identifies the version, or undefined for the empty list. */
   readonly value: number | undefined;
 };
 

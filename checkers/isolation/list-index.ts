@@ -1,9 +1,10 @@
 /**
- * What a list-append history says about each key: who appended what, who read which version, and the version order.
+ * Indexes a list-append history by key: the writer of each element, the version that each read saw, and the version
+ * order.
  *
- * The version order of a key is its longest read (Kingsbury and Alvaro, "Elle", VLDB 2020, section 4.2): every other
- * read must be a prefix of it. Elements of reads are compared with the longest read, not looked up one by one.
- * Positions are those of the longest read; -1 is the empty list before it.
+ * The version order of a key is its longest read (Kingsbury and Alvaro, "Elle", VLDB 2020, section 4.2), and every
+ * other read must be a prefix of it. Reads are compared with the longest read, so their elements need not be looked up
+ * one by one. A version is identified by its position in the longest read; -1 is the empty list.
  */
 import { READ, type TransactionRecords } from "./records.ts";
 import { FAIL } from "./types.ts";
@@ -12,20 +13,23 @@ import { WriteIndex } from "./write-index.ts";
 export type ListIndex = {
   readonly records: TransactionRecords;
   readonly appends: WriteIndex;
-  /** By micro-operation, for reads: 1 when the list is a prefix of the longest read of its key. */
+  /** Indexed by micro-operation: 1 for a read whose list is a prefix of the longest read of its key. */
   readonly isPrefix: Uint8Array;
-  /** By key: the read that is the longest, -1 when nobody read the key, and its length. */
+  /** For each key, the micro-operation that read the longest list, or -1 if the key was never read. */
   readonly longest: Int32Array;
   readonly lengths: Int32Array;
-  /** Where the versions of each key begin in `appendAt`; one more entry at the end. */
+  /** For each key, the offset of its versions in `appendAt`. An extra last entry holds the total number of versions. */
   readonly base: Int32Array;
-  /** Append of each version, -1 for an element that nobody appended, or that occurs a second time. */
+  /** For each version, the micro-operation that appended it; -1 if the element was never appended or is a duplicate. */
   readonly appendAt: Int32Array;
-  /** By micro-operation, for appends: position in the key's version order, -1 when never read. */
+  /**
+   * Indexed by micro-operation: the position of an append in its key's version order, or -1 if the longest read lacks
+   * it.
+   */
   readonly positionOf: Int32Array;
 };
 
-/** Throws HistoryError when an element is appended twice to a key. */
+/** Builds the index of a list-append history. Throws HistoryError if an element is appended twice to a key. */
 export function indexLists(records: TransactionRecords): ListIndex {
   const { opCount, opKind, opKey, opValue, opLength, pool } = records;
   const keys = records.keys.length;
@@ -68,7 +72,10 @@ function equalRange(pool: Int32Array, left: number, right: number, length: numbe
   return true;
 }
 
-/** Position of the version that a read returned: that of its last element; -1 for the empty list, -2 when unknown. */
+/**
+ * Returns the version that a read saw, as the position of its last element in the key's version order. Returns -1 for
+ * the empty list, and -2 if the element is not in that order.
+ */
 export function versionRead(index: ListIndex, read: number): number {
   const { opKey, opValue, opLength, pool } = index.records;
   const length = opLength[read]!;
@@ -77,7 +84,10 @@ export function versionRead(index: ListIndex, read: number): number {
   return append < 0 || index.positionOf[append]! < 0 ? -2 : index.positionOf[append]!;
 }
 
-/** Transaction that wrote the version, -1 when nobody did or when it was aborted. */
+/**
+ * Returns the transaction that appended the element at this position of a key's list, or -1 if it is unknown or
+ * aborted.
+ */
 export function writerAt(index: ListIndex, key: number, position: number): number {
   const append = index.appendAt[index.base[key]! + position]!;
   if (append < 0) return -1;
@@ -85,7 +95,7 @@ export function writerAt(index: ListIndex, key: number, position: number): numbe
   return index.records.status[row] === FAIL ? -1 : row;
 }
 
-/** Value code of a version in the longest read of its key. */
+/** Returns the value code of the element at this position in the longest read of a key. */
 export function elementAt(index: ListIndex, key: number, position: number): number {
   return index.records.pool[index.records.opValue[index.longest[key]!]! + position]!;
 }

@@ -1,16 +1,20 @@
 /**
- * Transactions of a list-append history that contradict themselves: `internal` and `future-read`.
+ * Finds the transactions of a list-append history that contradict themselves: the anomalies `internal` and
+ * `future-read`.
  *
- * Each ok transaction that names a key twice is replayed alone. After a read the whole list is known; after an append
- * without a read only how the list must end. A read that shows an element which the same transaction appends later is
- * a future-read.
+ * Each committed transaction that accesses a key twice is replayed in isolation. A read determines the whole list,
+ * while an append without an earlier read determines only its suffix. A future-read is a read of an element that the
+ * same transaction appends later.
  */
 import { show } from "../history.ts";
 import { APPEND, describeKey, eventIndex, keyName, listOf, READ, type TransactionRecords, title } from "./records.ts";
 import { showApart } from "./sentences.ts";
 import { addFinding, type Findings, OK, type Scalar } from "./types.ts";
 
-/** What the transaction has learned of a key. */
+/**
+ * What a transaction's earlier reads and appends imply about a list: its whole contents if `isWhole`, and otherwise its
+ * suffix.
+ */
 type ExpectedList = { readonly elements: readonly Scalar[]; readonly isWhole: boolean };
 
 export function findInternalListAnomalies(records: TransactionRecords, findings: Findings): void {

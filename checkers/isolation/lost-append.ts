@@ -1,4 +1,7 @@
-/** Names the plainest cause of an anomaly of lists. It changes no verdict: many models allow a stale final read. */
+/**
+ * Detects a lost append behind an anomaly of a list-append history, to give a simpler explanation. It changes no
+ * verdict, because many models allow a stale final read.
+ */
 import { show } from "../history.ts";
 import { type Named, namedLoss } from "../verdict.ts";
 import {
@@ -15,8 +18,9 @@ import {
 import { OK } from "./types.ts";
 
 /**
- * The sentence about an acknowledged append that a transaction of the `proof` made or read, and that the final read of
- * its key lacks, as do all reads that overlap that one. Null if there is none.
+ * Looks for an acknowledged append that is missing from the final read of its key, and from all reads concurrent with
+ * that read. Only elements that a transaction in `proof` appended or read are considered. Returns a description of the
+ * loss, or null.
  */
 export function lostAppendIn(
   records: TransactionRecords,
@@ -33,7 +37,7 @@ export function lostAppendIn(
     const appends = ops.filter((op) => opKind[op] === APPEND);
     if (reads.length === 0 || appends.length === 0) continue;
     const final = opRow[reads.reduce((x, y) => (invokedAt[opRow[y]!]! > invokedAt[opRow[x]!]! ? y : x))]!;
-    // A history that ends amid its writes has no final read.
+    // A transaction that also appends is not a final read: the history ended while clients were still writing.
     if (opKind.subarray(records.opsStart[final], records.opsEnd[final]).includes(APPEND)) continue;
     const isEarlier = (op: number): boolean => completedAt[opRow[op]!]! < invokedAt[final]!;
     const kept = elementsOf(reads.filter((op) => !isEarlier(op)));

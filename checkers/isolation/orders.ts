@@ -1,19 +1,22 @@
 /**
- * Edges that come from when and where transactions ran, not from data: process order and real-time order.
+ * Adds the edges of process order and real-time order to the graph of transactions.
  *
- * A transaction precedes, in real time, each one invoked after it completed. Linking the pairs is quadratic and even
- * their transitive reduction grows with concurrency; a chain of helper nodes, one for each run of completions, needs at
- * most three edges a transaction. An `info` or unfinished transaction has successors in neither order.
+ * In real time, a transaction precedes every transaction that was invoked after it completed. An edge per pair would be
+ * quadratic, and even the transitive reduction grows with concurrency. A chain of helper nodes, one for each series of
+ * consecutive completions, needs at most three edges per transaction. An `info` or unfinished transaction has no
+ * successors in either order.
  */
 import type { EdgeList } from "./edges.ts";
 import type { TransactionRecords } from "./records.ts";
 import { FAIL, OK, ONWARD, PROCESS, REALTIME } from "./types.ts";
 
-/** Returns true when some transaction precedes another. */
+/**
+ * Adds edges from each committed transaction to those invoked after it completed. Returns true if any pair was ordered.
+ */
 export function addRealtimeEdges(records: TransactionRecords, edges: EdgeList): boolean {
   const { rowAt } = records;
   let barrier = -1;
-  let isOpen = false; // no invocation has used the barrier yet
+  let isOpen = false; // true until an invocation depends on the barrier
   let hasPair = false;
   for (let position = 0; position < rowAt.length; position += 1) {
     const row = rowAt[position]!;
@@ -36,14 +39,17 @@ export function addRealtimeEdges(records: TransactionRecords, edges: EdgeList): 
   return hasPair;
 }
 
-/** Returns true when some transaction precedes another. */
+/**
+ * Adds an edge to each transaction from the previous committed transaction of its process. Returns true if any was
+ * added.
+ */
 export function addProcessEdges(records: TransactionRecords, edges: EdgeList): boolean {
   const latest = new Map<number, number>();
   let hasPair = false;
   for (let row = 0; row < records.count; row += 1) {
     if (records.status[row] === FAIL) continue;
     const process = records.process[row]!;
-    if (process < 0) continue; // the history does not say who ran it
+    if (process < 0) continue; // the process is unknown
     const before = latest.get(process);
     if (before !== undefined) {
       edges.add(before, row, PROCESS);

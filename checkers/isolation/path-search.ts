@@ -1,9 +1,9 @@
 /**
- * Shortest cycles through a given edge.
+ * Finds the shortest cycle through a given edge.
  *
- * Breadth-first over (node, was the last step an anti-dependency), so that a path may be forbidden to take two in a
- * row. The length of a path is the number of transactions on it: a step into a helper costs nothing. Scratch arrays are
- * stamped, not cleared, this many searches in one graph cost only what they visit.
+ * The search is breadth-first over pairs (node, whether the last edge was an anti-dependency), so that it can forbid
+ * two consecutive anti-dependencies. A path's length is its number of transactions; helper nodes do not count. Scratch
+ * arrays are stamped with a round number instead of being cleared, so each search costs only what it visits.
  */
 import type { Graph } from "./edges.ts";
 import { ONWARD, RW, RW_PREDICATE } from "./types.ts";
@@ -15,9 +15,11 @@ export type Hop = { readonly from: number; readonly to: number; readonly label: 
 
 export type PathQuery = {
   readonly mask: number;
-  /** No two anti-dependencies in a row, the last and the first included. */
+  /**
+   * If true, the cycle must not have two consecutive anti-dependencies. Its last and first edges count as consecutive.
+   */
   readonly isNonadjacent: boolean;
-  /** Give up on cycles with more transactions than this. */
+  /** Maximum number of transactions in the cycle. Longer cycles are not found. */
   readonly hopsMax: number;
 };
 
@@ -27,7 +29,7 @@ export class PathSearch {
   readonly #parentState: Int32Array;
   readonly #parentEdge: Int32Array;
   #round = 0;
-  /** Edges looked at since the beginning. */
+  /** The total number of edges that all searches have examined. */
   steps = 0;
 
   constructor(graph: Graph) {
@@ -37,7 +39,10 @@ export class PathSearch {
     this.#parentEdge = new Int32Array(graph.nodes * 2);
   }
 
-  /** The shortest cycle that begins with this edge out of the transaction `source`; undefined when there is none. */
+  /**
+   * Returns the shortest cycle that starts with this edge out of the transaction `source`, or undefined if none matches
+   * the query.
+   */
   throughEdge(source: number, edge: number, query: PathQuery): readonly Hop[] | undefined {
     const { targets, labels } = this.#graph;
     this.#round += 1;
@@ -50,12 +55,14 @@ export class PathSearch {
     return end < 0 ? undefined : this.#hops(source, end);
   }
 
-  /** Returns the state in which `source` was reached, -1 when it was not. */
+  /**
+   * Searches breadth-first from the state `first`. Returns the state in which it reached `source`, or -1 if it did not.
+   */
   #search(first: number, source: number, startsAnti: boolean, query: PathQuery): number {
     let layer = [first];
     for (let hops = 1; layer.length > 0 && hops <= query.hopsMax; hops += 1) {
       const nextLayer: number[] = [];
-      // Grows while it is read: what is reached through helpers belongs to the same layer.
+      // `layer` grows during this loop, because helper nodes add no length and so join the current layer.
       for (let at = 0; at < layer.length; at += 1) {
         const end = this.#expand(layer[at]!, layer, nextLayer, { source, startsAnti, query });
         if (end >= 0) return end;

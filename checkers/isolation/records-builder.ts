@@ -1,8 +1,9 @@
 /**
- * Builds transaction records from events, one at a time, so that a reader need not hold the history twice.
+ * Builds TransactionRecords from one event at a time, so that the events need not all be in memory.
  *
- * A completion without an invocation is allowed (recorded fragments hold only completions): such a row has no real-time
- * predecessor. Micro-operations are taken from the completion, or from the invocation when it carries none.
+ * A completion without an invocation is allowed, because some recorded histories have only completions. Such a
+ * transaction has no real-time predecessor. Micro-operations are taken from the completion, or from the invocation if
+ * the completion has none.
  */
 import { type HistoryEvent, HistoryError, type PlainJson, show } from "../history.ts";
 import {
@@ -27,7 +28,10 @@ export class RecordsBuilder {
   readonly #values: ValueCodes = new ValueCodes();
   readonly #keyNumbers = new Map<Scalar, number>();
   readonly #keys: Scalar[] = [];
-  /** By key: where its longest list so far lies in the pool, how long it is, and how long it may become there. */
+  /**
+   * For each key, the offset in the pool of the longest list read so far. The next two arrays hold that list's length
+   * and reserved capacity.
+   */
   readonly #listStart: number[] = [];
   readonly #listLength: number[] = [];
   readonly #listCapacity: number[] = [];
@@ -54,7 +58,7 @@ export class RecordsBuilder {
   #indexAt: Float64Array<ArrayBuffer>;
   #timeUsAt: Float64Array<ArrayBuffer>;
 
-  /** The sizes are hints; columns grow beyond them. */
+  /** `sizes` gives the initial capacities of the arrays, which grow as needed. */
   constructor(workload: Workload, sizes: { readonly events: number; readonly ops: number; readonly pooled: number }) {
     this.#workload = workload;
     const rows = Math.max(16, Math.ceil(sizes.events / 2));
@@ -77,7 +81,10 @@ export class RecordsBuilder {
     this.#timeUsAt = new Float64Array(events);
   }
 
-  /** Throws HistoryError if indexes do not increase, a process invokes twice, or a micro-operation is malformed. */
+  /**
+   * Adds the next event of the history. Throws HistoryError if indexes do not increase, a process invokes twice, or a
+   * micro-operation is malformed.
+   */
   add(event: HistoryEvent): void {
     const position = this.#events;
     if (position > 0 && !(event.index > this.#indexAt[position - 1]!)) {
@@ -106,7 +113,7 @@ export class RecordsBuilder {
     this.#rowAt[position] = row;
     this.#status[row] = event.type === "ok" ? OK : event.type === "fail" ? FAIL : INFO;
     if (event.type === "ok") this.#okCount += 1;
-    // A failed or lost completion may carry no value: the invocation says what was asked.
+    // A `fail` or `info` completion may have no value. The micro-operations then come from the invocation.
     this.#addOps(row, event.value === null && pending !== undefined ? pending.value : event.value, event.index);
   }
 
@@ -180,7 +187,7 @@ export class RecordsBuilder {
   }
 
   #addRead(row: number, op: number, value: PlainJson, index: number): void {
-    this.#opKind[op] = this.#status[row] === OK ? READ : READ_UNKNOWN; // what a lost transaction read is not known
+    this.#opKind[op] = this.#status[row] === OK ? READ : READ_UNKNOWN; // only `ok` reads have a result
     this.#opValue[op] = NIL;
     if (this.#workload === "rw-register") {
       this.#opLength[op] = -1;
@@ -194,9 +201,9 @@ export class RecordsBuilder {
   }
 
   /**
-   * Most reads of a key begin each other, so its longest list so far is kept once, with room to grow: a read that
-   * begins it shares its place in the pool, one that goes on adds only the new elements, and any other gets a place of
-   * its own.
+   * Stores the list that a read returned in the pool. Most reads of a key are prefixes of each other, so the longest
+   * list is stored once, with spare capacity. A prefix shares that storage, an extension adds only its new elements,
+   * and any other list is stored separately.
    */
   #addList(op: number, list: readonly PlainJson[], index: number): void {
     const key = this.#opKey[op]!;
@@ -214,12 +221,12 @@ export class RecordsBuilder {
     this.#opValue[op] = this.#listStart[key] ?? this.#pooled;
   }
 
-  /** True when the first `length` elements of the list are those of the pool from `start` on. */
+  /** True if the first `length` elements of the list equal the pool's elements at offset `start`. */
   #agrees(start: number, list: readonly PlainJson[], length: number, index: number): boolean {
     const pool = this.#pool;
     for (let i = 0; i < length; i += 1) {
       const element = list[i];
-      if (pool[start + i] === element) continue; // small integers stand for themselves
+      if (pool[start + i] === element) continue; // small integers are their own codes
       if (this.#values.encode(scalar(element, index)) !== pool[start + i]) return false;
     }
     return true;
@@ -230,7 +237,7 @@ export class RecordsBuilder {
       const capacity = Math.max(16, list.length * 2);
       this.#reservePool(capacity);
       const start = this.#listStart[key] ?? 0;
-      this.#pool.copyWithin(this.#pooled, start, start + known); // earlier reads keep the old place
+      this.#pool.copyWithin(this.#pooled, start, start + known); // earlier reads keep the old copy
       while (this.#listStart.length <= key) this.#pushNoList();
       this.#listStart[key] = this.#pooled;
       this.#listCapacity[key] = capacity;
@@ -249,8 +256,8 @@ export class RecordsBuilder {
   #encodeFrom(list: readonly PlainJson[], from: number, start: number, index: number): void {
     const pool = this.#pool;
     for (let i = from; i < list.length; i += 1) {
-      const element = list[i]!; // i < length
-      // Small integers stand for themselves (ValueCodes); the rest takes the long way.
+      const element = list[i]!; // defined, as i is in range
+      // Fast path: small integers are their own codes (see ValueCodes).
       if (typeof element === "number" && (element | 0) === element && element > -SMALL && element < SMALL) {
         pool[start + i] = element;
       } else {
@@ -260,8 +267,8 @@ export class RecordsBuilder {
   }
 
   /**
-   * What a predicate saw: [key, value] pairs, null for keys in their initial state. Keys it does not name it did not
-   * see.
+   * Stores the result of a predicate read: [key, value] pairs, with null for a key in its initial state. Keys that are
+   * not listed were not observed.
    */
   #addPredicateRead(row: number, op: number, value: PlainJson, index: number): void {
     this.#opKind[op] = this.#status[row] === OK ? READ_PREDICATE : READ_UNKNOWN;
@@ -344,7 +351,7 @@ function grownBytes(array: Uint8Array<ArrayBuffer>, length: number): Uint8Array<
   return copy;
 }
 
-/** Records of a whole history. Throws HistoryError like RecordsBuilder.add. */
+/** Builds the transaction records of a whole history. Throws HistoryError if it is malformed. */
 export function buildRecords(workload: Workload, events: readonly HistoryEvent[]): TransactionRecords {
   let ops = 0;
   for (const event of events) if (event.type !== "invoke" && Array.isArray(event.value)) ops += event.value.length;

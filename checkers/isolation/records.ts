@@ -1,19 +1,20 @@
 /**
- * Transaction records: a history of transactions in typed arrays.
+ * Stores a history of transactions in typed arrays, one per column.
  *
- * A million transactions with lists of up to 64 elements are some 26 million objects as JSON, and every garbage
- * collection walks them; here they are a few arrays. Keys are numbered, values are coded as integers, lists lie in one
- * pool. Rows are transactions in order of their first event; positions count the events.
+ * As JSON, a million transactions with lists of up to 64 elements are about 26 million objects, which every garbage
+ * collection must traverse. Here they are a few arrays: keys are numbered, values are encoded as integers, and all
+ * lists share one pool. A "row" is the number of a transaction, in order of first events. A "position" is the number of
+ * an event.
  */
 import { type Operation, type PlainJson, show } from "../history.ts";
 import { FAIL, OK, type Scalar } from "./types.ts";
 
-/** Kinds of micro-operations. READ_UNKNOWN: a read whose transaction did not complete with ok. */
+/** The kinds of micro-operation. READ_UNKNOWN is a read whose transaction did not complete with `ok`. */
 export const APPEND = 0;
 export const WRITE = 1;
 export const READ = 2;
 export const READ_UNKNOWN = 3;
-/** A predicate read: its pool entries are pairs of a key number and a value code. */
+/** The kind of a predicate read. Its result is stored in the pool as pairs of a key number and a value code. */
 export const READ_PREDICATE = 4;
 
 /** The value code of nil, the initial state of a register. */
@@ -22,29 +23,35 @@ export const NIL = -0x8000_0000;
 export type TransactionRecords = {
   readonly count: number;
   readonly okCount: number;
-  /** OK, INFO or FAIL. */
+  /** The outcome of each transaction: OK, INFO or FAIL. */
   readonly status: Uint8Array;
   readonly process: Int32Array;
-  /** Position of the invocation, -1 when the history holds none. */
+  /** For each transaction, the position of its invocation among the events, or -1 if the history has none. */
   readonly invokedAt: Int32Array;
-  /** Position of the completion, -1 when there is none. */
+  /** For each transaction, the position of its completion among the events, or -1 if it never completed. */
   readonly completedAt: Int32Array;
-  /** Micro-operations of row r lie from opsStart[r] to opsEnd[r] - 1 in the columns below. */
+  /** The micro-operations of transaction r have the indexes opsStart[r] to opsEnd[r] - 1 in the `op…` arrays. */
   readonly opsStart: Int32Array;
   readonly opsEnd: Int32Array;
-  /** How many micro-operations there are. */
+  /** The total number of micro-operations. */
   readonly opCount: number;
   readonly opRow: Int32Array;
   readonly opKind: Uint8Array;
   readonly opKey: Int32Array;
-  /** A value code; for lists and predicates, where their elements begin in the pool. */
+  /**
+   * For each micro-operation, the code of its value. For a read of a list or predicate, the offset of its result in
+   * `pool`.
+   */
   readonly opValue: Int32Array;
-  /** Elements of a list or predicate; 0 otherwise. */
+  /**
+   * For each micro-operation, the number of `pool` entries in its result: -1 for a read of a register, and 0 for a
+   * write.
+   */
   readonly opLength: Int32Array;
   readonly pool: Int32Array;
   readonly keys: readonly Scalar[];
   readonly values: ValueCodes;
-  /** By position: row (-1: no transaction), index of the event and its time. */
+  /** For each event, by position, its transaction. `indexAt` and `timeUsAt` hold the event's index and time. */
   readonly rowAt: Int32Array;
   readonly indexAt: Float64Array;
   readonly timeUsAt: Float64Array;
@@ -53,7 +60,9 @@ export type TransactionRecords = {
 /** Integers strictly between -SMALL and SMALL are their own codes. */
 export const SMALL = 0x4000_0000;
 
-/** Integers stand for themselves; everything else is numbered. */
+/**
+ * Encodes values as 32-bit integers. A small integer is its own code, and other values are numbered from SMALL upwards.
+ */
 export class ValueCodes {
   readonly #numbers = new Map<Scalar, number>();
   readonly #values: Scalar[] = [];
@@ -75,7 +84,7 @@ export class ValueCodes {
   }
 }
 
-/** A micro-operation as the history wrote it. */
+/** Decodes a micro-operation to its form in a history, [f, key, value]. */
 export function microOp(records: TransactionRecords, op: number): PlainJson {
   const kind = records.opKind[op]!;
   const key = records.keys[records.opKey[op]!]!;
@@ -110,13 +119,13 @@ export function keyName(records: TransactionRecords, op: number): Scalar {
   return records.keys[records.opKey[op]!]!;
 }
 
-/** Index of the completion, or of the invocation where there is none. */
+/** Returns the history index of a transaction's completion, or of its invocation if it never completed. */
 export function eventIndex(records: TransactionRecords, row: number): number {
   const completed = records.completedAt[row]!;
   return records.indexAt[completed >= 0 ? completed : records.invokedAt[row]!]!;
 }
 
-/** How sentences name a transaction: by its event. */
+/** Returns the name of a transaction for messages, such as "transaction 12". The number is its event's index. */
 export function title(records: TransactionRecords, row: number): string {
   return `transaction ${eventIndex(records, row)}`;
 }
@@ -127,7 +136,7 @@ export function operationsOf(records: TransactionRecords, row: number): PlainJso
   return list;
 }
 
-/** The row as an Operation, for evidence. */
+/** Converts a transaction to an Operation, for the evidence of a verdict. */
 export function operationOf(records: TransactionRecords, row: number): Operation {
   const isOk = records.status[row] === OK;
   const call = records.invokedAt[row]! >= 0 ? records.invokedAt[row]! : records.completedAt[row]!;
@@ -151,7 +160,7 @@ export function operationOf(records: TransactionRecords, row: number): Operation
   };
 }
 
-/** True when the transaction certainly did not happen. */
+/** True if the transaction completed with `fail`, and so certainly had no effect. */
 export function isAborted(records: TransactionRecords, row: number): boolean {
   return records.status[row] === FAIL;
 }

@@ -1,10 +1,10 @@
 /**
- * Decides which consistency models a register history satisfies, where the version orders are not known.
+ * Decides which consistency models a register history satisfies when its version orders are unknown.
  *
- * Cycles (cycles.ts) find what known version orders contradict; without a promise hardly any is known, and their
- * absence says little. Here each model that was demanded is decided: it holds when an order of the transactions is
- * found that satisfies it or a stronger one, and is refuted when it, or a weaker one that follows from it, has none.
- * Otherwise it stays open.
+ * The cycle search (cycles.ts) finds only contradictions of known version orders. Unless the options state guarantees
+ * for single keys, few orders are known, so the absence of cycles proves little. This file decides each requested model
+ * directly. The model holds if some order of the transactions satisfies it or a stronger model. It is refuted if no
+ * order satisfies it or a weaker model that it implies. Otherwise it stays open (undecided).
  */
 import { type Budget, BudgetSpent, Meter } from "../budget.ts";
 import { checkIsolation, type IsolationLevel } from "./isolation.ts";
@@ -23,17 +23,23 @@ import { addFinding, type Finding, type Findings } from "./types.ts";
 export type DecisionInput = {
   readonly index: RegisterIndex;
   readonly problem: SerialProblem;
-  /** The same without predicate reads; the same object where there are none. */
+  /** The ordering problem without predicate reads. It is the same object as `problem` if the history has none. */
   readonly itemProblem: SerialProblem;
-  /** False when promises or predicates say more than the weak levels look at: they can then refute, but not prove. */
+  /**
+   * True if the checks of weak isolation levels see every constraint. False if there are others, such as per-key
+   * guarantees or predicate reads: those checks can then refute a model, but not prove it.
+   */
   readonly isPlain: boolean;
-  /** False when values from before the history are missing, which the weak levels take for initial ones. */
+  /**
+   * False if the history is a fragment that lacks earlier writes. The checks of weak isolation levels are then skipped,
+   * because they would mistake those values for initial ones.
+   */
   readonly hasInitialValues: boolean;
   readonly budget: Budget;
 };
 
 export type Decision = {
-  /** Models that were demanded and could not be decided. */
+  /** The requested consistency models that could be neither proven nor refuted. */
   readonly open: readonly string[];
   readonly findings: Findings;
 };
@@ -42,7 +48,7 @@ type Answer = "holds" | "refuted" | "open";
 
 type Anchor = {
   readonly model: string;
-  /** The anomaly that a refutation is reported as. */
+  /** The anomaly type that is reported if the model is refuted. */
   readonly anomaly: string;
   readonly question: SerialQuestion | IsolationLevel;
 };
@@ -53,7 +59,7 @@ const serial = (model: string, isSnapshot: boolean, order: OrderKind): Anchor =>
   question: { isSnapshot, order },
 });
 
-/** The models that can be decided, the strongest first. */
+/** The consistency models that have a decision procedure, the strongest first. */
 const ANCHORS: readonly Anchor[] = [
   serial("strict-serializable", false, "realtime"),
   serial("strong-session-serializable", false, "process"),
@@ -67,16 +73,25 @@ const ANCHORS: readonly Anchor[] = [
   { model: "monotonic-atomic-view", anomaly: "non-monotonic-read", question: "read-committed" },
 ];
 
-/** A committed order exists whenever reads-from has no circle, which the cycles have excluded. */
+/** Models that the earlier cycle search has already decided: a commit order exists whenever reads-from has no cycle. */
 const DECIDED_BY_CYCLES: ReadonlySet<string> = new Set(["read-committed", "read-uncommitted"]);
 
-/** Every question that is asked has this part of the budget: a history costs what it costs, whatever is demanded. */
+/**
+ * Each search gets 1/SHARES of the step budget. The fraction is fixed, so that a search's limit does not depend on how
+ * many models were requested.
+ */
 const SHARES = 16;
-/** Models that were not demanded, and could only save work, have less. */
+/**
+ * The quick attempt to prove a model, or a stronger one, gets only 1/TRY_SHARES of the step budget, because it is just
+ * a shortcut.
+ */
 const TRY_SHARES = 32;
-/** Steps that every question has at least, for each transaction: a long history without doubts needs no more. */
+/**
+ * Minimum steps per transaction that each search gets, within the total budget. That is enough for a long history that
+ * needs no backtracking.
+ */
 const STEPS_PER_TRANSACTION = 300;
-/** Bytes that the weak levels may use for their clocks. */
+/** Maximum memory, in bytes, for the vector clocks of the causal-consistency check. */
 const LEVEL_BYTES_MAX = 1 << 28;
 
 export function decideRegisters(models: readonly string[], input: DecisionInput): Decision {
@@ -98,10 +113,10 @@ class Decider {
   decide(model: string): Answer {
     const follows = impliedModels(model);
     const stronger = ANCHORS.filter((anchor) => impliedModels(anchor.model).has(model));
-    // The weakest first: their evidence is the simplest, and they are the cheapest.
+    // The implied models are checked weakest first, because those are the cheapest and give the simplest evidence.
     const weaker = ANCHORS.filter((anchor) => follows.has(anchor.model)).toReversed();
     for (const anchor of stronger) if (this.#try(anchor) === "holds") return "holds";
-    // What is forced refutes most of what is wrong; a search for an order is needed for the rest only.
+    // Forced orderings alone refute most invalid histories, so try them before searching for a full order.
     for (const anchor of weaker) if (this.#within(() => this.#contradict(anchor)) === "refuted") return "refuted";
     for (const anchor of weaker) {
       const answer = this.#answer(anchor);
@@ -111,7 +126,10 @@ class Decider {
     return DECIDED_BY_CYCLES.has(model) ? "holds" : "open";
   }
 
-  /** Does the model hold, as far as that costs little to see? A refutation comes later, with the simplest evidence. */
+  /**
+   * Tries to prove a model with a small budget. It does not report a refutation, which is left to the later checks that
+   * give the simplest evidence.
+   */
   #try(anchor: Anchor): Answer {
     const known = this.#answers.get(anchor);
     if (known !== undefined || typeof anchor.question === "string") return known ?? "open";
@@ -128,7 +146,10 @@ class Decider {
     return answer;
   }
 
-  /** Refutes what forced pairs alone refute, or for the weak levels all. */
+  /**
+   * Tries to refute a model by a cycle of forced orderings, without searching. A weak isolation level is checked in
+   * full instead.
+   */
   #contradict(anchor: Anchor): Answer {
     const { question } = anchor;
     if (typeof question === "string") return this.#answer(anchor);
@@ -140,7 +161,10 @@ class Decider {
     return relation.circle === undefined ? "open" : this.#refuteCircle(anchor, relation);
   }
 
-  /** What is forced; computed once for each question. Throws BudgetSpent, each time. */
+  /**
+   * Returns the orderings that every solution must have, cached for each problem and question. If computing them
+   * exceeds the budget, this call and all later ones throw BudgetSpent.
+   */
   #relationOf(anchor: Anchor, question: SerialQuestion): SerialRelation {
     const problem = this.#problemOf(anchor);
     const known = this.#relations.find(
@@ -191,7 +215,7 @@ class Decider {
 
   #ask(anchor: Anchor): Answer {
     if (typeof anchor.question === "string") return this.#askLevel(anchor, anchor.question);
-    // Without predicates the two are one, and what follows from both is the better name.
+    // Without predicate reads, serializable equals repeatable-read. Report the latter, since it is the weaker model.
     if (anchor.model === "serializable" && this.#input.itemProblem === this.#input.problem) {
       return this.#answer(ANCHORS.find(({ model }) => model === "repeatable-read")!);
     }
@@ -206,11 +230,14 @@ class Decider {
     return this.#within(() => this.#askKeys(anchor, problem, question));
   }
 
-  /** What one key alone contradicts, all keys do. */
+  /**
+   * Tries to refute a model on each key separately. If one key's accesses have no valid order, neither does the whole
+   * history.
+   */
   #askKeys(anchor: Anchor, problem: SerialProblem, question: SerialQuestion): Answer {
     const meter = this.#share(SHARES);
     for (const part of projectKeys(problem)) {
-      meter.spend(1 + (part.versions >> 3)); // the part itself is not free
+      meter.spend(1 + (part.versions >> 3)); // the cost of building the projection
       if (this.#order(anchor, saturate(part, question, meter), meter) === "refuted") return "refuted";
     }
     return "open";
@@ -241,7 +268,7 @@ class Decider {
     const { index, isPlain, hasInitialValues, budget } = this.#input;
     if (!hasInitialValues) return "open";
     const { records } = index;
-    // The models of the lattice promise nothing about sessions unless their names say so.
+    // Erase the processes, because these models of the lattice do not constrain session order.
     const alone = { ...records, process: new Int32Array(records.count).fill(-1) };
     const result = checkIsolation(alone, level, {
       ...budget,

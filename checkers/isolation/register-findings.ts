@@ -1,6 +1,6 @@
 /**
- * Anomalies of a register history that are no cycles: G1a, G1b, garbage-read, internal, future-read, lost-update.
- * (cyclic-versions is found in version-order.ts.)
+ * Finds the non-cycle anomalies of a register history: G1a, G1b, garbage-read, internal, future-read and lost-update.
+ * version-order.ts finds cyclic-versions.
  */
 import { show } from "../history.ts";
 import { repeatsKey } from "./list-internal.ts";
@@ -9,8 +9,10 @@ import type { RegisterIndex } from "./register-index.ts";
 import { addFinding, FAIL, type Finding, type Findings, OK } from "./types.ts";
 
 /**
- * Values that nobody wrote. "any": a key may hold one from before the history; "nil": keys begin empty, so each is
- * garbage; "fragment": the history is cut out of a longer one, and says nothing about them.
+ * How to treat a read of a value that no transaction wrote:
+ * - "any": each key may have one such value, from before the history.
+ * - "nil": keys start empty, so every such read is a garbage read.
+ * - "fragment": the history is part of a longer one, so such reads are allowed.
  */
 export type InitialValues = "any" | "nil" | "fragment";
 
@@ -83,7 +85,10 @@ function findGarbage({ records, unwritten }: RegisterIndex, initialValues: Initi
   }
 }
 
-/** A key that was read as nil and as an unwritten value would have begun as both. Elle does not look for it. */
+/**
+ * Reports a garbage read if a key was read both as nil and as a value that no transaction wrote, since only one of the
+ * two can be initial. Elle does not check this.
+ */
 export function findSecondInitial({ records, seen, unwritten }: RegisterIndex, findings: Findings): void {
   const wasNil = new Uint8Array(records.keys.length);
   for (let op = 0; op < records.opCount; op += 1) {
@@ -102,7 +107,7 @@ export function findSecondInitial({ records, seen, unwritten }: RegisterIndex, f
   }
 }
 
-/** internal: a read that contradicts what the same transaction read or wrote before. */
+/** Replays one transaction, and reports the anomaly `internal` if a read contradicts its own earlier read or write. */
 function replay(records: TransactionRecords, row: number, findings: Findings): void {
   const known = new Map<number, number>();
   for (let op = records.opsStart[row]!; op < records.opsEnd[row]!; op += 1) {
@@ -118,14 +123,14 @@ function replay(records: TransactionRecords, row: number, findings: Findings): v
   }
 }
 
-/** At least two committed transactions read the same version of a key and then write it. */
+/** Reports lost updates: two or more committed transactions read the same version of a key and then write it. */
 function findLostUpdates({ records, version, versionCount }: RegisterIndex, findings: Findings): void {
   const firstRead = new Int32Array(versionCount).fill(-1);
   const collisions = new Map<number, number[]>();
   for (let op = 0; op < records.opCount; op += 1) {
     const seen = version[op]!;
     if (records.opKind[op] !== READ || seen < 0 || !writesAfter(records, op)) continue;
-    // What a transaction read from its own later write is a future-read, and no version that it could overwrite.
+    // Skip a read of the transaction's own later write. That is a future-read, not a version that it overwrites.
     if (seen < records.opCount && records.opRow[seen] === records.opRow[op]) continue;
     const reads = collisions.get(seen);
     if (firstRead[seen]! < 0) firstRead[seen] = op;

@@ -1,9 +1,9 @@
 /**
- * Dependencies between the transactions of a register history, and why each holds.
+ * Builds and explains the dependency edges between the transactions of a register history.
  *
- * wr: from the external writer of a value to its external readers. For each inferred pair of versions v1 before v2: ww
- * from the writer of v1 to that of v2, rw from the readers of v1 to the writer of v2. Where the writer of v2 has itself
- * read v1 the pair says no more than that read, and is left to wr.
+ * A wr edge leads from the writer of a value to each of its external readers. Each inferred pair of versions, v1 before
+ * v2, gives a ww edge from the writer of v1 to the writer of v2, and rw edges from the readers of v1 to the writer of
+ * v2. The ww edge is omitted if the writer of v2 read v1, because the wr edge already orders the two.
  */
 import type { EdgeList, Graph } from "./edges.ts";
 import { keyName, READ, READ_PREDICATE, WRITE } from "./records.ts";
@@ -16,7 +16,7 @@ export function addRegisterEdges({ index, versions }: RegisterGraph, edges: Edge
   const { starts, rows } = readersByVersion(index);
   const predicateReaders = collectPredicateReaders(index);
   addReadEdges(index, edges);
-  // Marks instead of sets: a row is in the set of this version when its mark is the version.
+  // These arrays replace a Set per version: a transaction is a member while its entry equals the current version.
   const isWriter = new Int32Array(index.records.count).fill(-1);
   const isReader = new Int32Array(index.records.count).fill(-1);
   for (let version = 0; version < versions.nodes; version += 1) {
@@ -25,7 +25,7 @@ export function addRegisterEdges({ index, versions }: RegisterGraph, edges: Edge
     const writers: number[] = [];
     for (let edge = versions.starts[version]!; edge < end; edge += 1) {
       const writer = writerOfVersion(index, versions.targets[edge]!);
-      if (writer < 0 || isWriter[writer] === version) continue; // several sources may give the same pair
+      if (writer < 0 || isWriter[writer] === version) continue; // a pair can be inferred twice
       isWriter[writer] = version;
       writers.push(writer);
     }
@@ -41,7 +41,9 @@ export function addRegisterEdges({ index, versions }: RegisterGraph, edges: Edge
   }
 }
 
-/** Readers of version v are rows[starts[v]] to rows[starts[v + 1] - 1]. */
+/**
+ * Groups the reading transactions by version: the readers of version v are rows[starts[v]] to rows[starts[v + 1] - 1].
+ */
 function readersByVersion({ records, version, versionCount }: RegisterIndex): { starts: Int32Array; rows: Int32Array } {
   const starts = new Int32Array(versionCount + 1);
   const { opCount, opKind, opRow } = records;
@@ -89,7 +91,8 @@ function addReadEdges(index: RegisterIndex, edges: EdgeList): void {
 }
 
 /**
- * The writer of a version that was its transaction's last of the key, else -1: the others are G1b, not dependencies.
+ * Returns the transaction that wrote a version, or -1 if there is none, it aborted, or it overwrote the version itself.
+ * Reads of those versions create no dependency.
  */
 function externalWriter(index: RegisterIndex, version: number): number {
   const { records, writes } = index;
@@ -98,7 +101,10 @@ function externalWriter(index: RegisterIndex, version: number): number {
   return records.status[row] === FAIL ? -1 : row;
 }
 
-/** Why `from` precedes `to` by an edge of this label; undefined when it does not. */
+/**
+ * Returns the key and values that cause the edge with this label from transaction `from` to `to`, or undefined if there
+ * is no such edge.
+ */
 export function explainRegisterEdge(graph: RegisterGraph, from: number, to: number, label: number): Step | undefined {
   if (label === WR) return explainRead(graph.index, from, to);
   if (label === WW) return explainPair(graph, from, to, WRITE);
@@ -124,14 +130,17 @@ function explainRead(index: RegisterIndex, from: number, to: number): Step | und
   return undefined;
 }
 
-/** Versions that a micro-operation saw or made, when it is of the wanted kind. */
+/** Returns the versions that a micro-operation externally read or wrote. Empty if it is not of the given kind. */
 function versionsOf(index: RegisterIndex, op: number, kind: number): readonly number[] {
   if (index.records.opKind[op] !== kind) return [];
   if (kind === READ_PREDICATE) return [...(index.predicateVersions.get(op) ?? [])];
   return index.version[op]! < 0 ? [] : [index.version[op]!];
 }
 
-/** A version of `from` that precedes one which `to` wrote. */
+/**
+ * Explains a ww or rw edge: finds a version that transaction `from` wrote or read, and that precedes a version that
+ * `to` wrote.
+ */
 function explainPair({ index, versions }: RegisterGraph, from: number, to: number, kind: number): Step | undefined {
   const { records } = index;
   for (let op = records.opsStart[from]!; op < records.opsEnd[from]!; op += 1) {

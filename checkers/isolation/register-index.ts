@@ -1,9 +1,9 @@
 /**
- * What a register history says about each key: external reads and writes, and the versions they saw or made.
+ * Indexes a register history: the version that each external read saw, and that each external write created.
  *
- * A version is a number: the micro-operation that wrote it, the initial state of a key, or a value that nobody wrote. A
- * read is external when the transaction has not written the key before it, and is the first such read; a write is
- * external when it is the last to its key in its transaction (Adya 1999, section 4.1).
+ * A version is a number that identifies the micro-operation that wrote it, the initial state of a key, or a value that
+ * no transaction wrote. A read is external if it is its transaction's first access to the key. A write is external if
+ * it is its transaction's last write to the key (Adya 1999, section 4.1).
  */
 import { NIL, READ, READ_PREDICATE, type TransactionRecords, WRITE } from "./records.ts";
 import { FAIL, OK } from "./types.ts";
@@ -12,19 +12,25 @@ import { WriteIndex } from "./write-index.ts";
 export type RegisterIndex = {
   readonly records: TransactionRecords;
   readonly writes: WriteIndex;
-  /** By micro-operation: version that an external read of an ok transaction saw or an external write made, else -1. */
+  /**
+   * For each micro-operation, the version that it read or wrote, if it is an external read of an `ok` transaction or an
+   * external write that did not abort. Otherwise -1.
+   */
   readonly version: Int32Array;
-  /** By micro-operation, for every read of an ok transaction: the version that it saw, else -1. */
+  /** For each micro-operation, the version that it read, if it is any read of an `ok` transaction. Otherwise -1. */
   readonly seen: Int32Array;
-  /** How many versions there are: one for each micro-operation, one for each key, and the unwritten ones. */
+  /**
+   * The size of the range of version numbers: one per micro-operation, one per key for its initial state, and one per
+   * value that was read but never written.
+   */
   readonly versionCount: number;
-  /** Unwritten values that were read: version -> key and value code. */
+  /** The values that were read but never written, by version number. */
   readonly unwritten: ReadonlyMap<number, { readonly key: number; readonly code: number; readonly firstRead: number }>;
-  /** Predicate reads: version of every pair, in the order of the pool. */
+  /** Maps each predicate read to the versions that it saw, one for each [key, value] pair of its result. */
   readonly predicateVersions: ReadonlyMap<number, Int32Array>;
 };
 
-/** Throws HistoryError when two writes give a key the same value. */
+/** Builds the index of a register history. Throws HistoryError if two writes give a key the same value. */
 export function indexRegisters(records: TransactionRecords): RegisterIndex {
   const { opCount, opKind, opKey, opValue, opRow } = records;
   const writes = new WriteIndex(records);
@@ -46,7 +52,7 @@ export function indexRegisters(records: TransactionRecords): RegisterIndex {
     }
     return number;
   };
-  const touched = new Int32Array(records.keys.length).fill(-1); // row that read or wrote the key last
+  const touched = new Int32Array(records.keys.length).fill(-1); // by key: its last transaction
   const predicateVersions = new Map<number, Int32Array>();
   for (let op = 0; op < opCount; op += 1) {
     const row = opRow[op]!;
@@ -56,7 +62,7 @@ export function indexRegisters(records: TransactionRecords): RegisterIndex {
       touched[key] = row;
       if (records.status[row] !== FAIL && writes.isIntermediate[op] === 0) version[op] = op;
     } else if (kind === READ) {
-      // Unwritten values are noticed in later reads too, but only the first read is external.
+      // Every read records the version that it saw, but only a transaction's first access to a key is an external read.
       seen[op] = versionOf(key, opValue[op]!, op);
       if (touched[key] !== row) version[op] = seen[op]!;
       touched[key] = row;
@@ -79,7 +85,7 @@ function pairsOf(
   return versions;
 }
 
-/** Value code of a version; NIL for the initial state. */
+/** Returns the value code of a version, or NIL for the initial state. */
 export function codeOf(index: RegisterIndex, version: number): number {
   if (version < index.records.opCount) return index.records.opValue[version]!;
   return index.unwritten.get(version)?.code ?? NIL;
@@ -91,7 +97,9 @@ export function keyOfVersion(index: RegisterIndex, version: number): number {
   return version < opCount + keys.length ? version - opCount : index.unwritten.get(version)!.key;
 }
 
-/** The transaction that wrote the version, -1 for the initial state, unwritten values and aborted writers. */
+/**
+ * Returns the transaction that wrote a version, or -1 for the initial state, a never-written value or an aborted write.
+ */
 export function writerOfVersion({ records }: RegisterIndex, version: number): number {
   if (version >= records.opCount) return -1;
   const row = records.opRow[version]!;

@@ -1,6 +1,4 @@
-/**
- * The transaction checkers by the name that `--model` uses.
- */
+/** Defines the checkers of transactional histories, under the names that `--model` accepts. */
 import { demandKnownOptions, type NamedChecker } from "../named-checker.ts";
 import { ANALYSIS_OPTIONS, type Analysis, readAnalysisOptions } from "./analysis.ts";
 import { isolationCheckers } from "./isolation-checkers.ts";
@@ -28,7 +26,10 @@ const listAppend: NamedChecker = {
   },
 };
 
-/** Models that forbid no anomaly, and that no other demanded model implies: finding no anomaly proves nothing. */
+/**
+ * Returns the requested models that this checker cannot verify, because they forbid no known anomaly and no verifiable
+ * requested model implies them.
+ */
 function uncheckedModels(models: readonly string[]): readonly string[] {
   const checked = models.filter((model) => anomaliesForbiddenBy([model]).size > 0);
   const implied = new Set(checked.flatMap((model) => [model, ...impliedModels(model)]));
@@ -53,7 +54,8 @@ const rwRegister: NamedChecker = {
       const verdict = judgeRegisters(judgement);
       const isUnconnected = judgement.analysis.statuses.includes("empty-transaction-graph");
       if (verdict.kind !== "unknown" || !isUnconnected || options["initial-values"] !== undefined) return verdict;
-      // Nothing in such a history supports the assumption that an unwritten value is the initial one.
+      // No transaction depends on another, so nothing suggests that a never-written value is initial. Check again with
+      // empty initial keys.
       const strict = judgeRegisters(judgeRwRegister(history, { ...wanted, initialValues: "nil" }, budget));
       if (strict.kind !== "invalid") return verdict;
       return { ...strict, evidence: { ...strict.evidence, lines: [...strict.evidence.lines, INITIAL_HINT] } };

@@ -1,6 +1,4 @@
-/**
- * Analyses as verdicts: sentences for people, and the whole of it as plain data.
- */
+/** Converts an analysis of transactions to a verdict, with readable messages and the full results as JSON. */
 import { BudgetSpent } from "../budget.ts";
 import { HistoryError, type PlainJson } from "../history.ts";
 import { thin, type Verdict } from "../verdict.ts";
@@ -44,7 +42,9 @@ export function unknownVerdict(checker: string, reason: string, passed: number, 
   return { kind: "unknown", checker, operations, reason, progress };
 }
 
-/** Runs a check; a history that makes no sense, or one that does not fit the budget, is unknown with the reason. */
+/**
+ * Runs a check. If it throws HistoryError or BudgetSpent, returns the verdict `unknown` with the error as its reason.
+ */
 export function guarded(checker: string, operations: number, run: () => Verdict): Verdict {
   try {
     return run();
@@ -57,7 +57,7 @@ export function guarded(checker: string, operations: number, run: () => Verdict)
   }
 }
 
-/** The first anomaly, with its first case. */
+/** Returns a one-line description of the first example of the first anomaly type. */
 function headingOf(analysis: Analysis, types: readonly string[], words: CycleWords): string {
   const cycle = analysis.cycles.get(types[0]!)?.cases[0];
   const finding = analysis.findings.get(types[0]!)?.cases[0];
@@ -88,7 +88,7 @@ function tell(analysis: Analysis, types: readonly string[], words: CycleWords): 
   return lines.slice(0, LINES_MAX);
 }
 
-/** The transactions of the first case of each type, in order of invocation. */
+/** Returns up to 32 transactions from the first example of each anomaly type, in order of invocation. */
 function proofRows(analysis: Analysis, types: readonly string[]): readonly number[] {
   const rows = new Set<number>();
   for (const type of types) {
@@ -99,7 +99,7 @@ function proofRows(analysis: Analysis, types: readonly string[]): readonly numbe
   return [...rows].sort((left, right) => left - right).slice(0, 32);
 }
 
-/** The analysis as data: validity, anomalies with their cases, and the models ruled out. */
+/** Converts an analysis to JSON: its validity, the anomalies with their examples, and the models ruled out. */
 export function toDetails(analysis: Analysis): { readonly [key: string]: PlainJson } {
   const anomalies: Record<string, PlainJson> = {};
   const counts: Record<string, number> = {};
@@ -134,7 +134,7 @@ export function toDetails(analysis: Analysis): { readonly [key: string]: PlainJs
   };
 }
 
-/** Steps of one cycle that go into the details; its transactions are all named. */
+/** Maximum number of steps of one cycle in a verdict's details. The cycle's transactions are always listed in full. */
 const STEPS_MAX = 256;
 
 function cycleData(records: TransactionRecords, cycle: Cycle): PlainJson {

@@ -1,11 +1,12 @@
 /**
- * The rw-register checker: transactions of reads and writes of registers, each value written at most once to its key.
+ * The rw-register checker, for transactions that read and write registers. Each value is written at most once to its
+ * key.
  *
- * Only wr is visible; every other dependency rests on version orders, and those on promises (version-order.ts): state
- * what the database claims for single keys, and the anomalies that are found have names. Whether the demanded models
- * hold is decided without promises too (register-decision.ts): valid means that an order of the transactions was found,
- * and where none was found within the budget the verdict is unknown. A predicate read ["rp", name, [[key, value], …]]
- * gives the anomalies of predicates.
+ * Only wr dependencies are directly visible. The others need version orders, which are inferred from the per-key
+ * guarantees that the options state (version-order.ts). With those options, violations are reported as named anomalies.
+ * The requested models are also decided without them (register-decision.ts): `valid` means that an order of the
+ * transactions was found, and `unknown` that the budget ran out. A predicate read, ["rp", name, [[key, value], …]],
+ * enables the predicate anomalies.
  */
 import type { Budget } from "../budget.ts";
 import { type HistoryEvent, type PlainJson, show } from "../history.ts";
@@ -35,7 +36,7 @@ export const REGISTER_OPTIONS: Readonly<Record<string, string>> = {
 
 const INITIAL_VALUES: readonly InitialValues[] = ["any", "nil", "fragment"];
 
-/** Throws OptionError for an invalid value. */
+/** Parses the options of the rw-register checker. Throws OptionError for an invalid value. */
 export function readRegisterOptions(options: CheckerOptions): RegisterOptions {
   return {
     wfrKeys: booleanOption(options, "wfr-keys", false),
@@ -105,13 +106,13 @@ function analyseIndexed(
 
 export type RegisterJudgement = {
   readonly analysis: Analysis;
-  /** Demanded models that could be neither shown to hold nor refuted. */
+  /** The requested consistency models that could be neither proven nor refuted. */
   readonly open: readonly string[];
 };
 
 /**
- * The analysis, and where that finds nothing the decision about every model that was demanded. Throws HistoryError for
- * a history that makes no sense, BudgetSpent when the graph does not fit.
+ * Analyses a register history for anomalies and, if none is forbidden, decides each requested model by searching for an
+ * order. Throws HistoryError if the history is malformed, and BudgetSpent if its graph exceeds the budget.
  */
 export function judgeRwRegister(
   history: readonly HistoryEvent[],
@@ -123,7 +124,8 @@ export function judgeRwRegister(
   const initial: Findings = new Map();
   if (options.initialValues === "any" && !byCycles.findings.has("garbage-read")) findSecondInitial(index, initial);
   const analysis = initial.size === 0 ? byCycles : withFindings(byCycles, options, initial);
-  // Where no transaction depends on another nothing was judged, and every order would do.
+  // Skip the search if the history is already invalid, or if no transaction depends on another, so that any order would
+  // do.
   if (analysis.validity === false || analysis.statuses.includes("empty-transaction-graph"))
     return { analysis, open: [] };
   const pairs = promisedPairs(index, versions);
@@ -142,7 +144,7 @@ export function judgeRwRegister(
   return { analysis: withFindings(analysis, options, findings), open };
 }
 
-/** Writers of versions that the promises order. */
+/** Returns the pairs of transactions [earlier, later] whose writes the version graph orders. */
 function promisedPairs(index: RegisterIndex, versions: Graph): [number, number][] {
   const pairs: [number, number][] = [];
   for (let version = 0; version < versions.nodes; version += 1) {

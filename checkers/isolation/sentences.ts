@@ -1,11 +1,11 @@
-/**
- * Cycles told in sentences: who the transactions are, why each precedes the next, and where the contradiction lies.
- */
+/** Describes a dependency cycle in sentences: its transactions, why each precedes the next, and the contradiction. */
 import { type PlainJson, show } from "../history.ts";
 import { eventIndex, operationsOf, type TransactionRecords } from "./records.ts";
 import type { Cycle, Step } from "./types.ts";
 
-/** Two lists that differ. If one is too long to show whole, both begin just before their first difference. */
+/**
+ * Formats two lists that differ. If either is too long to show whole, both start just before their first difference.
+ */
 export function showApart(left: readonly PlainJson[], right: readonly PlainJson[]): readonly [string, string] {
   const same = left.findIndex((element, i) => element !== right[i]);
   const from = (same === -1 ? left.length : same) - 1;
@@ -14,15 +14,15 @@ export function showApart(left: readonly PlainJson[], right: readonly PlainJson[
   return [shown(left), shown(right)];
 }
 
-/** Transactions of a longer cycle that are still told one by one. */
+/** Maximum number of steps of a cycle that are described individually. */
 const STEPS_MAX = 8;
 
 export type CycleWords = {
-  /** For "appended" and "set": what a write does in this kind of history. */
+  /** The past-tense verb for a write in this kind of history: "appended" or "wrote". */
   readonly wrote: string;
 };
 
-/** The whole story of one cycle, one sentence a line. */
+/** Describes a cycle in full, with one line for each transaction and one for each dependency. */
 export function tellCycle(records: TransactionRecords, cycle: Cycle, words: CycleWords): readonly string[] {
   const names = cycle.steps.map((_, i) => `T${i + 1}`);
   const told = Math.min(cycle.steps.length, STEPS_MAX);
@@ -38,7 +38,7 @@ export function tellCycle(records: TransactionRecords, cycle: Cycle, words: Cycl
   return lines;
 }
 
-/** The same in one line, for verdicts that show several anomalies. */
+/** Describes a cycle in a single line, for verdicts that show several anomalies. */
 export function tellCycleBriefly(records: TransactionRecords, cycle: Cycle, words: CycleWords): string {
   const names = cycle.transactions.map((row) => `entry ${eventIndex(records, row)}`);
   const steps = cycle.steps

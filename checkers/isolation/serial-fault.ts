@@ -1,10 +1,8 @@
-/**
- * Whether an order of the moments is the one that was asked for, read off the definitions. Knows nothing of the search.
- */
+/** Verifies an order that the search found, directly from the definitions and independently of the search. */
 import type { SerialProblem } from "./serial-problem.ts";
 import type { Moments, SerialQuestion } from "./serial-question.ts";
 
-/** Why the moments are not the order that was asked for; undefined when they are. */
+/** Returns the reason why this order of starts and commits is not a valid solution, or undefined if it is valid. */
 export function findFault(problem: SerialProblem, question: SerialQuestion, moments: Moments): string | undefined {
   const at = new Map(moments.map((moment, place) => [moment, place]));
   const current = new Int32Array(problem.keys);
@@ -32,7 +30,10 @@ export function findFault(problem: SerialProblem, question: SerialQuestion, mome
   return question.order === "realtime" ? findLate(problem, moments) : undefined;
 }
 
-/** Real time: nothing starts before the commit of what had completed before it was invoked. */
+/**
+ * Checks real-time order: a transaction must commit before the start of any that was invoked after it completed.
+ * Returns the violation, or undefined.
+ */
 function findLate(problem: SerialProblem, moments: Moments): string | undefined {
   let latestInvocation = -1;
   for (const moment of moments) {

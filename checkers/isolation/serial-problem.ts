@@ -1,27 +1,31 @@
 /**
- * What a register history asks of an order of its transactions: who reads which version of which key, and writes which.
+ * Reduces a register history to an ordering problem: the versions that each transaction reads and writes.
  *
- * A transaction whose outcome is unknown takes part only when a committed one read from it; else it may as well not
- * have happened. Where earlier writes are missing (fragment), a value that no transaction wrote has a writer of its
- * own.
+ * A transaction with an unknown outcome is included only if a committed one read from it; otherwise it is treated as
+ * aborted. In a fragment of a history, each value that no transaction wrote gets a virtual writer.
  */
 import { READ, READ_PREDICATE, WRITE } from "./records.ts";
 import { codeOf, keyOfVersion, type RegisterIndex } from "./register-index.ts";
 import type { InitialValues } from "./register-findings.ts";
 import { FAIL, OK } from "./types.ts";
 
-/** A key with the version that was read or written; 0 is the initial one. */
+/** A key with the version that was read or written. Version 0 is the key's initial value. */
 export type Access = { readonly key: number; readonly version: number };
 
 export type SerialTransaction = {
-  /** Row of the records; -1 for the writer of a value from before the history. */
+  /**
+   * The transaction's number in TransactionRecords, or -1 for the virtual writer of a value from before the history.
+   */
   readonly row: number;
   readonly reads: readonly Access[];
   readonly writes: readonly Access[];
-  /** Positions in the history; -1 and Infinity where there are none. */
+  /**
+   * The position of the invocation among the events, or -1 if there is none. `completedAt` is Infinity unless the
+   * outcome was `ok`.
+   */
   readonly invokedAt: number;
   readonly completedAt: number;
-  /** The last committed transaction of the process before it, by number; -1 when there is none. */
+  /** The number of the previous committed transaction of the same process, or -1 if there is none. */
   readonly previous: number;
 };
 
@@ -29,17 +33,23 @@ export type SerialProblem = {
   readonly transactions: readonly SerialTransaction[];
   readonly keys: number;
   readonly versions: number;
-  /** By version: the transaction that wrote it, -1 for the initial one. */
+  /** For each version, the transaction that wrote it; -1 for the initial version. */
   readonly writerOf: Int32Array;
-  /** Pairs of transactions, of which the first must come before the second. */
+  /** Given constraints: in each pair of transactions, the first must commit before the second. */
   readonly pairs: readonly (readonly [number, number])[];
-  /** A transaction that no order explains: it contradicts itself, or read what no committed transaction left behind. */
+  /**
+   * The reason why no order can exist, if a transaction contradicts itself or read a value that was never committed.
+   * Otherwise undefined.
+   */
   readonly impossible: string | undefined;
 };
 
 export type Pairs = readonly (readonly [number, number])[];
 
-/** `pairs` are rows, of which the first must come before the second. Without predicates their reads are left out. */
+/**
+ * Builds the ordering problem of a register history. In each of `pairs`, the first transaction (a row of the records)
+ * must precede the second. Predicate reads are ignored if `hasPredicates` is false.
+ */
 export function buildSerialProblem(
   given: RegisterIndex,
   initialValues: InitialValues,
@@ -57,10 +67,10 @@ class Builder {
   readonly #initialValues: InitialValues;
   readonly #transactions: SerialTransaction[] = [];
   readonly #numberOf: Int32Array;
-  /** Version of the index -> dense version. */
+  /** Maps version numbers of the RegisterIndex to the consecutive version numbers of the problem. */
   readonly #versions = new Map<number, number>();
   readonly #writers: number[] = [-1];
-  /** By key: the value code that is taken for the initial one. */
+  /** Maps each key to the code of the value that is assumed to be its initial one. */
   readonly #initial = new Map<number, number>();
   #impossible: string | undefined;
 
@@ -94,7 +104,8 @@ class Builder {
 
   finish(pairs: Pairs): SerialProblem {
     const { records } = this.#index;
-    // Versions are numbered when they are first met, and so are their writers.
+    // Resolve versions that were read but have no writer yet. An uncommitted write makes the problem impossible, and a
+    // value from before the history gets a virtual writer.
     for (const [version, dense] of this.#versions) {
       if (this.#writers[dense] !== -1) continue;
       if (version < records.opCount) {
@@ -116,14 +127,17 @@ class Builder {
     };
   }
 
-  /** Pairs of rows as pairs of transactions, as far as they take part. */
+  /**
+   * Renumbers pairs from rows of the records to transactions of the problem, and drops pairs with an excluded
+   * transaction.
+   */
   #numbered(pairs: Pairs): Pairs {
     return pairs
       .map(([before, after]) => [this.#numberOf[before]!, this.#numberOf[after]!] as const)
       .filter(([before, after]) => before >= 0 && after >= 0 && before !== after);
   }
 
-  /** Rows that a committed transaction read from. */
+  /** Returns a flag for each transaction: 1 if a committed transaction read one of its writes. */
   #readRows(): Uint8Array {
     const { records, seen, predicateVersions } = this.#index;
     const isRead = new Uint8Array(records.count);
@@ -161,7 +175,7 @@ class Builder {
     const { records, version } = this.#index;
     const writes: Access[] = [];
     for (let op = records.opsStart[row]!; op < records.opsEnd[row]!; op += 1) {
-      if (records.opKind[op] !== WRITE || version[op]! < 0) continue; // only the last write of a key is seen by others
+      if (records.opKind[op] !== WRITE || version[op]! < 0) continue; // only the last write of a key is visible
       const dense = this.#number(op);
       this.#writers[dense] = number;
       writes.push({ key: records.opKey[op]!, version: dense });

@@ -1,8 +1,8 @@
 /**
- * One key of a serial problem: the transactions that touch it, with nothing but what they did to it.
+ * Yields the projection of an ordering problem onto each key that two or more transactions access.
  *
- * An order of all transactions stays one when the other keys are forgotten, so a part without an order proves that the
- * whole has none.
+ * A valid order of all transactions is also valid for each key alone, so a projection without an order proves that the
+ * whole problem has none.
  */
 import type { Pairs, SerialProblem, SerialTransaction } from "./serial-problem.ts";
 
@@ -37,7 +37,10 @@ function projectKey(problem: SerialProblem, key: number, kept: readonly number[]
   };
 }
 
-/** The last transaction of the process that touches the key. */
+/**
+ * Returns the latest transaction of the process, from `previous` backwards, that is in the projection; -1 if there is
+ * none.
+ */
 function lastKept(problem: SerialProblem, numberOf: ReadonlyMap<number, number>, previous: number): number {
   for (let number = previous; number >= 0; number = problem.transactions[number]!.previous) {
     const kept = numberOf.get(number);

@@ -1,39 +1,42 @@
 /**
- * Which moments of a serial problem are known to come before which: pairs with their reasons, and their transitive
- * closure.
+ * Stores the known orderings between the starts and commits of transactions: pairs with their reasons, and their
+ * transitive closure.
  *
- * Transactions are ranked by invocation. When real time counts, a transaction comes after all that completed before it
- * was invoked, so a row of the closure holds bits only for the transactions that overlap it: the memory grows with the
- * number of clients, not with the square of the history. Without real time every row is whole.
+ * Transactions are ranked by invocation. Under real-time order, a transaction follows all that completed before it was
+ * invoked, so its row of the closure needs bits only for concurrent transactions. Memory then grows with the number of
+ * clients, not with the square of the history's length. Without real-time order, every row has a bit for every node.
  */
 import type { Meter } from "../budget.ts";
 import type { SerialProblem } from "./serial-problem.ts";
 import type { ForcedPair, Reason, SerialQuestion } from "./serial-question.ts";
 
-/** 32-bit words of a closure; beyond it only the pairs are kept. */
+/** Maximum size of the transitive closure, in 32-bit words. If it would be larger, only the direct pairs are stored. */
 const WORDS_MAX = 1 << 25;
 
 /**
- * Nodes are moments by rank: one for each transaction, or its start and its commit when the question is about
- * snapshots.
+ * A "must precede" relation between transactions. Each transaction is one node, or two (its start and its commit) for
+ * snapshot isolation. Nodes are numbered in order of invocation.
  */
 export class SerialRelation {
   readonly problem: SerialProblem;
   readonly question: SerialQuestion;
   readonly nodes: number;
-  /** Nodes for each transaction: 1 or 2. */
+  /** The number of nodes per transaction: 2 (start and commit) for snapshot isolation, and otherwise 1. */
   readonly width: 1 | 2;
-  /** Rank -> transaction, and back. */
+  /** The transactions in order of invocation. A transaction's index here is its rank, which `rankOf` gives. */
   readonly byRank: readonly number[];
   readonly rankOf: Int32Array;
-  /** By rank: all ranks below `low` come before it, all from `high` on after it. */
+  /**
+   * Real-time bounds for the transaction of rank r: all ranks below low[r] precede it, and all from high[r] on follow
+   * it.
+   */
   readonly low: Int32Array;
   readonly high: Int32Array;
   readonly pairs: ForcedPair[] = [];
-  /** The nodes of the pairs. */
+  /** The source node of each entry of `pairs`; `#tos` holds the target nodes. */
   readonly #froms: number[] = [];
   readonly #tos: number[] = [];
-  /** Pairs that contradict each other, once any do. */
+  /** A cycle of forced orderings, which proves that no order exists. Undefined until one is found. */
   circle: readonly ForcedPair[] | undefined;
   readonly #meter: Meter;
   #rows: Uint32Array | undefined;
@@ -60,7 +63,7 @@ export class SerialRelation {
     this.#rowStart = new Float64Array(count + 1);
   }
 
-  /** The one node of a transaction, or that of its start. */
+  /** Returns the node of a transaction's start. For serializability, this is its only node. */
   start(number: number): number {
     return this.rankOf[number]! * this.width;
   }
@@ -69,7 +72,7 @@ export class SerialRelation {
     return this.rankOf[number]! * this.width + this.width - 1;
   }
 
-  /** Makes room for the closure; false when it would be too large. */
+  /** Allocates the bit matrix of the transitive closure. Returns false if it would be too large. */
   allocate(): boolean {
     let words = 0;
     for (let rank = 0; rank < this.byRank.length; rank += 1) {
@@ -88,7 +91,7 @@ export class SerialRelation {
     this.#rows = undefined;
   }
 
-  /** Is it known that the first node comes before the second? */
+  /** True if node `from` is known to precede node `to`. */
   isBefore(from: number, to: number): boolean {
     const left = this.#rankOfNode(from);
     const right = this.#rankOfNode(to);
@@ -99,7 +102,10 @@ export class SerialRelation {
     return (this.#rows[word]! & (1 << (to & 31))) !== 0;
   }
 
-  /** Adds a pair that is not known yet; true when it is new. A contradiction becomes the circle. */
+  /**
+   * Records that node `from` precedes `to`, and returns true if that was not yet known. If it contradicts a known
+   * ordering, stores the resulting cycle and returns false.
+   */
   add(from: number, to: number, reason: Reason): boolean {
     if (this.circle !== undefined || (from !== to && this.isBefore(from, to))) return false;
     const pair = this.#pair(from, to, reason);
@@ -112,7 +118,10 @@ export class SerialRelation {
     return true;
   }
 
-  /** Adds a pair without a look at what is known; for those that real time implies, and before the closure. */
+  /**
+   * Records that node `from` precedes `to`, without checking for a duplicate or a cycle. Used for the initial
+   * constraints, before the closure is computed.
+   */
   addGiven(from: number, to: number, reason: Reason): void {
     this.#push(this.#pair(from, to, reason), from, to);
   }
@@ -123,7 +132,7 @@ export class SerialRelation {
     this.#tos.push(to);
   }
 
-  /** Follows the pairs to their end, for every node; finds a circle if there is one. */
+  /** Computes the transitive closure of the pairs, or stores a cycle if they have one. */
   close(): void {
     const { starts, targets } = this.successors();
     const order = this.#topological(starts, targets);
@@ -134,7 +143,10 @@ export class SerialRelation {
     }
   }
 
-  /** The pairs by their first node. */
+  /**
+   * Returns the pairs as adjacency lists: the successors of node n are targets[starts[n]] to targets[starts[n + 1] -
+   * 1].
+   */
   successors(): { readonly starts: Int32Array; readonly targets: Int32Array } {
     const starts = new Int32Array(this.nodes + 1);
     for (const from of this.#froms) starts[from + 1]! += 1;
@@ -169,7 +181,7 @@ export class SerialRelation {
     return ((this.high[rank]! * this.width + 31) >>> 5) - this.#base[rank]!;
   }
 
-  /** All that comes after `to` comes after `from`, and `to` itself. */
+  /** Updates the transitive closure: `to` and all its known successors become successors of `from`. */
   #note(from: number, to: number): void {
     const rows = this.#rows;
     if (rows === undefined) return;
@@ -188,8 +200,8 @@ export class SerialRelation {
   }
 
   /**
-   * Bounds by real time. What a committed transaction read from was committed before that one completed, so a writer
-   * whose outcome is unknown ends with its first reader.
+   * Computes `low` and `high` from real-time order. A writer with an unknown outcome must have committed before any of
+   * its readers completed, so its first reader's completion serves as its own.
    */
   #bound(): void {
     const { transactions, writerOf } = this.problem;
@@ -244,13 +256,15 @@ export class SerialRelation {
     return undefined;
   }
 
-  /** A circle among the nodes that wait for each other. */
+  /**
+   * Returns a cycle among the nodes that the topological sort could not place, which are those with `waiting` above 0.
+   */
   #findCircle(waiting: Int32Array): readonly ForcedPair[] {
-    const into = new Map<number, number>(); // node -> a pair that ends there
+    const into = new Map<number, number>(); // node -> one incoming pair
     for (const [i, to] of this.#tos.entries()) {
       if (waiting[this.#froms[i]!]! > 0 && waiting[to]! > 0 && !into.has(to)) into.set(to, i);
     }
-    // Every node that waits waits for another: going back must come round.
+    // Every unplaced node has an unplaced predecessor, so walking backwards must revisit a node.
     const seen = new Set<number>();
     let node = [...into.keys()][0]!;
     while (!seen.has(node)) {
@@ -261,7 +275,7 @@ export class SerialRelation {
     return [this.pairs[last]!, ...this.#path(node, this.#froms[last]!)];
   }
 
-  /** A shortest chain of pairs. */
+  /** Returns a shortest chain of forced orderings from node `from` to node `to`, or an empty list if there is none. */
   #path(from: number, to: number): ForcedPair[] {
     const leaving = new Map<number, number[]>();
     for (const [i, node] of this.#froms.entries()) {
@@ -269,7 +283,7 @@ export class SerialRelation {
       if (list === undefined) leaving.set(node, [i]);
       else list.push(i);
     }
-    const reached = new Map<number, number>([[from, -1]]); // node -> the pair that led there
+    const reached = new Map<number, number>([[from, -1]]); // node -> index of the pair that reached it
     for (const [node] of reached) {
       for (const i of leaving.get(node) ?? []) if (!reached.has(this.#tos[i]!)) reached.set(this.#tos[i]!, i);
       if (reached.has(to)) break;

@@ -1,12 +1,12 @@
 /**
- * What every order of the transactions has in common: the pairs that reads, sessions and real time force, closed under
- * the choices that they leave (the polygraph of Papadimitriou, JACM 1979, with the pruning of Cobra, OSDI 2020, and
- * PolySI, VLDB 2023).
+ * Derives the orderings that every valid order of the transactions must have. It starts from reads, sessions and real
+ * time, and resolves the remaining choices where only one option is possible (the polygraph of Papadimitriou, JACM
+ * 1979, with the pruning of Cobra, OSDI 2020, and PolySI, VLDB 2023).
  *
- * When r reads key k from w, and another transaction o writes k, then o comes before w or after r. Where the one would
- * close a circle the other is forced, to a fixed point. For snapshot isolation each transaction has two moments
- * (serial-search.ts), and of two writers of a key one commits before the other starts. A circle of forced pairs proves
- * that there is no order.
+ * When r reads key k from w, any other writer of k must come before w or after r. If one option would create a cycle,
+ * the other is forced. This repeats to a fixed point. For snapshot isolation, each transaction has a start and a commit
+ * (serial-search.ts), and of two writers of a key, one must commit before the other starts. A cycle of forced orderings
+ * proves that no order exists.
  */
 import type { Meter } from "../budget.ts";
 import type { SerialProblem } from "./serial-problem.ts";
@@ -14,8 +14,8 @@ import { SerialRelation } from "./serial-relation.ts";
 import type { SerialQuestion } from "./serial-question.ts";
 
 /**
- * The relation holds every forced pair that was found, and the circle if they contradict each other. Throws
- * BudgetSpent.
+ * Derives forced orderings between transactions, up to a fixed point or a cycle, and returns them. Throws BudgetSpent
+ * if the budget runs out.
  */
 export function saturate(problem: SerialProblem, question: SerialQuestion, meter: Meter): SerialRelation {
   const relation = new SerialRelation(problem, question, meter);
@@ -49,7 +49,10 @@ function addOrders(relation: SerialRelation, meter: Meter): void {
   if (order === "realtime") addRealtime(relation, meter);
 }
 
-/** Of those that completed before a transaction was invoked, the ones that no other of them separates from it. */
+/**
+ * Adds the transitive reduction of real-time order: each transaction follows those that completed before its
+ * invocation, unless a third transaction lies between the two.
+ */
 function addRealtime(relation: SerialRelation, meter: Meter): void {
   const { transactions } = relation.problem;
   const reason = { kind: "realtime" } as const;
@@ -70,7 +73,7 @@ function addRealtime(relation: SerialRelation, meter: Meter): void {
   }
 }
 
-/** `writer` is -1 for the initial version. */
+/** A read of `key` by transaction `reader` from transaction `writer`, which is -1 for the initial version. */
 type ReadOf = { readonly reader: number; readonly key: number; readonly writer: number };
 
 function addReads(relation: SerialRelation): readonly ReadOf[] {
@@ -86,7 +89,7 @@ function addReads(relation: SerialRelation): readonly ReadOf[] {
   return list;
 }
 
-/** By key: the transactions that write it, by rank. */
+/** Returns, for each key, the transactions that write it, in order of invocation. */
 function writersByKey(relation: SerialRelation): readonly (readonly number[])[] {
   const writers: number[][] = Array.from({ length: relation.problem.keys }, () => []);
   for (const number of relation.byRank) {
@@ -96,8 +99,8 @@ function writersByKey(relation: SerialRelation): readonly (readonly number[])[] 
 }
 
 /**
- * Of two writers of a key that overlap, the one that cannot come second comes first. Only snapshots need a pair for
- * that.
+ * Applies snapshot isolation's rule that writers of one key do not overlap: if one starts before the other commits, it
+ * must also commit before the other starts. Returns true if an ordering was added.
  */
 function orderWriters(relation: SerialRelation, writers: readonly (readonly number[])[], meter: Meter): boolean {
   if (!relation.question.isSnapshot) return false;
@@ -133,7 +136,10 @@ function placeReads(
   return isAny;
 }
 
-/** The other writers of the key come before the version that was read, or after the read. */
+/**
+ * Applies the rule that every other writer of the key must precede the version that was read, or follow the read.
+ * Returns true if an ordering was added.
+ */
 function placeRead(
   relation: SerialRelation,
   writers: readonly number[],
@@ -167,7 +173,7 @@ function placeRead(
   return isAny;
 }
 
-/** The first writer whose rank is not below the bound. */
+/** Returns the index of the first transaction in `writers` whose rank is at least `bound`. */
 function firstFrom(writers: readonly number[], rankOf: Int32Array, bound: number): number {
   let low = 0;
   let high = writers.length;

@@ -1,23 +1,31 @@
 /**
- * Looks for an order of the transactions in which every read sees the last write before it.
+ * Searches for an order of the transactions in which every read sees the last write before it.
  *
- * For serializability each transaction is one moment. For snapshot isolation it has two: at its start it reads all, at
- * its commit it writes all, and no two transactions that write the same key overlap (Adya's G-SI; Cerone, Bernardi and
- * Gotsman, CONCUR 2015). Moments are placed from the first to the last, each when all that must precede it are placed.
- * A version may be overwritten when all its readers have read, so which versions are current follows from which moments
- * are placed: that set is the whole state, and a set that led nowhere is remembered. A read goes as soon as it can, and
- * so does a write that nobody has still to read: neither can hurt. Of the others the one that completed first is tried
- * first. Both problems are NP-complete, so the search has a budget; within it the answer is complete.
+ * For serializability, each transaction is one node. For snapshot isolation it is two: it does all reads at its start
+ * and all writes at its commit, and no two writers of a key overlap (Adya's G-SI; Cerone, Bernardi and Gotsman, CONCUR
+ * 2015).
+ *
+ * Nodes are placed from first to last, each after all its forced predecessors. A version may be overwritten only after
+ * all its readers are placed, so the set of placed nodes determines the current versions. That set is the whole search
+ * state, and dead ends are memoized. Read-only nodes, and writes that no remaining transaction reads, are placed as
+ * early as possible, because they cannot rule out a solution. The other nodes are tried in order of completion. Both
+ * problems are NP-complete, so the search has a budget, within which it is exhaustive.
  */
 import type { Meter } from "../budget.ts";
 import type { SerialProblem } from "./serial-problem.ts";
 import type { SerialRelation } from "./serial-relation.ts";
 import type { Moments } from "./serial-question.ts";
 
-/** Moments to place one after the other; `mark` is where the trail was. */
+/**
+ * A choice point of the backtracking search: the alternative nodes to place, and the trail length (`mark`) to return to
+ * before each.
+ */
 type Frame = { readonly mark: number; readonly moves: readonly number[]; next: number; readonly key: string };
 
-/** The moments in order; undefined when there is no such order. Throws BudgetSpent. */
+/**
+ * Returns a valid order of the transactions' starts and commits, or undefined if none exists. Throws BudgetSpent if the
+ * budget runs out.
+ */
 export function searchSerialOrder(relation: SerialRelation, meter: Meter): Moments | undefined {
   return new SerialSearch(relation, meter).run();
 }
@@ -29,24 +37,26 @@ class SerialSearch {
   readonly #isSnapshot: boolean;
   readonly #starts: Int32Array;
   readonly #targets: Int32Array;
-  /** By node: how many that must precede it are not placed. */
+  /** For each node, the number of its forced predecessors that are not yet placed in the order. */
   readonly #waiting: Int32Array;
   readonly #placed: Uint8Array;
-  /** The same as bits, for the key of the state. */
+  /** The set of placed nodes as a bit set, from which the memoization key is built. */
   readonly #bits: Uint16Array;
-  // Invariant: the words before the first are full, those from the end on are empty.
+  // Invariant: the words of `#bits` before `#firstWord` are all ones, and those from `#endWord` on are zero.
   #firstWord = 0;
   #endWord = 0;
-  /** Nodes that wait for nothing and are not placed, by priority. */
+  /** The unplaced nodes whose forced predecessors are all placed, sorted by priority. */
   readonly #ready: number[] = [];
   readonly #priority: Int32Array;
   readonly #current: Int32Array;
-  /** By version, the initial ones by key behind them: transactions that have still to read it. */
+  /**
+   * For each version, the number of unplaced transactions that read it. The initial versions come last, one per key.
+   */
   readonly #readersLeft: Int32Array;
-  /** By key: how many started transactions are going to write it. */
+  /** For each key, the number of its writers that have started but not committed. */
   readonly #locks: Int32Array;
   readonly #trail: number[] = [];
-  /** For each placed commit: the versions that it overwrote. */
+  /** A stack of the versions that placed commits overwrote, to restore them on backtracking. */
   readonly #overwritten: number[] = [];
   readonly #dead = new Set<string>();
 
@@ -85,7 +95,10 @@ class SerialSearch {
     }
   }
 
-  /** A move whose readers all could follow at once cannot have hurt either: nothing else need be tried instead. */
+  /**
+   * Prunes the remaining alternatives of a choice point if all readers of the chosen transaction's writes are already
+   * placed, because that choice cannot have ruled out a solution.
+   */
   #dropAlternatives(frame: Frame | undefined): void {
     const node = frame?.moves[frame.next - 1];
     if (frame === undefined || node === undefined) return;
@@ -93,7 +106,9 @@ class SerialSearch {
     if (this.#placed[commit] === 1 && !this.#hasReadersLeft(commit)) frame.next = frame.moves.length;
   }
 
-  /** Makes the next move that has not been tried; false when there is none. */
+  /**
+   * Backtracks to the latest choice point with an untried node, and places that node. Returns false if none is left.
+   */
   #advance(frames: Frame[]): boolean {
     for (let frame = frames.at(-1); frame !== undefined; frame = frames.at(-1)) {
       this.#takeBackTo(frame.mark);
@@ -110,7 +125,10 @@ class SerialSearch {
     return false;
   }
 
-  /** By completion; of two of one transaction the commit first, so that what has started also ends. */
+  /**
+   * Returns the priority of each node; the lowest is tried first. Nodes are sorted by completion time, with all commits
+   * before all starts, so that started transactions finish first.
+   */
   #priorities(): Int32Array {
     const { transactions } = this.#problem;
     const order = this.#relation.byRank
@@ -139,12 +157,15 @@ class SerialSearch {
     return this.#ofRank(this.#isSnapshot ? node >> 1 : node);
   }
 
-  /** The initial versions of different keys are different. */
+  /**
+   * Returns the index of a version in `#readersLeft`. Version 0 means "initial" for every key, so it gets one slot per
+   * key.
+   */
   #slot(key: number, version: number): number {
     return version === 0 ? this.#problem.versions + key : version;
   }
 
-  /** Where the node is, or would be, among those that are ready. */
+  /** Returns the index at which the node is, or would be inserted, in the sorted list `#ready`. */
   #placeOf(node: number): number {
     const ready = this.#ready;
     let low = 0;
@@ -166,12 +187,12 @@ class SerialSearch {
     this.#ready.splice(this.#placeOf(node), 1);
   }
 
-  /** Places everything that cannot hurt. */
+  /** Greedily places every ready node that cannot rule out a solution, and so needs no choice point. */
   #placeFree(): void {
     for (let i = 0; i < this.#ready.length; ) {
       const node = this.#ready[i]!;
       this.#meter.spend(1);
-      // What became ready, or may be overwritten now, can be anywhere.
+      // After placing a node, rescan from the start, because any other node may have become placeable.
       if (this.#placeWhenFree(node)) i = 0;
       else i += 1;
     }
@@ -191,7 +212,10 @@ class SerialSearch {
     return true;
   }
 
-  /** Could the commit follow the start, without a reader that has still to come? */
+  /**
+   * True if a transaction could commit immediately after this start node: no other unplaced transaction reads a version
+   * that it overwrites or creates, and the commit has no other unplaced predecessor.
+   */
   #canEndAtOnce(node: number): boolean {
     if (this.#waiting[node + 1] !== 1 || this.#hasReadersLeft(node)) return false;
     const { reads, writes } = this.#of(node);
@@ -205,7 +229,7 @@ class SerialSearch {
     return this.#of(node).writes.some(({ version }) => this.#readersLeft[version]! > 0);
   }
 
-  /** The start of a transaction that has a commit of its own. */
+  /** True if the node is the start of a transaction with a separate commit node, as under snapshot isolation. */
   #isStart(node: number): boolean {
     return this.#isSnapshot && (node & 1) === 0;
   }
@@ -215,7 +239,10 @@ class SerialSearch {
     return this.#ready.filter((node) => this.#canPlace(node));
   }
 
-  /** What it reads is current: the writer precedes it, and nobody overwrites what is still to be read. */
+  /**
+   * True if a ready node may be placed next. A start must not overlap another writer of its keys, and a commit must not
+   * overwrite a version that another transaction has yet to read.
+   */
   #canPlace(node: number): boolean {
     const { reads, writes } = this.#of(node);
     if (this.#isStart(node)) return writes.every(({ key }) => this.#locks[key] === 0);
@@ -279,7 +306,10 @@ class SerialSearch {
     this.#insert(node);
   }
 
-  /** Which moments are placed: all before some word, those of the words up to another, none beyond. */
+  /**
+   * Encodes the set of placed nodes as a memoization key. Leading full words and trailing empty words are omitted to
+   * keep it short.
+   */
   #stateKey(): string {
     const bits = this.#bits;
     while (bits[this.#firstWord] === 0xffff) this.#firstWord += 1;

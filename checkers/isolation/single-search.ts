@@ -1,9 +1,9 @@
 /**
- * Which anti-dependencies close into a cycle without another one: the heart of G-single.
+ * Finds the anti-dependencies that form a cycle with dependency edges alone, which is the anomaly G-single.
  *
- * An edge u -> t does when t reaches u through dependencies. Components of the dependency graph come numbered against
- * its edges, so only edges with component(t) >= component(u) can, and the path stays between the two numbers. Thirty-
- * two candidates are followed at once, one bit each, in one sweep over that range.
+ * An anti-dependency u -> t forms one if t reaches u through dependencies. The components of the dependency graph are
+ * numbered in reverse topological order, so this requires component(t) >= component(u), and the path stays between
+ * those two numbers. One sweep over that range follows 32 candidates at once, with one bit each.
  */
 import type { Components } from "./components.ts";
 import type { Graph } from "./edges.ts";
@@ -13,7 +13,8 @@ export type Candidate = { readonly source: number; readonly edge: number };
 export type SingleResult = { readonly closing: readonly Candidate[]; readonly isComplete: boolean };
 
 /**
- * Stops, incomplete, when a sweep would pass `stepsMax` edges; stops early once `wanted` candidates are known to close.
+ * Returns candidate anti-dependencies that form a cycle with dependency edges alone. Stops early once `wanted` are
+ * found. Stops with `isComplete` false after more than `stepsMax` steps.
  */
 export function findClosing(
   graph: Graph,
@@ -50,9 +51,9 @@ export function findClosing(
 
 type Sweep = {
   readonly mask: number;
-  /** Nodes sorted by component, and where each component begins. */
+  /** The nodes sorted by component, and the offset at which each component starts. */
   readonly byComponent: { readonly nodes: Int32Array; readonly starts: Int32Array };
-  /** Bit i: candidate i of the batch reaches this component. All zero between sweeps. */
+  /** A bit mask for each component: bit i is set if candidate i of the batch reaches it. All zero between sweeps. */
   readonly reached: Int32Array;
 };
 

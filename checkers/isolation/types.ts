@@ -1,17 +1,15 @@
-/**
- * What the transaction checkers speak of: micro-operations, the table of transactions, cycles and the analysis.
- */
+/** Types and constants shared by the transaction checkers: outcomes, edge labels, cycles and findings. */
 import type { PlainJson } from "../history.ts";
 
-/** A value that is written or appended; also a key. Compared with ===. */
+/** A key, or a value that is written or appended. Scalars are compared with ===. */
 export type Scalar = string | number | boolean;
 
-/** Outcome of a transaction; info: it is unknown whether it happened. */
+/** The outcomes of a transaction: committed (OK), unknown (INFO) or aborted (FAIL). */
 export const OK = 0;
 export const INFO = 1;
 export const FAIL = 2;
 
-/** Labels of an edge between transactions, as bits. */
+/** The labels of edges between transactions, as bit flags. */
 export const WW = 1;
 export const WR = 2;
 export const RW = 4;
@@ -19,7 +17,7 @@ export const PROCESS = 8;
 export const REALTIME = 16;
 /** An anti-dependency through a predicate read. */
 export const RW_PREDICATE = 32;
-/** From a helper node: the step goes on with the label that entered it. */
+/** The label of an edge that leaves a helper node. It continues the label of the edge that entered the helper. */
 export const ONWARD = 64;
 
 export type EdgeType = "ww" | "wr" | "rw" | "process" | "realtime";
@@ -30,40 +28,43 @@ export type Step = {
   /** True for an anti-dependency through a predicate. */
   readonly predicate?: true;
   readonly key?: Scalar;
-  /** The version that the first transaction read or wrote; null is the initial state. */
+  /** The value that the earlier transaction read or wrote. Null means the initial state. */
   readonly value?: PlainJson;
-  /** The version that the second one wrote. */
+  /** The value that the later transaction wrote. */
   readonly valueNext?: PlainJson;
-  /** Positions of the two micro-operations in their transactions. */
+  /** The position of the micro-operation in the earlier transaction; `to` is the position in the later one. */
   readonly from?: number;
   readonly to?: number;
 };
 
 export type Cycle = {
   readonly type: string;
-  /** Transaction ids; the last one is the first again. */
+  /** The transactions of the cycle, in order, with the first repeated at the end. */
   readonly transactions: readonly number[];
   readonly steps: readonly Step[];
 };
 
-/** A case of an anomaly that is not a cycle: plain data and one sentence. */
+/** An example of an anomaly that is not a cycle, as one sentence and as plain data. */
 export type Finding = {
   readonly sentence: string;
-  /** Ids of the transactions that prove it. */
+  /** The transactions that demonstrate the anomaly. */
   readonly transactions: readonly number[];
   readonly details: { readonly [key: string]: PlainJson };
 };
 
-/** Cases of one type: the first few, and how many there are. */
+/** The occurrences of one anomaly type: their total count, and the first few as examples. */
 export type FindingList = { count: number; readonly cases: Finding[] };
 
 /** Findings by anomaly type. */
 export type Findings = Map<string, FindingList>;
 
-/** How many cases of one type are kept; the rest are only counted. */
+/** Maximum number of examples kept for one anomaly type. Further occurrences are only counted. */
 export const FINDINGS_MAX = 32;
 
-/** `describe` runs only for the cases that are kept. */
+/**
+ * Counts an occurrence of an anomaly, and keeps it as an example if there is room. `describe` is called only in that
+ * case.
+ */
 export function addFinding(findings: Findings, type: string, describe: () => Finding): void {
   let list = findings.get(type);
   if (list === undefined) {

@@ -1,11 +1,13 @@
 /**
- * Orders between the versions of a register, as far as they can be inferred.
+ * Infers the order of each register's versions, as far as possible.
  *
- * Reads of a register show one value each, so the order of versions comes from promises that the user makes: that
- * registers begin as nil; that within a transaction a write follows what the transaction read (wfr-keys); that each key
- * is sequentially consistent (sequential-keys) or linearizable (linearizable-keys); or from an order of the
- * transactions that the database itself gave (transaction-order). A source whose orders contradict those before it is
- * reported as cyclic-versions and not used.
+ * A read of a register shows only one value, so the order comes from these assumptions:
+ * - Registers start as nil (always assumed).
+ * - transaction-order: the database reported an order of the transactions.
+ * - wfr-keys: within a transaction, a write follows the version that the transaction read.
+ * - sequential-keys or linearizable-keys: each key is sequentially consistent or linearizable.
+ *
+ * An assumption whose orderings contradict the earlier ones is reported as cyclic-versions, and is not used.
  */
 import { type PlainJson, show } from "../history.ts";
 import { cyclicComponents, findComponents } from "./components.ts";
@@ -18,11 +20,13 @@ export type VersionOptions = {
   readonly wfrKeys: boolean;
   readonly sequentialKeys: boolean;
   readonly linearizableKeys: boolean;
-  /** Event index of a transaction -> its place in the order of the database. */
+  /** Maps the event index of a transaction to its position in the order that the database reported. */
   readonly transactionOrder: ReadonlyMap<number, number>;
 };
 
-/** The version graph: an edge means "before". */
+/**
+ * Returns a graph with an edge from each version to versions inferred to follow it. Adds contradictions to `findings`.
+ */
 export function orderVersions(index: RegisterIndex, options: VersionOptions, findings: Findings): Graph {
   const external = new Lazy(() => externalVersions(index));
   const sources: [string, (pairs: Pairs) => void][] = [["initial-state", (pairs) => addInitial(index, pairs)]];
@@ -42,7 +46,7 @@ export function orderVersions(index: RegisterIndex, options: VersionOptions, fin
     candidate.edges.addEdgesOf(accepted.edges);
     infer(candidate);
     const merged = candidate.edges.pack();
-    // The initial state precedes everything: that source alone cannot contradict itself.
+    // The first source only orders the initial state before other versions, so it cannot create a cycle.
     const cycles = name === "initial-state" ? [] : cyclicComponents(merged, findComponents(merged, 0xff));
     for (const cycle of cycles) addCyclicVersions(index, cycle, [...names, name], findings);
     if (cycles.length > 0) continue;
@@ -53,7 +57,7 @@ export function orderVersions(index: RegisterIndex, options: VersionOptions, fin
   return graph;
 }
 
-/** Pairs of versions, of which the first precedes the second. */
+/** A list of ordered pairs of versions, in which the first version precedes the second. */
 class Pairs {
   readonly edges: EdgeList;
 
@@ -66,7 +70,7 @@ class Pairs {
   }
 }
 
-/** Computed when it is first asked for, and then kept. */
+/** A value that is computed on first access, and then cached. */
 class Lazy<T> {
   readonly #make: () => T;
   #made: { readonly value: T } | undefined;
@@ -108,7 +112,7 @@ function addInitial({ records, version, versionCount }: RegisterIndex, pairs: Pa
   }
 }
 
-/** Consecutive external writes of a key, transactions taken in the given order. */
+/** Orders the consecutive writes of each key, following the transaction order that the database reported. */
 function addOrdered({ records, version }: RegisterIndex, order: ReadonlyMap<number, number>, pairs: Pairs): void {
   const rows: number[] = [];
   for (let row = 0; row < records.count; row += 1) {
@@ -127,21 +131,24 @@ function addOrdered({ records, version }: RegisterIndex, order: ReadonlyMap<numb
   }
 }
 
-/** Within a transaction: what it read of a key, then what it wrote to it. */
+/** Applies writes-follow-reads: the version of a key that a transaction read precedes the version that it wrote. */
 function addWfr({ records, version }: RegisterIndex, pairs: Pairs): void {
-  const readOf = new Int32Array(records.keys.length).fill(-1); // external read of the key, by micro-operation
+  const readOf = new Int32Array(records.keys.length).fill(-1); // by key: the latest external read
   for (let op = 0; op < records.opCount; op += 1) {
     if (version[op]! < 0) continue;
     const key = records.opKey[op]!;
     if (records.opKind[op] === READ) readOf[key] = op;
     else if (readOf[key]! >= 0 && records.opRow[readOf[key]!] === records.opRow[op]) {
       const seen = version[readOf[key]!]!;
-      if (seen !== records.opCount + key) pairs.push(seen, version[op]!); // the initial state has its own source
+      if (seen !== records.opCount + key) pairs.push(seen, version[op]!); // addInitial covers the initial state
     }
   }
 }
 
-/** First and last external version of each key that a transaction touched: entries start[row] to start[row + 1] - 1. */
+/**
+ * The first and last externally visible version of each key that a transaction accessed. The entries of transaction
+ * `row` are start[row] to start[row + 1] - 1.
+ */
 type ExternalVersions = {
   readonly start: Int32Array;
   readonly key: Int32Array;
@@ -176,11 +183,14 @@ function externalVersions({ records, version }: RegisterIndex): ExternalVersions
   return { start, key, first, last };
 }
 
-/** Each process sees the versions of a key in their order. */
+/**
+ * Applies per-key sequential consistency: the order in which one process accesses a key's versions is their version
+ * order.
+ */
 function addSequential({ records }: RegisterIndex, external: ExternalVersions, pairs: Pairs): void {
   const latest = new Map<number, Map<number, number>>();
   for (let row = 0; row < records.count; row += 1) {
-    if (records.status[row] === FAIL || records.process[row]! < 0) continue; // below 0: it is unknown whose
+    if (records.status[row] === FAIL || records.process[row]! < 0) continue; // negative: unknown process
     let versions = latest.get(records.process[row]!);
     if (versions === undefined) {
       versions = new Map();
@@ -195,11 +205,12 @@ function addSequential({ records }: RegisterIndex, external: ExternalVersions, p
 }
 
 /**
- * A version seen by a transaction precedes those of transactions invoked after it completed. For each key a buffer
- * holds the completed transactions that no later completed one has followed: the transitive reduction, in one pass.
+ * Applies per-key linearizability: a version that a transaction accessed precedes those accessed by transactions
+ * invoked after it completed. For each key, a buffer holds the completed transactions that no other completed one
+ * follows, which yields the transitive reduction in one pass.
  */
 function addLinearizable({ records }: RegisterIndex, external: ExternalVersions, pairs: Pairs): void {
-  const buffers: number[][] = records.keys.map(() => []); // position of a completion, last version, and so on
+  const buffers: number[][] = records.keys.map(() => []); // pairs of (completion position, last version)
   for (let position = 0; position < records.rowAt.length; position += 1) {
     const row = records.rowAt[position]!;
     if (row < 0 || records.status[row] === FAIL) continue;

@@ -1,20 +1,20 @@
 /**
- * The writes of a history, found by (key, value): one open-addressing table over the micro-operations of all keys.
+ * Indexes the writes of a history by (key, value), in an open-addressing hash table.
  *
- * One table for all keys, because a history may use a key only once or twice, and a Map for each would cost more than
- * the rest of the analysis.
+ * All keys share one table, because a history may use each key only once or twice, and a Map per key would cost more
+ * than the rest of the analysis.
  */
 import { HistoryError } from "../history.ts";
 import { APPEND, describeKey, eventIndex, type TransactionRecords, scalarOf, WRITE } from "./records.ts";
 
 export class WriteIndex {
   readonly #records: TransactionRecords;
-  readonly #slots: Int32Array; // micro-operation + 1; at most half full
+  readonly #slots: Int32Array; // micro-operation + 1, or 0 if empty; at most half full
   readonly count: number;
-  /** By micro-operation, 1: the same transaction wrote the key again later. */
+  /** For each micro-operation, 1 if it is a write and its transaction wrote the same key again later. */
   readonly isIntermediate: Uint8Array;
 
-  /** Throws HistoryError when two writes give a key the same value: reads of it could not be told apart. */
+  /** Throws HistoryError if two writes give a key the same value, because a read of that value would be ambiguous. */
   constructor(records: TransactionRecords) {
     this.#records = records;
     let writes = 0;
@@ -35,7 +35,7 @@ export class WriteIndex {
     }
   }
 
-  /** The write that gave the key this value, -1 when there is none. */
+  /** Returns the micro-operation that wrote this value code to the key, or -1 if there is none. */
   find(key: number, code: number): number {
     const { opKey, opValue } = this.#records;
     const mask = this.#slots.length - 1;

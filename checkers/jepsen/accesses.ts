@@ -1,5 +1,6 @@
 /**
- * Reads and writes of keys with comparable versions, for the session guarantees.
+ * Extracts the reads and writes of a history, each with a comparable version number, for the checks of session
+ * guarantees.
  */
 import { HistoryError, type PlainJson, show } from "../history.ts";
 import { type Call, textOf, valueOfCall } from "./support.ts";
@@ -9,14 +10,17 @@ export type Access = {
   readonly key: string;
   readonly isWrite: boolean;
   readonly value: PlainJson;
-  /** Rises with every write of the key; 0 is the initial state. */
+  /** The version that was read or written. It increases with every write of the key; 0 is the initial state. */
   readonly version: number;
 };
 
 export type AccessHistory = {
-  /** In order of completion (pending writes: of invocation), as a session lives through them. */
+  /**
+   * All reads and writes in order of completion, as their sessions experienced them. A write without a completion is
+   * placed at its invocation.
+   */
   readonly accesses: readonly Access[];
-  /** The writes that a read has seen. */
+  /** Returns the writes whose values a read returned. */
   seenBy(read: Access): readonly Access[];
 };
 
@@ -25,7 +29,10 @@ const WRITES: readonly string[] = ["write", "put", "append", "w", "insert", "add
 
 type Raw = Omit<Access, "version">;
 
-/** Throws HistoryError for other functions, and for values that are neither numbers nor lists. */
+/**
+ * Extracts the reads and writes of the calls. Throws HistoryError for any other function, and for values that are
+ * neither numbers nor lists.
+ */
 export function collectAccesses(calls: readonly Call[]): AccessHistory {
   const raw: Raw[] = [];
   const order = (call: Call): number => call.completion?.index ?? call.invoke.index;
@@ -37,7 +44,7 @@ export function collectAccesses(calls: readonly Call[]): AccessHistory {
   const writes = new Map<string, Access>();
   for (const one of raw) {
     const version = versionOf(one, longest);
-    if (version === undefined) continue; // an appended element that nobody read
+    if (version === undefined) continue; // an appended element that was never read
     const access = { ...one, version };
     accesses.push(access);
     if (!access.isWrite) continue;
@@ -68,7 +75,7 @@ function accessesOf(call: Call): readonly Raw[] {
 
 function access(call: Call, f: string, key: string, value: PlainJson): readonly Raw[] {
   if (WRITES.includes(f)) {
-    // What a write returned is not a version: the argument is.
+    // The written value is the invocation's argument, not the value that the write returned.
     const argument = call.invoke.f === "txn" ? value : call.invoke.value;
     return [{ call, key, isWrite: true, value: argument }];
   }
@@ -76,7 +83,7 @@ function access(call: Call, f: string, key: string, value: PlainJson): readonly 
   return call.outcome === "ok" ? [{ call, key, isWrite: false, value }] : [];
 }
 
-/** For each key that is read as lists: the place of each element in the longest read. */
+/** For each key that is read as a list, maps each element of its longest read to its position, counted from 1. */
 function longestLists(raw: readonly Raw[]): ReadonlyMap<string, ReadonlyMap<string, number>> {
   const longest = new Map<string, readonly PlainJson[]>();
   for (const { isWrite, key, value } of raw) {

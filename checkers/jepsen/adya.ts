@@ -1,6 +1,6 @@
 /**
- * G2 by predicates (jepsen.tests.adya): for each key two transactions check that neither of two tables holds a row for
- * it, then insert one each. Under serializability at most one of the two can commit.
+ * Detects the anomaly G2 with predicate reads (jepsen.tests.adya). For each key, two transactions check that neither of
+ * two tables has a row for it, and then each inserts one. Under serializability, at most one of the two can commit.
  */
 import { HistoryError, type PlainJson, show } from "../history.ts";
 import { demandKnownOptions, type NamedChecker } from "../named-checker.ts";

@@ -1,8 +1,8 @@
 /**
- * Availability: the share of operations that succeeded, in all and in each fault window, the longest stretch without a
- * success, and how long the first success after each fault took.
+ * Measures availability: the fraction of operations that succeeded, overall and in each fault window; the longest time
+ * without a success; and the time from the end of each fault to the first success.
  *
- * Times are virtual microseconds of the events. Nothing is demanded unless an option sets a limit.
+ * Times are the events' virtual microseconds. Nothing is a violation unless an option sets a limit.
  */
 import { HistoryError, type PlainJson, show } from "../history.ts";
 import {

@@ -1,7 +1,9 @@
 /**
- * A bank: transfers move money, every read of all accounts shows the same total.
+ * Checks Jepsen's bank workload: transfers move money between accounts, so every read of all accounts must show the
+ * same total.
  *
- * Snapshot isolation is enough for that. Accounts and total are taken from the first read unless options give them.
+ * Snapshot isolation is enough to guarantee that. The accounts and the total are taken from the first read, unless
+ * options give them.
  */
 import { fieldText, numberOf } from "../marked-values.ts";
 import { HistoryError, type PlainJson, show } from "../history.ts";
@@ -35,7 +37,10 @@ export const bank: NamedChecker = {
 
 type Balances = readonly (readonly [string, number | null])[];
 
-/** A read is a map from account to balance, or a vector of balances whose accounts are 0, 1, 2 and so on. */
+/**
+ * Parses the result of a read: a map from account to balance, or a vector of the balances of accounts 0, 1, 2 and so
+ * on.
+ */
 function balancesOf(call: Call): Balances {
   const value = valueOfCall(call);
   if (value === null || typeof value !== "object") {
@@ -71,7 +76,8 @@ function checkBank(calls: readonly Call[], options: CheckerOptions): Verdict {
     const unknown = "no read completed";
     return conclude({ checker: "bank", property: "bank", calls, violations: [], unknown, details: null });
   }
-  // Reads are in order of invocation; the one that completed first sets the standard.
+  // The read that completed first supplies the default accounts and total. `reads` is in order of invocation, so it
+  // must be searched for.
   const first = reads.reduce((left, right) => (left.completion!.index < right.completion!.index ? left : right));
   const accounts = new Set(named ?? balancesOf(first).map(([account]) => account));
   const total = integerOption(options, "total-amount", totalOf(balancesOf(first)), Number.MIN_SAFE_INTEGER);
@@ -94,7 +100,7 @@ function checkBank(calls: readonly Call[], options: CheckerOptions): Verdict {
 
 type Rules = { readonly accounts: ReadonlySet<string>; readonly total: number; readonly allowsDebt: boolean };
 
-/** The worst that is wrong with one read. */
+/** Returns the most severe problem with the balances of one read, or undefined if there is none. */
 function problemWith(
   balances: Balances,
   { accounts, total, allowsDebt }: Rules,

@@ -1,6 +1,8 @@
 /**
- * Effects and their causes: `causal` (one process counts a register up), `comments` (a write is not seen without those
- * that had completed before it began), `sequential` (what one client wrote in order is not seen out of order).
+ * Three checkers of causal order:
+ * - `causal`: one process increments a register and reads it back.
+ * - `comments`: a read that sees a write also sees all writes that completed before that write began.
+ * - `sequential`: writes that one client made in order are not seen out of order.
  */
 import { HistoryError, type HistoryEvent, type PlainJson, show } from "../history.ts";
 import { demandKnownOptions, type NamedChecker } from "../named-checker.ts";
@@ -8,9 +10,9 @@ import type { Verdict } from "../verdict.ts";
 import { type Call, conclude, listRead, nameCall, onCalls, textOf, type Violation, valueOfCall } from "./support.ts";
 
 /**
- * The causal register of jepsen.tests.causal: the operations of one key, in order, are read-init (0 or nothing), then
- * writes of 1, 2, ... with reads between, each of which must show the last write. Where operations carry a position and
- * a link ({value, position, link}), each must link to the position before.
+ * Checks the causal register of jepsen.tests.causal. The operations on a key are a read-init (which returns 0 or
+ * nothing), and then writes of 1, 2, ... with reads between them. Each read must return the latest write. If operations
+ * have the form {value, position, link}, each link must equal the previous operation's position.
  */
 export const causal: NamedChecker = {
   name: "causal",
@@ -91,7 +93,8 @@ export const comments: NamedChecker = {
 const INSERTS: readonly string[] = ["write", "insert", "add"];
 
 function checkComments(history: readonly HistoryEvent[], calls: readonly Call[]): Verdict {
-  // Writes in order of completion, and how many of them had completed when each write began.
+  // `completed` lists the writes in order of completion. `before` maps each value to the number of writes that had
+  // completed when its write began.
   const completed: Call[] = [];
   const before = new Map<string, number>();
   const byCompletion = new Map(calls.map((call) => [call.completion?.index, call]));
@@ -135,7 +138,10 @@ export const sequential: NamedChecker = {
   },
 };
 
-/** A read returns [key, its parts], the last written part first; null where nothing was found. */
+/**
+ * Checks that no read sees a later write of a client without its earlier ones. A read returns [key, parts], with the
+ * last-written part first and null for a missing part.
+ */
 function checkSequential(calls: readonly Call[]): Verdict {
   const reads = calls.filter((call) => call.invoke.f === "read" && call.outcome === "ok");
   const violations: Violation[] = [];

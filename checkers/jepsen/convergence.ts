@@ -1,8 +1,8 @@
 /**
- * Convergence: once the faults have ended and nobody writes any more, all replicas answer alike.
+ * Checks convergence: after the faults have ended and the writes have stopped, all replicas must return the same value.
  *
- * Judged are the reads of each key that began after the heal, a settling time and the last write of the key. They must
- * be equal; with fewer than the demanded number of them nothing is proven, and the verdict is unknown.
+ * Only final reads are compared: those that began after healing, a settling time, and the last write of their key. If a
+ * key has fewer than `reads-min` of them, the verdict is `unknown`.
  */
 import type { PlainJson } from "../history.ts";
 import { booleanOption, demandKnownOptions, integerOption, type NamedChecker } from "../named-checker.ts";
@@ -37,7 +37,7 @@ function checkConvergence(calls: readonly Call[], { healUs, readsMin, isUnordere
   const lastWrite = new Map<string, number>();
   for (const call of calls) {
     if (READS.includes(call.invoke.f) || call.outcome === "fail") continue;
-    // A write whose end is unknown may take effect at any time: only its invocation can be waited for.
+    // A write without a completion may take effect at any time, so its invocation is the only bound available.
     const index = call.completion?.index ?? call.invoke.index;
     lastWrite.set(keyOf(call), Math.max(index, lastWrite.get(keyOf(call)) ?? -1));
   }

@@ -1,6 +1,7 @@
 /**
- * Counters by bounds: a read lies between what was certainly added before it began and what may have been added before
- * it ended. Linear, sound, and weaker than linearizability: two reads are not compared.
+ * Checks a counter by bounds: each read must lie between the sum that was certainly added before it began and the sum
+ * that may have been added before it ended. The check is linear and sound, but weaker than linearizability, because it
+ * does not compare reads with each other.
  */
 import { demandKnownOptions, integerOption, type NamedChecker } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";
@@ -20,7 +21,8 @@ export const counterBounds: NamedChecker = {
 };
 
 function checkBounds(calls: readonly Call[], init: number): Verdict {
-  // Running sums by kind of event; "tried" counts invocations of adds that did not fail, "done" completions with ok.
+  // The invocations and `ok` completions of all calls that did not fail. Replaying them in order gives running sums of
+  // the attempted and the completed adds.
   const events: { readonly index: number; readonly call: Call; readonly isStart: boolean }[] = [];
   for (const call of calls) {
     if (call.outcome === "fail") continue;
@@ -39,7 +41,7 @@ function checkBounds(calls: readonly Call[], init: number): Verdict {
       if (isStart) lows.set(call.id, { done, ...ended });
       else {
         reads += 1;
-        const before = lows.get(call.id)!; // its invocation came first
+        const before = lows.get(call.id)!; // set at the invocation
         const low = exactSum(before.done, tried.down - before.down);
         const high = exactSum(before.done, tried.up - before.up);
         const value = numberIn(call, valueOfCall(call));

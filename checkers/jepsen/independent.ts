@@ -1,7 +1,9 @@
 /**
- * Lifts a checker of one object to many: each key is judged alone, and the worst verdict is given, with its key.
+ * Extends a checker of one object to many keys. Each key is checked separately, and the worst verdict is returned,
+ * labelled with its key.
  *
- * The key is the event's own, or the first of a pair that the value holds, as Jepsen's independent tests write it.
+ * The key is the event's `key`, or the first element of a [key, value] pair in its value, as in Jepsen's independent
+ * tests.
  */
 import { type HistoryEvent, type PlainJson, requireSameOperation } from "../history.ts";
 import { booleanOption, demandKnownOptions, type NamedChecker } from "../named-checker.ts";
@@ -24,7 +26,7 @@ export function perKey(checker: NamedChecker): NamedChecker {
       if (byKey === undefined) return unknownOf(checker.name, history.length, "a value is not a [key, value] pair");
       if (byKey.size === 0) return checker.check(history, rest, budget);
       const verdicts = [...byKey].map(([key, events]) => ({ key, verdict: checker.check(events, rest, budget) }));
-      const worst = worstVerdict(verdicts.map(({ verdict }) => verdict))!; // there is at least one key
+      const worst = worstVerdict(verdicts.map(({ verdict }) => verdict))!; // defined, as there is at least one key
       const operations = verdicts.reduce((sum, { verdict }) => sum + verdict.operations, 0);
       const key = verdicts.find(({ verdict }) => verdict === worst)!.key;
       if (worst.kind === "valid")
@@ -39,7 +41,10 @@ export function perKey(checker: NamedChecker): NamedChecker {
 
 const NO_KEY = "(none)";
 
-/** Undefined when a value is not a pair although pairs were announced. Throws HistoryError when a key changes. */
+/**
+ * Groups events by key. Returns undefined if `isTuple` is set but a value is not a [key, value] pair. Throws
+ * HistoryError if a completion's key differs from its invocation's.
+ */
 function splitByKey(history: readonly HistoryEvent[], isTuple: boolean): Map<string, HistoryEvent[]> | undefined {
   const byKey = new Map<string, HistoryEvent[]>();
   const invocations = new Map<number, HistoryEvent | undefined>();

@@ -1,4 +1,2 @@
-/**
- * The public face of checkers/jepsen.
- */
+/** Exports the checkers of Jepsen's workloads, such as sets, queues and the bank. */
 export { jepsenCheckers } from "./registry.ts";

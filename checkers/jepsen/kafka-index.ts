@@ -1,10 +1,12 @@
 /**
- * What a history of a partitioned log says: sends and polls with their offsets, and the order of each key's values.
+ * Indexes the history of a partitioned log: its sends and polls with their offsets, and the order of each key's values.
  *
- * Operations are send, poll or txn with a list of micro-operations, as jepsen.tests.kafka writes them: ["send", key,
- * value] asked, ["send", key, [offset, value]] answered (the offset may be null); ["poll", {key: [[offset, value],
- * …]}]. assign and subscribe change what a process polls. Offsets of one key need not be dense: transactions take some
- * for themselves. So positions are ranks among the offsets at which anything was seen.
+ * Operations are send, poll or txn, each with a list of micro-operations in the form of jepsen.tests.kafka:
+ * - ["send", key, value] in an invocation, and ["send", key, [offset, value]] in a completion. The offset may be null.
+ * - ["poll", {key: [[offset, value], …]}].
+ *
+ * assign and subscribe change the keys that a process polls. A key's offsets may have gaps, because transaction markers
+ * use some, so a message's position is the rank of its offset among all observed offsets.
  */
 import { HistoryError, type PlainJson, show } from "../history.ts";
 import { fieldText, nameOf } from "../marked-values.ts";
@@ -17,24 +19,24 @@ export type Send = {
   readonly offset: number | undefined;
 };
 export type PolledMessage = { readonly key: string; readonly value: string; readonly offset: number };
-/** One poll micro-operation: what it returned of one key, in order. */
+/** The messages that one poll micro-operation returned for one key, in order. */
 export type Poll = { readonly call: Call; readonly key: string; readonly messages: readonly PolledMessage[] };
 
 export type KafkaIndex = {
   readonly sends: readonly Send[];
-  /** Polls of completed calls, in order of completion. */
+  /** The polls of all `ok` calls, in order of completion. */
   readonly polls: readonly Poll[];
-  /** Values seen at each offset of each key. */
+  /** For each key and offset, the values that sends or polls observed there. */
   readonly valuesAt: ReadonlyMap<string, ReadonlyMap<number, ReadonlySet<string>>>;
-  /** Offsets at which each value of a key was seen. */
+  /** For each key and value, the offsets at which sends or polls observed it. */
   readonly offsetsOf: ReadonlyMap<string, ReadonlyMap<string, ReadonlySet<number>>>;
-  /** Rank of each offset of a key among those where something was seen. */
+  /** For each key, maps each observed offset to its rank among the key's observed offsets. */
   readonly rankOf: ReadonlyMap<string, ReadonlyMap<number, number>>;
 };
 
 export const MESSAGE_FUNCTIONS: readonly string[] = ["send", "poll", "txn"];
 
-/** Throws HistoryError for micro-operations of another shape. */
+/** Indexes the sends and polls of the calls. Throws HistoryError for a malformed micro-operation. */
 export function indexKafka(calls: readonly Call[]): KafkaIndex {
   const sends: Send[] = [];
   const polls: Poll[] = [];

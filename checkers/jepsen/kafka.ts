@@ -1,13 +1,21 @@
 /**
- * A partitioned log (jepsen.tests.kafka): sends are kept in one order for each key, polls return it without gaps.
+ * Checks a partitioned log (jepsen.tests.kafka): each key's messages have one order, and polls return them without
+ * gaps.
  *
- * Found: inconsistent-offsets (one offset, several values), duplicate (one value at several offsets), lost-write (an
- * acknowledged value below the highest polled offset that nobody polled), unexpected (polled, never sent), G1a (polled,
- * sent by a failed operation), precommitted-read (polled by the transaction that sent it), poll-skip and
- * nonmonotonic-poll (within an operation: int-…; between two of a process), nonmonotonic-send and
- * int-nonmonotonic-send. Only counted: int-send-skip (others may write in between) and, unless the history ends with
- * final polls, unseen (acknowledged, above the highest polled offset). A process that subscribes
- * may be given other partitions at any time: gaps between its polls are then no fault. Cycles are not searched here.
+ * The anomalies are:
+ * - inconsistent-offsets: one offset has several values.
+ * - duplicate: one value is at several offsets.
+ * - lost-write: an acknowledged value below the highest polled offset was never polled.
+ * - unseen: any other acknowledged value was never polled. It is only counted, unless `polled-to-end` is set.
+ * - unexpected: a polled value was never sent.
+ * - G1a: a polled value was sent by a failed operation.
+ * - precommitted-read: a transaction polled a value that it sent itself.
+ * - poll-skip, nonmonotonic-poll, nonmonotonic-send: the offsets of one process skip messages or go backwards. They
+ *   have the prefix int- within one operation.
+ *
+ * Gaps between sends (int-send-skip) are allowed, because other processes may write in between. If the history uses
+ * subscribe, partitions may be reassigned at any time, so polls are compared only within an operation. This checker
+ * does not search for dependency cycles.
  */
 import type { PlainJson } from "../history.ts";
 import { booleanOption, demandKnownOptions, listOption, type NamedChecker, OptionError } from "../named-checker.ts";
@@ -108,11 +116,15 @@ function offsetErrors({ valuesAt, offsetsOf, polls, sends }: KafkaIndex): KafkaF
   return found;
 }
 
-/** Values that nobody sent, that were aborted, or that a transaction saw of itself. */
+/**
+ * Finds polled values that were never sent, were sent by a failed operation, or were sent by the polling transaction
+ * itself.
+ */
 function valueErrors({ sends, polls }: KafkaIndex): KafkaFinding[] {
   const senders = new Map<string, Send>();
   for (const send of sends) {
-    // A value may have been tried more than once: one try that may have succeeded explains it.
+    // A value may have been sent more than once. Prefer a send that did not fail, because that explains a poll of the
+    // value.
     const name = `${send.key} ${send.value}`;
     if (senders.get(name) === undefined || senders.get(name)!.call.outcome === "fail") senders.set(name, send);
   }
@@ -173,7 +185,10 @@ function unseenWrites(index: KafkaIndex): KafkaFinding[] {
 
 type Last = { readonly rank: number; readonly poll: Poll };
 
-/** Each poll of a process goes on where the one before ended, until the process is given other partitions. */
+/**
+ * Finds polls that skip messages or go backwards. Each poll of a key must continue where the process's previous one
+ * ended, unless its partitions were reassigned.
+ */
 function pollOrderErrors(index: KafkaIndex, calls: readonly Call[]): KafkaFinding[] {
   const subscribes = calls.some((call) => call.invoke.f === "subscribe" && call.outcome !== "fail");
   const resetsBefore = countResets(calls);
@@ -198,7 +213,7 @@ function pollOrderErrors(index: KafkaIndex, calls: readonly Call[]): KafkaFindin
   return found;
 }
 
-/** For each call, by its id: how often its process had been given other partitions. */
+/** Returns, for each call by id, how many assign, subscribe or crash operations its process had invoked by then. */
 function countResets(calls: readonly Call[]): number[] {
   const counts = new Map<number, number>();
   const byId: number[] = [];
@@ -228,7 +243,7 @@ function stepError(
   return { type: `${prefix}nonmonotonic-poll`, violation: { sentence, calls } };
 }
 
-/** The sends of a process to a key must lie in the log in the order in which it made them. */
+/** Finds sends of one process to one key that appear in the log in a different order than they were made. */
 function sendOrderErrors(index: KafkaIndex): KafkaFinding[] {
   const found: KafkaFinding[] = [];
   const lastOf = new Map<string, { readonly rank: number; readonly call: Call }>();
@@ -236,7 +251,7 @@ function sendOrderErrors(index: KafkaIndex): KafkaFinding[] {
     if (call.outcome !== "ok") continue;
     const seen = offset ?? [...(index.offsetsOf.get(key)?.get(value) ?? [])][0];
     if (seen === undefined) continue;
-    const rank = index.rankOf.get(key)!.get(seen)!; // a seen offset has a rank
+    const rank = index.rankOf.get(key)!.get(seen)!; // every observed offset has a rank
     const name = `${call.invoke.process} ${key}`;
     const last = lastOf.get(name);
     if (last !== undefined && rank <= last.rank) {

@@ -1,9 +1,9 @@
 /**
- * Long fork: two reads of the same keys, each of which misses a write that the other one saw.
+ * Detects long forks: two reads of the same keys, each of which misses a write that the other saw.
  *
- * Every key is written at most once, so the states of a group of keys form a chain under any order of the writes.
- * Parallel snapshot isolation allows forks, snapshot isolation does not. Groups are the sets of keys that were read
- * together.
+ * Each key is written at most once, so under a single order of the writes, each state of a group of keys contains the
+ * previous one. Parallel snapshot isolation allows long forks, but snapshot isolation does not. A group is a set of
+ * keys that were read together.
  */
 import { HistoryError, type PlainJson, show } from "../history.ts";
 import { demandKnownOptions, integerOption, type NamedChecker } from "../named-checker.ts";
@@ -73,7 +73,10 @@ function microOps(call: Call): readonly (readonly [string, PlainJson, PlainJson]
   });
 }
 
-/** Two values of one key: then it was written more than once, and nothing can be concluded. */
+/**
+ * Returns a message if a key was read with two different values. The key was then written more than once, so the check
+ * is inconclusive.
+ */
 function findClash(group: readonly GroupRead[]): string | undefined {
   const known = new Map<string, PlainJson>();
   for (const { call, values } of group) {
@@ -89,7 +92,10 @@ function findClash(group: readonly GroupRead[]): string | undefined {
   return undefined;
 }
 
-/** By how much they saw: if the states are a chain, each holds the one before. */
+/**
+ * Adds a violation for each long fork in a group. Sorted by how many writes they saw, each read must include all writes
+ * of the previous one.
+ */
 function findForks(group: readonly GroupRead[], violations: Violation[]): void {
   const sizeOf = ({ values }: GroupRead): number => [...values.values()].filter((value) => value !== null).length;
   const sorted = [...group].sort((left, right) => sizeOf(left) - sizeOf(right) || left.call.id - right.call.id);

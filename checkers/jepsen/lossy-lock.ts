@@ -1,4 +1,7 @@
-/** `lossy-lock`: a lock, lease or leadership that a holder can lose, and must then notice within a tolerated overlap. */
+/**
+ * The checker `lossy-lock`, for a lock, lease or leadership that can be lost. A holder must notice the loss within a
+ * tolerated overlap.
+ */
 import { type HistoryEvent, HistoryError, show } from "../history.ts";
 import { firstBadToken, firstOverlap, type Interval, type Tenure } from "../holders.ts";
 import { demandKnownOptions, integerOption, type NamedChecker } from "../named-checker.ts";
@@ -37,7 +40,10 @@ export const lossyLock: NamedChecker = {
 
 type Tenures = { readonly tenures: Map<Tenure, Call>; readonly pauses: Map<string, Interval[]> };
 
-/** A process that never ends its tenure may have crashed: it counts until its last entry. */
+/**
+ * Returns the periods in which each process held the lock, and the intervals in which it was paused. A holder that
+ * never releases may have crashed, so its period ends at its last operation.
+ */
 function tenuresOf(calls: readonly Call[], history: readonly HistoryEvent[]): Tenures {
   if (history.some(({ timeUs }) => timeUs < 0)) throw new HistoryError(0, "a time in every entry", "one without");
   const tenures = new Map<Tenure, Call>();

@@ -1,8 +1,9 @@
 /**
- * Queues without order: `unordered-queue` (each dequeue had an enqueue) and `total-queue` (and nothing is lost).
+ * Two checkers of queues that ignore the order of elements.
  *
- * total-queue: an acknowledged element must come out in the end, by a dequeue or a drain; what comes out must have been
- * put in. Elements that come out more often than they went in are counted; they break only exactly-once queues.
+ * `unordered-queue` checks that each dequeued element was in the queue. `total-queue` checks that each acknowledged
+ * element is eventually dequeued or drained, and that each dequeued element was enqueued. It counts duplicate
+ * deliveries, which are violations only with `exactly-once`.
  */
 import { booleanOption, demandKnownOptions, type NamedChecker } from "../named-checker.ts";
 import type { PlainJson } from "../history.ts";
@@ -22,7 +23,7 @@ export const unorderedQueue: NamedChecker = {
   },
 };
 
-/** Elements that a completed dequeue or drain took out. */
+/** Returns the elements that a successful dequeue or drain removed, and an empty list for any other call. */
 function takenBy(call: Call): readonly PlainJson[] {
   if (call.outcome !== "ok") return [];
   if (call.invoke.f === "drain") return listRead(call);
@@ -30,7 +31,7 @@ function takenBy(call: Call): readonly PlainJson[] {
 }
 
 function checkUnordered(calls: readonly Call[]): Verdict {
-  // In the order of the events: an enqueue counts from its invocation, a dequeue at its completion.
+  // Replay the calls in history order: an enqueue takes effect at its invocation, and a dequeue at its completion.
   const events: { readonly index: number; readonly call: Call; readonly isPut: boolean }[] = [];
   for (const call of calls) {
     if (ENQUEUES.includes(call.invoke.f) && call.outcome !== "fail") {

@@ -1,6 +1,4 @@
-/**
- * The Jepsen-style checkers by the name that `--model` uses.
- */
+/** Lists the Jepsen-style checkers, under the names that `--model` accepts. */
 import type { NamedChecker } from "../named-checker.ts";
 import { adyaG2 } from "./adya.ts";
 import { availability } from "./availability.ts";

@@ -1,16 +1,18 @@
 /**
- * Session guarantees (Terry et al., "Session Guarantees for Weakly Consistent Replicated Data", PDIS 1994) and
- * monotonic reads in real time.
+ * Checks the session guarantees (Terry et al., "Session Guarantees for Weakly Consistent Replicated Data", PDIS 1994),
+ * and monotonic reads in real time.
  *
  * Operations are reads and writes of one key (read/get, write/put/append), or transactions of ["r" | "w" | "append",
- * key, value]. Versions of a key must be comparable: numbers that rise with every write, or lists that are appended to
- * (then the longest read gives the order). A session is a process. What a session must see is kept as a floor for each
- * key:
- *   read-your-writes      its own writes;
- *   monotonic-reads       what it has read;
- *   monotonic-writes      of a write that it has seen: what its writer wrote before it;
- *   writes-follow-reads   of a write that it has seen: what its writer had read before it.
- * With lists a read has seen every element; with numbers it has seen the write of that number alone.
+ * key, value]. A key's versions must be comparable: numbers that increase with every write, or lists that are appended
+ * to, whose longest read gives the order. A session is a process. For each key, it has a floor, the oldest version that
+ * it may still read. The floor is raised by:
+ *
+ *     read-your-writes      the session's own writes
+ *     monotonic-reads       the session's reads
+ *     monotonic-writes      for each write that it has seen, the writer's earlier writes
+ *     writes-follow-reads   for each write that it has seen, the writer's earlier reads
+ *
+ * A read of a list has seen the write of every element. A read of a number has seen only the write of that number.
  */
 import { demandKnownOptions, type NamedChecker } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";
@@ -28,7 +30,7 @@ const SUMMARIES: Readonly<Record<Guarantee, string>> = {
 
 export const GUARANTEES: readonly Guarantee[] = Object.keys(SUMMARIES) as Guarantee[];
 
-/** What a session must see of a key, and why. */
+/** The oldest version of a key that a session may still read, and the access that requires it. */
 type Floor = { readonly version: number; readonly because: Access };
 type Floors = Map<string, Floor>;
 
@@ -88,7 +90,10 @@ function raise(floors: Floors, access: Access): void {
   }
 }
 
-/** For each write: what its session had written, or read, before it. */
+/**
+ * Returns, for each write, the versions that its readers must also see: its session's earlier writes (monotonic-writes)
+ * or earlier reads (writes-follow-reads).
+ */
 function carriedByWrites(history: AccessHistory, guarantee: Guarantee): ReadonlyMap<Access, Floors> {
   const carried = new Map<Access, Floors>();
   if (guarantee !== "monotonic-writes" && guarantee !== "writes-follow-reads") return carried;
@@ -122,7 +127,8 @@ export const monotonic: NamedChecker = {
 function checkMonotonic(calls: readonly Call[]): Verdict {
   const { accesses } = collectAccesses(calls);
   const reads = accesses.filter((access) => !access.isWrite);
-  // Completions raise the floor of their key; a read is compared with the floor at its invocation.
+  // Replay the reads in history order. Each must return at least the highest version of its key that any read had
+  // returned before its invocation.
   const events = reads.flatMap((access) => [
     { index: access.call.invoke.index, access, isStart: true },
     { index: access.call.completion!.index, access, isStart: false },

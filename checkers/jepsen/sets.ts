@@ -1,10 +1,11 @@
 /**
- * Sets that only grow: `final-set` (one read at the end) and `set-full` (reads at any time).
+ * Two checkers of grow-only sets: `final-set`, with one read at the end, and `set-full`, with reads at any time.
  *
- * final-set: what was added and acknowledged must be in the last read, and nothing that nobody tried to add. set-full:
- * each element has a time from which it is known (its add was acknowledged, or somebody read it). It is lost when the
- * last read that could see it, and began after that time, did not; stale when some earlier read did not. Stale elements
- * break only linearizable sets.
+ * final-set: the last read must contain every acknowledged element, and no element that was never added.
+ *
+ * set-full: an element is known from the time that its add is acknowledged or a read returns it. It is lost if the last
+ * read that began after that time misses it, and stale if only an earlier such read does. Stale elements are violations
+ * only for linearizable sets.
  */
 import type { PlainJson } from "../history.ts";
 import { booleanOption, demandKnownOptions, type NamedChecker } from "../named-checker.ts";
@@ -72,11 +73,14 @@ export const setFull: NamedChecker = {
 type Element = {
   readonly value: PlainJson;
   readonly add: Call;
-  /** The event from which it is known: its acknowledgement, or the completion of the first read that held it. */
+  /**
+   * The first call whose completion proved that the element is in the set: its acknowledged add, or a read that
+   * returned it.
+   */
   known: Call | undefined;
   lastPresent: Call | undefined;
   lastAbsent: Call | undefined;
-  /** The last read without it that began after it was known. */
+  /** The last read that missed the element although it began after the element was known to be in the set. */
   staleRead: Call | undefined;
 };
 
@@ -128,7 +132,9 @@ function checkSetFull(calls: readonly Call[], isLinearizable: boolean): Verdict 
   return conclude({ checker: "set-full", property: "a growing set", calls, violations, unknown, details });
 }
 
-/** Why the read had to return the element. The source is in parentheses, which failure signatures omit. */
+/**
+ * Describes why the read should have returned the element. The proof is in parentheses, which failure signatures omit.
+ */
 function describeMiss(element: Element, read: Call): string {
   const source = element.known === element.add ? "its add was acknowledged" : "a read returned it";
   const fact = `${textOf(element.value)} was in the set (${source} at entry ${knownAt(element)})`;
@@ -145,7 +151,7 @@ function noteKnown(elements: ReadonlyMap<string, Element>, read: Call, violation
     const text = textOf(value);
     const element = elements.get(text);
     if (element === undefined || element.add.invoke.index > read.completion!.index) {
-      if (!elements.has(text)) continue; // never tried: elements of another key, or set up before the history
+      if (!elements.has(text)) continue; // never added here: of another key, or older than the history
       violations.push({
         kind: "an element was read before it was added",
         sentence: `${text} was returned by ${nameCall(read)} before any add of it was invoked.`,
@@ -178,7 +184,7 @@ function noteSeen(elements: ReadonlyMap<string, Element>, read: Call): void {
   }
 }
 
-/** True when `known` began after `read`. */
+/** True if `known` is defined and was invoked after `read`. */
 function isLater(known: Call | undefined, read: Call): boolean {
   return known !== undefined && known.invoke.index > read.invoke.index;
 }

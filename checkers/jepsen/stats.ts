@@ -1,6 +1,6 @@
 /**
- * Statistics: how many operations of each function ended ok, fail or info. A function that never succeeded is a
- * violation: what it should have tested was not tested.
+ * Counts the outcomes (ok, fail, info) of each function. A function that never succeeded is a violation, because the
+ * test then did not exercise it.
  */
 import { demandKnownOptions, type NamedChecker } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";

@@ -1,6 +1,4 @@
-/**
- * What Jepsen-style checkers share: calls (an invocation with its completion), violations, and the verdict they make.
- */
+/** Helpers for the Jepsen-style checkers: pairs events into calls, and turns violations into a verdict. */
 import { BudgetSpent } from "../budget.ts";
 import { type HistoryEvent, HistoryError, type Operation, type PlainJson, show } from "../history.ts";
 import { numberOf } from "../marked-values.ts";
@@ -14,14 +12,15 @@ export type Outcome = "ok" | "fail" | "info";
 export type Call = {
   readonly id: number;
   readonly invoke: HistoryEvent;
-  /** Absent while pending. */
+  /** The event that completed the call, or undefined if it never completed. */
   completion: HistoryEvent | undefined;
   outcome: Outcome;
 };
 
 /**
- * Pairs invocations with completions. Throws HistoryError when indexes do not rise, a process invokes twice, or a
- * completion has no invocation. Events that name no process (below 0) complete the oldest open call that they fit.
+ * Pairs invocations with completions. Throws HistoryError if indexes do not increase, a process invokes twice, or a
+ * completion has no invocation. A completion without a process (a negative number) completes the oldest matching open
+ * call.
  */
 export function pairCalls(history: readonly HistoryEvent[]): Call[] {
   const calls: Call[] = [];
@@ -59,17 +58,20 @@ function fits({ invoke }: Call, completion: HistoryEvent): boolean {
   return invoke.f === completion.f && (invoke.value === null || same(invoke.value, completion.value));
 }
 
-/** Equality of plain data, by its text. */
+/** True if two JSON values are structurally equal. */
 export function same(left: PlainJson, right: PlainJson): boolean {
   return left === right || textOf(left) === textOf(right);
 }
 
-/** A text by which values can be put into Maps and Sets. */
+/** Returns the canonical text of a value, for use as a key in a Map or Set. */
 export function textOf(value: PlainJson): string {
   return canonicalText(value);
 }
 
-/** What was read, or else what was asked. A read whose value only repeats its argument has its result in `result`. */
+/**
+ * Returns the completion's value, or the invocation's if that is null or missing. For a read whose value only repeats
+ * its argument, returns the completion's `result`.
+ */
 export function valueOfCall({ invoke, completion }: Call): PlainJson {
   const value = completion?.value ?? invoke.value;
   const result = completion?.result;
@@ -95,11 +97,13 @@ export function operationOfCall(call: Call): Operation {
 
 export type Violation = {
   readonly sentence: string;
-  /** The anomaly in a few fixed words, by which campaigns group failures. Users store it, so keep the words. */
+  /**
+   * A short, fixed description of the anomaly, by which campaigns group failures. Users store it, so do not reword it.
+   */
   readonly kind?: string;
-  /** Calls that prove it. */
+  /** The calls that demonstrate the violation. */
   readonly calls: readonly Call[];
-  /** The element that the first of the calls wrote, and that is lost. */
+  /** If the violation is a lost element: that element, which the first of `calls` wrote. */
   readonly lost?: PlainJson;
 };
 
@@ -107,7 +111,10 @@ export type Conclusion = {
   readonly checker: string;
   readonly property: string;
   readonly calls: readonly Call[];
-  /** Empty: valid, unless `unknown` says why nothing was judged. */
+  /**
+   * The violations found. If there are none, the verdict is `valid`, or `unknown` if the field `unknown` gives a
+   * reason.
+   */
   readonly violations: readonly Violation[];
   readonly unknown?: string | undefined;
   readonly details: PlainJson;
@@ -144,7 +151,10 @@ export function unknownOf(checker: string, operations: number, reason: string): 
   return { kind: "unknown", checker, operations, reason, progress };
 }
 
-/** Runs a check on the calls of a history; what makes no sense, or does not fit, is unknown with the reason. */
+/**
+ * Pairs a history's events into calls, and runs a check on them. The verdict is `unknown` if the history is malformed,
+ * no call has a definite outcome, or the budget runs out.
+ */
 export function onCalls(
   checker: string,
   history: readonly HistoryEvent[],
@@ -162,21 +172,26 @@ export function onCalls(
   }
 }
 
-/** The list that a read returned. Throws HistoryError when it is none. */
+/** Returns the list that a read returned. Throws HistoryError if its value is not a list. */
 export function listRead(call: Call): readonly PlainJson[] {
   const value = valueOfCall(call);
   if (Array.isArray(value)) return value as readonly PlainJson[];
   throw new HistoryError(0, `a list from ${show(call.invoke.f)} (entry ${call.completion?.index})`, show(value));
 }
 
-/** The integer that a call carries. Throws HistoryError when it is none. */
+/**
+ * Returns `value`, an argument or result of the call, as a number. Throws HistoryError if it is not a finite number.
+ */
 export function numberIn(call: Call, value: PlainJson): number {
   const number = numberOf(value);
   if (number !== undefined && Number.isFinite(number)) return number;
   throw new HistoryError(0, `a number in ${show(call.invoke.f)} (entry ${call.invoke.index})`, show(value));
 }
 
-/** Returns the sum. Throws HistoryError from 2^53 on, where rounding could hide a violation. */
+/**
+ * Returns the sum of two numbers. Throws HistoryError if either, or the sum, reaches a magnitude of 2^53, where
+ * rounding could hide a violation.
+ */
 export function exactSum(left: number, right: number): number {
   const sum = left + right;
   const largest = Math.max(Math.abs(left), Math.abs(right), Math.abs(sum));
@@ -185,8 +200,8 @@ export function exactSum(left: number, right: number): number {
 }
 
 /**
- * Makes a valid verdict unknown when no read completed and the checker ignored another function, which may be the read
- * under another name. A history of writes alone stays valid, as in Jepsen.
+ * Wraps a checker so that `valid` becomes `unknown` if no read completed but an unrecognized function did, which may be
+ * the read under another name. A history of writes alone stays valid, as in Jepsen.
  */
 export function needingReads(checker: NamedChecker, reads: readonly string[], writes: readonly string[]): NamedChecker {
   return {
@@ -201,7 +216,7 @@ export function needingReads(checker: NamedChecker, reads: readonly string[], wr
   };
 }
 
-/** How sentences name a call. */
+/** Returns the name of a call for messages, such as "the read of entry 12". */
 export function nameCall(call: Call): string {
   return `the ${call.invoke.f} of entry ${call.completion?.index ?? call.invoke.index}`;
 }

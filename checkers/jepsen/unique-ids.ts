@@ -1,6 +1,4 @@
-/**
- * Unique ids: no two acknowledged calls return the same id.
- */
+/** Checks that no two acknowledged calls return the same id. */
 import { demandKnownOptions, type NamedChecker } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";
 import { type Call, conclude, nameCall, onCalls, textOf, type Violation, valueOfCall } from "./support.ts";

@@ -1,14 +1,17 @@
 /**
- * Linearizability from its definition, for small histories: the reference that the fast algorithms are tested against.
+ * Checks linearizability directly from its definition, as the reference against which the fast algorithms are tested.
  *
- * Tries every order of operations that respects real time, with and without each one that never returned, and nothing
- * else: no cache, no shortcuts. Exponential: meant for a dozen operations.
+ * It tries every order of operations that respects real time, with and without each pending operation, and uses no
+ * cache or pruning. It takes exponential time, so it suits about a dozen operations.
  */
 import { DEFAULT_BUDGET, Meter } from "../budget.ts";
 import type { Operation } from "../history.ts";
 import type { Model } from "./model.ts";
 
-/** True if some order is legal, by brute force. Ignores Model.keyOf, so pass one partition. */
+/**
+ * Checks linearizability by trying every order of the operations. Ignores Model.keyOf, so pass the operations of one
+ * key.
+ */
 export function isLinearizable<S>(operations: readonly Operation[], model: Model<S>): boolean {
   const meter = new Meter(DEFAULT_BUDGET);
   const isPlaced = new Array<boolean>(operations.length).fill(false);

@@ -1,10 +1,10 @@
 /**
- * Linearizability for any model (Herlihy and Wing, 1990), partition by partition.
+ * Checks linearizability (Herlihy and Wing, 1990) for any model, one key at a time.
  *
- * Linearizability is local: a history is linearizable when its part for each key is. Partitions are checked in order of
- * their keys, so that the report does not depend on anything else; an invalid one ends the check, an unknown one
- * does not. The problem is NP-complete even for registers (Gibbons and Korach, 1997), so the budget is part of the
- * question, and unknown one of the answers.
+ * Linearizability is local: a history is linearizable if its partition for each key is. Partitions are checked in key
+ * order, so that the report is deterministic. An invalid partition ends the check, but an unknown one does not. The
+ * problem is NP-complete even for registers (Gibbons and Korach, 1997), so the check has a budget and may return
+ * `unknown`.
  */
 import { type Budget, BudgetSpent, DEFAULT_BUDGET, Meter } from "../budget.ts";
 import type { Operation } from "../history.ts";
@@ -21,7 +21,10 @@ export type LinearizabilityOptions = {
   readonly budget?: Budget;
   /** Whether to minimize the evidence of an invalid verdict. Default: true. */
   readonly isShrinking?: boolean;
-  /** A faster algorithm for this model. The general search runs if it does not apply. */
+  /**
+   * A faster algorithm that is specific to this model. The general search runs if that algorithm does not apply to the
+   * history.
+   */
   readonly special?: Special;
 };
 
@@ -39,7 +42,7 @@ export function checkLinearizability<S>(
   });
 }
 
-/** Combines the verdicts of all partitions, which share one budget. */
+/** Runs `check` on each key's operations, with one shared budget, and combines the verdicts. */
 export function checkByKey(
   operations: readonly Operation[],
   model: Pick<Model<never>, "keyOf">,
@@ -64,10 +67,13 @@ export function checkByKey(
   return { kind: "valid", checker, operations: operations.length, linearization };
 }
 
-/** Replaces the algorithm's reasoning by the name of the anomaly, if the model knows one. The signature stays. */
+/**
+ * Rewrites the evidence to describe a named anomaly, such as a stale read, if the model recognizes one. The failure's
+ * signature does not change.
+ */
 function inPlainWords<S>(evidence: Evidence, operations: readonly Operation[], model: Model<S>): Evidence {
   const anomaly = model.anomalyIn?.(operations, evidence.proof);
-  const { key } = operations[0]!; // an invalid history has operations
+  const { key } = operations[0]!; // an invalid history is never empty
   const about = key === undefined || model.keyOf === undefined ? [] : [`key ${JSON.stringify(key)}`];
   if (anomaly === undefined) return withMismatch(evidence, { about });
   const proof = [...new Map([...evidence.proof, ...anomaly.operations].map((each) => [each.id, each])).values()];
@@ -81,7 +87,10 @@ function inPlainWords<S>(evidence: Evidence, operations: readonly Operation[], m
   return withMismatch(plain, { about, differences, kinds: [anomaly.name] });
 }
 
-/** The verdict of a special algorithm; undefined when it is unsuited. Throws when its order is not a linearization. */
+/**
+ * Runs the model-specific algorithm, and returns undefined if there is none or it does not apply. Throws if the order
+ * that it finds is not a linearization.
+ */
 function checkSpecially(
   operations: readonly Operation[],
   special: Special | undefined,
@@ -111,7 +120,9 @@ function searchRest(
   return { kind: "valid", order: (verdict.linearization ?? []).map((id) => byId.get(id)!) };
 }
 
-/** Operations of each key, keys in the order of their code points. */
+/**
+ * Groups operations by the model's key, and sorts the groups by key. Without `keyOf`, all operations form one group.
+ */
 export function partition(
   operations: readonly Operation[],
   model: { keyOf?(operation: Operation): string },
@@ -128,7 +139,7 @@ export function partition(
   return [...parts.entries()].sort((left, right) => compareText(left[0], right[0])).map((entry) => entry[1]);
 }
 
-/** One partition, in order of invocation. */
+/** Checks the operations of one key with the general search for a linearization. */
 export function checkPartition<S>(
   operations: readonly Operation[],
   model: Model<S>,
@@ -145,7 +156,7 @@ export function checkPartition<S>(
       const evidence = explainImpossible(problem, result, model, { isShrinking });
       return { kind: "invalid", checker: "frontier", operations: count, evidence };
     }
-    // The proof has a budget of its own: a search that has found an answer should not lose it.
+    // Building the linearization gets a fresh budget, so that a successful search does not end as `unknown`.
     const linearization = buildLinearization(problem, result, model, new Meter(meter.budget));
     return { kind: "valid", checker: "frontier", operations: count, linearization };
   } catch (error) {

@@ -1,6 +1,4 @@
-/**
- * The checkers of linearizability by name: a model for each, and how its options are read.
- */
+/** Defines the named linearizability checkers, each with its model and options, and detects the model of a history. */
 import { INDEPENDENT } from "./independent.ts";
 import { type HistoryChecker, operationsOf } from "../checker.ts";
 import type { RecordedHistory } from "../formats/read-history.ts";
@@ -32,7 +30,9 @@ import type { Verdict } from "../verdict.ts";
 const OWNERS = { owners: "true when only the process that acquired may release" };
 const REENTRANT = { reentrant: "true when the owner may acquire the lock again, and must release it as many times" };
 
-/** Leases need true time, which no sequential model has. */
+/**
+ * The checker of leases. It has its own algorithm, because expiry depends on real time, which sequential models lack.
+ */
 const LEASE: HistoryChecker = {
   name: "lease",
   summary: "expiring locks: acquire (returns the expiry time, or [expiry, token]), release",
@@ -131,7 +131,7 @@ function unknownLease(operations: number, reason: string): Verdict {
   return { kind: "unknown", checker: "lease", operations, reason, progress };
 }
 
-/** What only shows an element is more than these algorithms know: the search decides. */
+/** Returns the specialized algorithm unless the history has a peek, which only the general search supports. */
 function byValues(special: Special, operations: readonly Operation[]): { readonly special?: Special } {
   return operations.some(isLook) ? {} : { special };
 }
@@ -144,7 +144,10 @@ function objectOf(options: CheckerOptions, name: string): Readonly<Record<string
   throw new OptionError(`option ${name}: expected a JSON object, found ${show(value)}.`);
 }
 
-/** The model that the functions of a history point to; undefined when several would fit. */
+/**
+ * Returns the model that the file names, or else infers it from the names of the operations. Undefined if that is
+ * ambiguous or impossible.
+ */
 export function guessModel(history: RecordedHistory): string | undefined {
   if (history.model !== undefined) return history.model;
   const functions = new Set<string>();
@@ -168,7 +171,10 @@ export function guessModel(history: RecordedHistory): string | undefined {
   return undefined;
 }
 
-/** By the names of the micro-operations: Elle's append or w, Knossos' read and write. */
+/**
+ * Infers the model of a transactional history from its micro-operations: Elle's `append` or `w`, or Knossos's `read`
+ * and `write`.
+ */
 function guessTransactions(history: RecordedHistory): string | undefined {
   const names = new Set<PlainJson>();
   for (const { value } of history.events) {

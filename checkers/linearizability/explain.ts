@@ -1,12 +1,15 @@
 /**
- * Why a history is not linearizable, for people: the failing window, the states before it, and a shrunk sub-history.
+ * Explains why a history is not linearizable: the failing operation, those concurrent with it, the possible states
+ * before it, and a minimized sub-history.
  *
- * The search names the first return that no configuration passes. The window is the operations open at that return; the
- * states are those of all configurations that came that far. There is no short proof in general (the problem is in NP,
- * its complement is not known to be), so the best evidence is a small history that is still impossible. The shrinker
- * only takes steps that can never make up a fault: what was invoked after the failing return is cut off; pure
- * operations are deleted; all operations of one element are deleted, where the model promises that this is closed; any
- * other operation is relaxed to one that may have happened at any later time, or never.
+ * The search reports the first return that no order of operations gets past. The "window" is the operations that are
+ * open at that return. In general there is no short proof (the problem is in NP, but its complement is not known to
+ * be), so the best evidence is a small history that is still not linearizable. The shrinker takes only steps that
+ * cannot create a violation:
+ * - It drops operations invoked after the failing return.
+ * - It deletes pure (read-only) operations.
+ * - It deletes all operations of one element, if the model declares that this preserves legality.
+ * - It relaxes any other operation to one that may take effect at any later time, or never.
  */
 import { BudgetSpent, Meter } from "../budget.ts";
 import type { Operation, PlainJson } from "../history.ts";
@@ -19,11 +22,11 @@ const STATES_SHOWN_MAX = 8;
 const WINDOW_SHOWN_MAX = 4;
 const CORE_SHOWN_MAX = 8;
 const SHRINK_STEPS_MAX = 3_000_000;
-/** Operations searched over all attempts of one shrinking. */
+/** Maximum number of operations, summed over all attempts, that are searched while shrinking one history. */
 const SHRINK_OPERATIONS_MAX = 400_000;
 
 export type ExplainOptions = {
-  /** Also shrink the history; costs many searches of it. */
+  /** Whether to also minimize the history, which takes many more searches. */
   readonly isShrinking: boolean;
 };
 
@@ -115,7 +118,8 @@ function describeStates<S>(
 type Candidate = { readonly id: number; readonly line: string; readonly legalIn: number };
 
 /**
- * For each operation that was open: in which of the states it is legal, and that this did not save the one that failed.
+ * Describes each operation that was open at the failing return: in how many of the possible states it is legal, and why
+ * that does not explain the failure.
  */
 function judgeCandidates<S>(
   problem: Problem,
@@ -148,7 +152,8 @@ function judgeCandidates<S>(
 type Shrunk = { readonly core: readonly Operation[]; readonly relaxed: readonly Operation[] };
 
 /**
- * A sub-history that is still impossible, by steps that cannot make up a fault. Stops early when its limits are spent.
+ * Returns a smaller history that is still not linearizable, using only steps that cannot create a violation. Stops
+ * early if its budget runs out.
  */
 function shrinkHistory<S>(problem: Problem, failingAt: number, model: Model<S>): Shrunk {
   const failing = problem.operations[problem.returning[failingAt]!]!;
@@ -168,7 +173,7 @@ function shrinkHistory<S>(problem: Problem, failingAt: number, model: Model<S>):
   };
 }
 
-/** The operation may have happened at any later time, or never; if it did, with the outcome that is known. */
+/** Removes an operation's return time, so that it may take effect at any later time or never. Its result is kept. */
 function relax(operation: Operation): Operation {
   return isOptional(operation) ? operation : { ...operation, return: Number.POSITIVE_INFINITY };
 }
@@ -195,7 +200,10 @@ class Attempts<S> {
   }
 }
 
-/** Delta debugging (Zeller and Hildebrandt, 2002): replaces chunks, then smaller ones; undefined means delete. */
+/**
+ * Minimizes a non-linearizable history by delta debugging (Zeller and Hildebrandt, 2002): applies `replace` to ever
+ * smaller chunks, and keeps each change that preserves the failure. `replace` returns undefined to delete an operation.
+ */
 function reduce<S>(
   operations: readonly Operation[],
   replace: (operation: Operation) => Operation | undefined,
@@ -217,7 +225,10 @@ function reduce<S>(
   return best;
 }
 
-/** Deletes whole elements, if the model says that every operation of this history belongs to one. */
+/**
+ * Shrinks a non-linearizable history by deleting all operations of some elements. Does nothing unless the model assigns
+ * every operation to an element.
+ */
 function dropElements<S>(
   operations: readonly Operation[],
   model: Model<S>,

@@ -1,9 +1,9 @@
 /**
- * The search for a linearization near a suggested order. It can find one, and never proves that there is none.
+ * Searches for a linearization close to a suggested order. It can find one, but cannot prove that there is none.
  *
- * It follows the hint until the model disagrees. Then it tries deviations from its longest order, the few and recent
- * ones first (Harvey and Ginsberg's limited discrepancy search, 1995). It asks the model only for the steps that it
- * tries, where search.ts asks for those of every open operation.
+ * It follows the hint until the model rejects a step. It then tries deviations from its longest order, preferring few
+ * and recent ones (Harvey and Ginsberg's limited discrepancy search, 1995). It evaluates the model only for the steps
+ * that it tries, whereas search.ts evaluates every open operation.
  */
 import type { Meter } from "../budget.ts";
 import type { Operation } from "../history.ts";
@@ -12,29 +12,38 @@ import { isOptional, type Problem } from "./problem.ts";
 import type { StateTable } from "./states.ts";
 
 /**
- * Operations probably took effect in the order of these numbers. A pending one gets Infinity if it probably had no
- * effect, and NaN if it is not worth trying.
+ * Suggests an order by ranking operations: a lower number probably took effect earlier. A pending operation gets
+ * Infinity if it probably had no effect, and NaN if it is not worth trying.
  */
 export type Hint = (operation: Operation) => number;
 
-/** The end of a legal order. It has passed `at` returns. */
+/**
+ * A legal partial linearization, as a linked list from its last operation backwards. `at` is the number of returns that
+ * it has got past.
+ */
 export type Prefix = {
   readonly parent: Prefix | null;
   readonly operation: number;
   readonly state: number;
   readonly at: number;
-  /** The operations that have been called, and are not in the order. */
+  /** The operations that have been invoked by this point, but are not yet linearized. */
   readonly open: readonly number[];
-  /** The pending ones of them that the order has passed over, against the hint. */
+  /** The open pending operations that this order has skipped, although the hint ranked them earlier. */
   readonly skipped: readonly number[];
-  /** A hash of the set of operations in the order. A collision only loses a candidate. */
+  /**
+   * A hash of the set of linearized operations, to detect duplicates. A collision only makes the search miss a
+   * candidate.
+   */
   readonly placed: number;
 };
 
-/** Yields the continuations of a prefix, and between them how much less likely the next one is. */
+/**
+ * Yields the extensions of a prefix. A number between them is the added cost of the next extension: how much less
+ * likely it is.
+ */
 type Moves = Iterator<Prefix | number>;
 
-/** How far an operation's result is from the one that the model expects in this state. */
+/** A model that can also measure how far an operation's actual result is from the one expected in a state. */
 export type Measured<S> = Model<S> & { distance?(state: S, operation: Operation, meter: Meter): number };
 
 type Tables<S> = {
@@ -47,7 +56,10 @@ type Tables<S> = {
 const DEVIATION_COST = 3;
 const BACKTRACK_MAX = 1_000;
 
-/** The longest order that it found, before `patience` attempts in a row got no further. Throws BudgetSpent. */
+/**
+ * Returns the longest legal order found near the hint. Gives up after `patience` consecutive attempts without progress.
+ * Throws BudgetSpent if the budget runs out.
+ */
 export function followHint<S>({ problem, model, states, meter }: Tables<S>, hint: Hint, patience: number): Prefix {
   const { operations, classOf, returns, returning, openingStart } = problem;
   const ranks = operations.map(hint);
@@ -76,7 +88,7 @@ export function followHint<S>({ problem, model, states, meter }: Tables<S>, hint
     const isDue = (each: number): boolean =>
       !isPending(each) || (ranks[each]! < Infinity && !passedOver.includes(each));
     const due = open.filter(isDue).sort((x, y) => ranks[x]! - ranks[y]! || x - y);
-    // An operation that changes nothing is seldom in the way of another.
+    // First try an operation that leaves the state unchanged, because it rarely prevents another from being legal.
     const idle = due.find((each) => !isPending(each) && statesAfter(each)[0] === state);
     if (idle !== undefined) yield* [after(prefix, idle, state, passedOver), DEVIATION_COST];
     let skipped = passedOver;
@@ -84,7 +96,7 @@ export function followHint<S>({ problem, model, states, meter }: Tables<S>, hint
     for (const operation of due) {
       for (const next of statesAfter(operation))
         yield* [after(prefix, operation, next, skipped), count++ === 0 ? DEVIATION_COST : Number(isPowerOfTwo(count))];
-      // By the hint, nothing else comes before the next return.
+      // The remaining operations are ranked after the one that returns next, so trying them costs more.
       if (operation === returning[prefix.at] && count++ === 0) yield 2;
       if (isPending(operation)) skipped = [...skipped, operation];
     }
@@ -95,7 +107,9 @@ export function followHint<S>({ problem, model, states, meter }: Tables<S>, hint
         yield* [after(prefix, operation, next, passedOver), Number(isPowerOfTwo(reached.add(next).size))];
   }
 
-  /** The latest call of each function, then the one before it, and so on. */
+  /**
+   * Orders calls round-robin by function: the latest call of each function, then the second latest of each, and so on.
+   */
   function inTurns(calls: readonly number[]): number[] {
     const counts = new Map<string, number>();
     const turnOf = ({ f }: Operation): number => counts.set(f, (counts.get(f) ?? 0) + 1).get(f)!;
@@ -104,7 +118,10 @@ export function followHint<S>({ problem, model, states, meter }: Tables<S>, hint
     return turns.sort((x, y) => x.turn - y.turn).map(({ call }) => call);
   }
 
-  /** Makes an order the hint, so that a deviation from it keeps its later corrections. Returns the moves by cost. */
+  /**
+   * Returns the possible deviations from the order that ends at `end`, grouped by cost. It also makes that order the
+   * new hint, so that a deviation keeps the corrections made after it.
+   */
   function deviationsFrom(end: Prefix, seen: Set<string>): Moves[][] {
     const queues: Moves[][] = [];
     for (const operation of end.skipped) ranks[operation] = Infinity;
@@ -139,8 +156,9 @@ export function followHint<S>({ problem, model, states, meter }: Tables<S>, hint
   }
 
   /**
-   * One result may show many open calls at once. This adds those that bring the expected result closer to it. With `f`,
-   * it adds the pending calls of that function unless they lead away.
+   * Tries to get past the failing return by linearizing many open calls at once, since one result may reflect them all.
+   * Adds each call that brings the expected result closer to the actual one. With `f`, adds each pending call of that
+   * function that does not move it further away. Returns `from` if this fails.
    */
   function approach(from: Prefix, f?: string): Prefix {
     const failing = returning[from.at]!;

@@ -1,6 +1,6 @@
 /**
- * Decides one partition with the help of hints. The guided and the complete search take turns, with growing limits.
- * A hint cannot make a verdict wrong: an illegal order is discarded, and only the complete search refutes.
+ * Checks one partition with the help of hints. The guided and the exhaustive search alternate, with growing limits. A
+ * hint cannot make a verdict wrong: an illegal order is discarded, and only the exhaustive search can refute.
  */
 import { BudgetSpent, Meter } from "../budget.ts";
 import type { Operation } from "../history.ts";
@@ -11,7 +11,10 @@ import { findMisplaced } from "./special/special.ts";
 import { StateTable } from "./states.ts";
 import { readPath } from "./witness.ts";
 
-/** The longest legal order that was found, with the state after each step, and the operation that cannot follow. */
+/**
+ * Where a search got stuck: the longest legal order found, with the state after each step, and the operation that
+ * cannot follow it.
+ */
 export type Impasse<S> = {
   readonly path: readonly { readonly operation: Operation; readonly state: S }[];
   readonly failing: Operation;
@@ -24,7 +27,10 @@ export type Decision<S> =
 
 type Step = Pick<Prefix, "operation" | "state">;
 
-/** `share` is that of the complete search in the remaining steps. Some are always left for other partitions. */
+/**
+ * The limits of each round. `patience` bounds the guided search's attempts without progress, and `share` is the
+ * fraction of the remaining steps that the exhaustive search gets. Some steps are always left for other partitions.
+ */
 const ROUNDS = [
   { patience: 100, share: 0 },
   { patience: 1_000, share: 0.02 },
@@ -34,7 +40,7 @@ const GUIDED_SHARE = 0.45;
 
 export function decideWithHints<S>(
   operations: readonly Operation[],
-  // With these two traits, the complete search would leave operations out of its path.
+  // Drop isPure and isBlind, because with them the exhaustive search would omit operations from its path.
   { isPure: _, isBlind: __, ...model }: Measured<S>,
   hints: readonly Hint[],
   whole: Meter,
@@ -90,14 +96,20 @@ export function decideWithHints<S>(
   return decision ?? { kind: "unknown", reason };
 }
 
-/** Throws for an illegal order, because the refutations of the same search could not be trusted either. */
+/**
+ * Verifies the order that the exhaustive search found, and returns it as a valid decision. Throws if it is illegal,
+ * because that search's refutations could then not be trusted either.
+ */
 function verified<S>(problem: Problem, states: StateTable<S>, steps: readonly Step[]): Decision<S> {
   const fault = faultIn(problem, states, steps, true);
   if (fault !== undefined) throw new Error(`the search returned an order that is not a linearization: ${fault}`);
   return validBy(problem, steps);
 }
 
-/** Checks an order against real time, and each of its steps against what the model has returned for it. */
+/**
+ * Returns why an order violates real time or the model, or undefined if it is legal. With `isWhole`, it must also
+ * include every completed operation.
+ */
 function faultIn<S>(
   problem: Problem,
   states: StateTable<S>,

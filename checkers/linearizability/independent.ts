@@ -1,8 +1,9 @@
 /**
- * Jepsen's independent form: each value is a pair [key value], and each key is an object of its own.
+ * Supports Jepsen's "independent" histories, in which each value is a pair [key value] and each key is a separate
+ * object.
  *
- * A read names its key when it is invoked, [key nil], which no read of a single object does: by that the form is told.
- * Where no operation reads, the option `independent` says it.
+ * The form is detected from reads, whose invocations have the value [key nil]; a read of a single object never does. A
+ * history without reads needs the option `independent`.
  */
 import { keyText } from "../formats/jepsen.ts";
 import { type HistoryEvent, HistoryError, type Operation, type PlainJson, show } from "../history.ts";
@@ -15,7 +16,8 @@ export const INDEPENDENT = {
 const READS: ReadonlySet<string> = new Set(["read", "get"]);
 
 /**
- * True when every operation has a pair as its argument, and every read one that lacks its value. At least one reads.
+ * True if the operations have Jepsen's independent form: every argument is a [key, value] pair, every read's argument
+ * is [key, null], and there is at least one read.
  */
 export function looksIndependent(operations: readonly Operation[]): boolean {
   let reads = 0;
@@ -28,7 +30,10 @@ export function looksIndependent(operations: readonly Operation[]): boolean {
   return reads > 0;
 }
 
-/** The same for events. */
+/**
+ * True if the events have Jepsen's independent form: every value is a [key, value] pair, every read is invoked with
+ * [key, null], and there is at least one read.
+ */
 export function eventsLookIndependent(events: readonly HistoryEvent[]): boolean {
   let reads = 0;
   for (const { key, f, type, value } of events) {
@@ -40,7 +45,10 @@ export function eventsLookIndependent(events: readonly HistoryEvent[]): boolean 
   return reads > 0;
 }
 
-/** The operations with their keys taken out of their values. Throws HistoryError for a value that is not a pair. */
+/**
+ * Moves the key of each [key, value] argument and result to the operation's `key`. Throws HistoryError if an argument
+ * is not a pair, or the keys disagree.
+ */
 export function splitIndependent(operations: readonly Operation[]): readonly Operation[] {
   return operations.map((operation) => {
     const { input, output, isPending, id, process, key } = operation;
@@ -52,7 +60,7 @@ export function splitIndependent(operations: readonly Operation[]): readonly Ope
     const name = keyText(asked[0]);
     if (isPending) return { ...operation, key: name, input: asked[1] };
     const answered = pairOf(output);
-    // What answers true or false, or nothing, has no key in it.
+    // A result that is not a pair, such as true, false or null, has no key to remove.
     if (answered === undefined) return { ...operation, key: name, input: asked[1] };
     if (keyText(answered[0]) !== name) {
       throw new HistoryError(0, `a result for key ${show(asked[0])}`, `${show(output)} ${where}`);

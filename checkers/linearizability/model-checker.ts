@@ -1,4 +1,4 @@
-/** Makes a checker from a sequential model. */
+/** Builds a linearizability checker from a sequential model. */
 import type { Budget } from "../budget.ts";
 import { type HistoryChecker, operationsOf } from "../checker.ts";
 import { HistoryError, type Operation, show } from "../history.ts";
@@ -16,7 +16,10 @@ export const INIT = { init: "the state before the first operation, as JSON" };
 type Setup<S> = {
   readonly model: Model<S>;
   readonly special?: Special;
-  /** Decides a weaker consistency model instead; `checkLinearizable` runs the usual check within a budget. */
+  /**
+   * If set, checks a weaker consistency model instead of linearizability. It may call `checkLinearizable` to run the
+   * usual check within a budget.
+   */
   readonly weaker?: (budget: Budget, checkLinearizable: (budget: Budget) => Verdict) => Verdict;
 };
 
@@ -56,22 +59,26 @@ export function linearizable<S>(
   };
 }
 
-/** A call without an answer took effect at once, or never. */
+/**
+ * Two default hints. Both order completed operations by their return; the first assumes that a pending call took effect
+ * immediately, and the second that it never did.
+ */
 const LIKELY_ORDERS: readonly Hint[] = [(it) => (it.isPending ? it.call : it.return), (it) => it.return];
 
 function keyOfOperation(operation: Operation): string {
   return operation.key ?? "";
 }
 
-/** The operations with their keys, where the values hold them. Throws OptionError, HistoryError. */
+/**
+ * Returns the operations, with their keys extracted if the history has Jepsen's independent [key, value] form. Throws
+ * OptionError or HistoryError for invalid input.
+ */
 export function objectsOf(operations: readonly Operation[], options: CheckerOptions): readonly Operation[] {
   const isIndependent = booleanOption(options, "independent", looksIndependent(operations));
   return isIndependent ? splitIndependent(operations) : operations;
 }
 
-/**
- * Throws HistoryError for an operation that the model does not know, or whose argument or outcome has another shape.
- */
+/** Throws HistoryError if the model does not support an operation, or if its argument or result has the wrong shape. */
 export function demandShape(
   operations: readonly Operation[],
   model: Pick<Model<never>, "name" | "functions" | "problemWith">,

@@ -1,12 +1,12 @@
 /**
- * Sequential models: what an object does when operations come one at a time.
+ * Defines sequential models, which specify how an object behaves when operations execute one at a time.
  *
- * A model is a plain record of functions. States are immutable values. `step` returns every state that the operation
- * may leave behind: none means that it is illegal there, several that the model is nondeterministic. A pending
- * operation has no output, so any outcome is legal for it: a model returns the states of all outcomes.
+ * A model is a plain object of functions, and its states are immutable values. `step` returns every state that an
+ * operation may produce: none if the operation is illegal, and several if the model is nondeterministic. A pending
+ * operation has no output, so `step` returns the states of all its possible outcomes.
  *
- * The traits at the end are promises that let a search skip work; a model that makes none is still checked
- * correctly. model-traits.long.test.ts tests the promises of every model here.
+ * `isPure`, `isBlind` and `elementOf` are optional guarantees that let the search skip work. A model without them is
+ * still checked correctly. model-traits.long.test.ts tests these guarantees for the built-in models.
  */
 import type { Meter } from "../budget.ts";
 import type { Operation, PlainJson } from "../history.ts";
@@ -14,10 +14,10 @@ import type { Operation, PlainJson } from "../history.ts";
 /** A violation of linearizability that a few operations show, such as a stale read. */
 export type Anomaly = {
   readonly name: string;
-  /** One sentence without its full stop. */
+  /** A description of the anomaly: one sentence, without the final period. */
   readonly text: string;
   readonly operations: readonly Operation[];
-  /** The value that was found and the one that should have been, if `text` cuts them short. */
+  /** The actual and the expected value, if `text` shows them truncated. */
   readonly values?: { readonly actual: PlainJson; readonly expected: PlainJson };
 };
 
@@ -28,23 +28,35 @@ export type Model<S> = {
   readonly functions: readonly string[];
   /** Describes what was expected if the argument or result has the wrong shape; otherwise undefined. */
   problemWith?(operation: Operation): string | undefined;
-  /** Next states; empty when illegal. Must be a pure function. Heavy steps call meter.spend. */
+  /**
+   * Returns the possible states after the operation; none if it is illegal. Must be a pure function. An expensive step
+   * should call `meter.spend`.
+   */
   step(state: S, operation: Operation, meter: Meter): readonly S[];
-  /** A key of the state; equal states must have equal keys. */
+  /** Returns a hash of the state. Equal states must have equal hashes. */
   hash(state: S): string | number;
   /** Compares states. By default, states with equal hashes are equal. */
   equal?(left: S, right: S): boolean;
-  /** The memory that a state takes, for a model whose states can be large and many. */
+  /** Estimates a state's memory in bytes, for the budget. Useful if the model has many large states. */
   bytesOf?(state: S): number;
-  /** Operations of one class are interchangeable in `step`. Default: the same function, key, argument and result. */
+  /**
+   * Returns a name shared by operations that are interchangeable in `step`. By default, those with the same function,
+   * key, argument and result are.
+   */
   classOf?(operation: Operation): string | undefined;
-  /** Operations of different keys are independent: each key is checked on its own. Absent: one partition. */
+  /**
+   * Returns an operation's key. Each key is checked separately. Without this method, the whole history is checked as
+   * one object.
+   */
   keyOf?(operation: Operation): string;
   describe(operation: Operation): string;
   describeState(state: S): string;
-  /** Names what is wrong in the operations of one key, given those that prove that they are not linearizable. */
+  /**
+   * Identifies a named anomaly, such as a stale read, in the operations of one key. `proof` is the subset that shows
+   * that they are not linearizable.
+   */
   anomalyIn?(operations: readonly Operation[], proof: readonly Operation[]): Anomaly | undefined;
-  /** Limits the search for a smaller counterexample, for a model whose steps are costly. */
+  /** Maximum number of steps for minimizing a counterexample. Set it lower if the model's steps are expensive. */
   readonly shrinkStepsMax?: number;
 
   /** True only if the operation never changes the state: in every state it is illegal or a no-op. */
@@ -52,8 +64,9 @@ export type Model<S> = {
   /** True only if the operation is legal in every state and its outcome does not depend on the previous state. */
   isBlind?(operation: Operation): boolean;
   /**
-   * The element that an operation belongs to, if any. Deleting all operations of one element from a legal sequence must
-   * leave it legal. Used to minimize a counterexample without creating a new violation.
+   * Returns the element, such as a queued value, that an operation concerns, if any. Deleting all operations of one
+   * element from a legal sequence must leave it legal. Used to minimize a counterexample without creating a new
+   * violation.
    */
   elementOf?(operation: Operation): string | undefined;
 };

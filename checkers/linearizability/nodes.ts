@@ -1,16 +1,19 @@
 /**
- * The configurations of a search, in flat typed arrays, with dominance.
+ * Stores the configurations of the linearizability search in flat typed arrays, and prunes dominated ones.
  *
- * A configuration (a node) is a frontier, a state, and two bits for each open operation:
- *   available   it has not been linearized and may still be
- *   owed        it must be linearized before its return
- * A completed operation starts as both, a pending one as available only. A pure one is only ever owed. A blind one
- * that is open while another blind one is linearized is owed no longer: placed right before the other, nobody sees it.
+ * A configuration (a node) is a frontier (see problem.ts), a model state, and two bits for each open operation:
  *
- * Node X stands in for Y (dominates it) at the same frontier and state when X has at least what Y has available, owes
- * no more than Y, and may do next what Y may. Then every continuation of Y works for X. Nodes that could dominate each
- * other share a bucket: same frontier, state, and available bits of completed operations that are neither pure nor
- * blind.
+ *     available   the operation has not been linearized, and still may be
+ *     required    the operation must be linearized before its return
+ *
+ * A completed operation starts with both bits, a pending one as only available, and a pure one as only required. A
+ * blind write that is open when another is linearized is no longer required: it can be placed, unobserved, right before
+ * the other.
+ *
+ * Node X dominates Y at the same frontier and state if X has at least Y's available bits, has no required bit that Y
+ * lacks, and may take every next step that Y may. Every continuation of Y then works for X. Nodes that could dominate
+ * each other share a bucket: they have the same frontier, state, and available bits of completed operations that are
+ * neither pure nor blind.
  */
 import type { Meter } from "../budget.ts";
 
@@ -18,14 +21,17 @@ const FRONTIER = 0;
 const STATE = 1;
 const PARENT = 2;
 const OPERATION = 3;
-/** Next node of the same bucket. */
+/** Offset of the field that links a node to the next one in its hash bucket. */
 const LINK = 4;
-/** Next node of the same queue. */
+/** Offset of the field that links a node to the next one in its frontier's queue. */
 const QUEUE = 5;
 const FLAGS = 6;
 const HEAD = 7;
 
-/** The last step was a blind operation that nobody has seen: another blind one right after it would be a waste. */
+/**
+ * Flag: the node's last step was a blind write that no operation has observed, so another blind write right after it
+ * would be redundant.
+ */
 export const JUST_WROTE = 1;
 const DEAD = 2;
 const EXPANDED = 4;
@@ -34,11 +40,14 @@ export class NodeTable {
   readonly words: number;
   readonly #stride: number;
   readonly #meter: Meter;
-  /** What it costs to compare two nodes: more where their bits need many words. */
+  /** The budget steps charged for comparing two nodes, which grow with the size of their bit sets. */
   readonly #compareSteps: number;
   #nodes: Int32Array;
   #count = 0;
-  /** Open addressing: the newest node of each bucket, plus one; 0 is empty. Invariant: at most half full. */
+  /**
+   * An open-addressing table with the newest node of each bucket, plus one; 0 means empty. Invariant: it is at most
+   * half full.
+   */
   #buckets: Int32Array;
   #hashes: Int32Array;
   #bucketCount = 0;
@@ -70,7 +79,7 @@ export class NodeTable {
     return this.#nodes[node * this.#stride + PARENT]!;
   }
 
-  /** The operation whose linearization made this node; -1 where none did. */
+  /** Returns the operation whose linearization created this node, or -1 if there is none. */
   operationOf(node: number): number {
     return this.#nodes[node * this.#stride + OPERATION]!;
   }
@@ -79,7 +88,7 @@ export class NodeTable {
     return (this.#nodes[node * this.#stride + FLAGS]! & JUST_WROTE) !== 0;
   }
 
-  /** Dominated, or expanded before: nothing is left to do with it. */
+  /** True if the node needs no further work, because it is dominated or has already been expanded. */
   isDone(node: number): boolean {
     return (this.#nodes[node * this.#stride + FLAGS]! & (DEAD | EXPANDED)) !== 0;
   }
@@ -96,13 +105,19 @@ export class NodeTable {
     this.#nodes[node * this.#stride + QUEUE] = next;
   }
 
-  /** Copies the bits of a node: first the available ones, then the owed ones. */
+  /**
+   * Copies a node's two bit sets into `bits`: first the operations that may still be linearized, then those that must
+   * be.
+   */
   readBits(node: number, bits: Int32Array): void {
     const start = node * this.#stride + HEAD;
     for (let i = 0; i < 2 * this.words; i += 1) bits[i] = this.#nodes[start + i]!;
   }
 
-  /** Adds a node unless another one dominates it (then -1). Nodes that it dominates are dead from now on. */
+  /**
+   * Adds a node and returns its number, or returns -1 if an existing node dominates it. Marks the nodes that it
+   * dominates as dead.
+   */
   add(
     frontier: number,
     state: number,
@@ -143,7 +158,10 @@ export class NodeTable {
     return node;
   }
 
-  /** 1 when the node at `start` dominates the new one, -1 when it is dominated by it, 0 when neither. */
+  /**
+   * Returns 1 if the stored node at offset `start` dominates the new one, -1 if the new one dominates it, and otherwise
+   * 0.
+   */
   #compare(start: number, bits: Int32Array, flags: number): number {
     const nodes = this.#nodes;
     const words = this.words;

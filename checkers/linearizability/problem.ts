@@ -1,54 +1,61 @@
 /**
- * A history prepared for the search: returns in order, and for each of them which operations are open.
+ * Prepares a history for the search: orders the returns, and determines which operations are open at each.
  *
- * Frontier i stands before the i-th return. An operation is open from frontier `opensAt` (the number of returns before
- * its call) up to that of its own return; a pending one stays open forever. What a search has done is then told by the
- * frontier and a few bits for the open operations, instead of one bit for every operation of the history (Lee and
- * Mathur, arXiv:2509.05586). Open operations hold a slot, a bit position that is used again after their return.
+ * Frontier i is the point just before the i-th return. An operation is open from frontier `opensAt` (the number of
+ * returns before its call) up to that of its own return; a pending one stays open forever. The search's progress is
+ * then a frontier plus a few bits for the open operations, instead of one bit per operation of the history (Lee and
+ * Mathur, arXiv:2509.05586). Each open operation has a slot, a bit position that is reused after its return.
  *
- * Pending operations that are pure are left out: nobody saw them, and they change nothing.
+ * Pending pure operations are omitted, because they have neither a result nor an effect.
  */
 import type { Meter } from "../budget.ts";
 import type { Operation } from "../history.ts";
 import type { Model } from "./model.ts";
 
 export type Kind = 0 | 1 | 2;
-/** Reads the state and returns; see Model.isPure. */
+/** The kind of an operation that never changes the state, such as a read; see Model.isPure. */
 export const PURE: Kind = 0;
-/** Overwrites the state; see Model.isBlind. */
+/** The kind of an operation that overwrites the state without reading it; see Model.isBlind. */
 export const BLIND: Kind = 1;
 export const OTHER: Kind = 2;
 
 export type Problem = {
   readonly operations: readonly Operation[];
-  /** One operation of each class. */
+  /** One representative of each class of interchangeable operations. */
   readonly classes: readonly Operation[];
   readonly classOf: Int32Array;
   readonly kindOf: Uint8Array;
   readonly slotOf: Int32Array;
-  /** Number of 32-bit words that hold a bit for each slot. */
+  /** The number of 32-bit words in a bit set with one bit per concurrently open operation. */
   readonly words: number;
-  /** Number of returns: the last frontier, where nothing is left to do. */
+  /** The number of returns. It is also the final frontier, at which the search has succeeded. */
   readonly returns: number;
-  /** Operation that returns at a frontier. */
+  /** The completed operations in order of return: entry i is the operation that returns at frontier i. */
   readonly returning: Int32Array;
   readonly opensAt: Int32Array;
-  /** Frontier of the return; `returns` for a pending operation. */
+  /** For each operation, the position of its return among all returns, or `returns` if it is pending. */
   readonly returnsAt: Int32Array;
   /**
-   * Operations are in order of call, so those that open at frontier i are openingStart[i] up to openingStart[i + 1].
+   * The operations invoked between returns i - 1 and i are openingStart[i] to openingStart[i + 1] - 1, since operations
+   * are sorted by invocation.
    */
   readonly openingStart: Int32Array;
 };
 
-/** What is open at one frontier. */
+/** The operations that are open at a frontier, which is the point just before one return. */
 export type Frontier = {
-  /** Not pure, in the order in which they are tried: earliest return first, pending ones last. */
+  /**
+   * The open operations that may change the state, in the order in which they are tried: earliest return first, pending
+   * ones last.
+   */
   readonly candidates: readonly number[];
   readonly pure: readonly number[];
-  /** Slots of blind operations. */
+  /** A bit mask of the slots of the open blind operations, which overwrite the state without reading it. */
   readonly blindMask: Int32Array;
-  /** Slots whose bits must agree for one configuration to stand in for another: completed and OTHER. */
+  /**
+   * A bit mask of the slots that must match for one configuration to dominate another: those of completed operations
+   * that are neither pure nor blind.
+   */
   readonly exactMask: Int32Array;
 };
 
@@ -89,7 +96,10 @@ export function prepareProblem<S>(operations: readonly Operation[], model: Model
   };
 }
 
-/** It need not have happened. Without a return, whether its outcome is known (in a shrunk history) or not (pending). */
+/**
+ * True if the operation has no return time, so that a linearization may omit it. It is either pending, or was relaxed
+ * while shrinking and still has its result.
+ */
 export function isOptional(operation: Operation): boolean {
   return operation.return === Number.POSITIVE_INFINITY;
 }
@@ -99,7 +109,7 @@ function isSortedByCall(operations: readonly Operation[]): boolean {
   return true;
 }
 
-/** Completed operations by the index of their return; ties by call. */
+/** Returns the indexes of the completed operations, sorted by return, and then by invocation. */
 function orderReturns(operations: readonly Operation[]): Int32Array {
   const completed: number[] = [];
   for (let i = 0; i < operations.length; i += 1) if (!isOptional(operations[i]!)) completed.push(i);
@@ -136,7 +146,10 @@ function classify<S>(operations: readonly Operation[], model: Model<S>): Classes
   return { classes, classOf, kindOf };
 }
 
-/** A blind operation does the same whatever came out of it, so its outcome is not a part of the class. */
+/**
+ * Returns the default name of an operation's class: its function, key, argument and result. The result is omitted for a
+ * blind write, whose effect does not depend on it.
+ */
 function nameClass(operation: Operation, isBlind: boolean): string {
   const { input, output, f, key } = operation;
   const argument = typeof input === "number" ? `${input}` : JSON.stringify(input);
@@ -164,16 +177,22 @@ function assignSlots(
   return { slotOf, slots };
 }
 
-/** A search stays near its furthest frontier, so it needs few at a time. */
+/** Size of the cache of frontiers. The search stays near its furthest frontier, so it needs few at a time. */
 const CACHED_FRONTIERS = 1024;
 const CHECKPOINT_EVERY = 32;
 
-/** What is open at each frontier, built from the checkpoint before it. A search skips frontiers, and comes back to them. */
+/**
+ * Computes the operations that are open at any frontier, starting from the nearest earlier checkpoint, because the
+ * search skips and revisits frontiers.
+ */
 export class Frontiers {
   readonly #problem: Problem;
   readonly #meter: Meter;
   readonly #cached: (Frontier & { readonly at: number; readonly bytes: number })[] = [];
-  /** The operations that were opened before a checkpoint's frontier and are still open there, in order of call. */
+  /**
+   * For each checkpoint, the operations that opened before its frontier and are still open there, in order of
+   * invocation.
+   */
   readonly #checkpoints: (readonly number[])[] = [[]];
 
   constructor(problem: Problem, meter: Meter) {
@@ -186,7 +205,10 @@ export class Frontiers {
     return cached?.at === frontier ? cached : this.#build(frontier, cached?.bytes ?? 0);
   }
 
-  /** Those of the first `count` operations that have not returned before a frontier at or after the checkpoint. */
+  /**
+   * Returns the operations below index `count` that have not returned before `frontier`, which must be at or after the
+   * checkpoint.
+   */
   #openAt(checkpoint: number, frontier: number, count: number): number[] {
     const { returnsAt, openingStart } = this.#problem;
     const open = this.#checkpoints[checkpoint]!.filter((operation) => returnsAt[operation]! >= frontier);

@@ -1,29 +1,35 @@
 /**
- * Names the anomaly in the history of one register. Each rule is a proof by itself, from two or three operations and
- * the writes of their values, so it does not depend on the algorithm that rejected the history.
+ * Identifies named anomalies, such as a stale read, in the history of one register. Each rule is a complete proof from
+ * two or three operations and the writes of their values, so it does not depend on the algorithm that rejected the
+ * history.
  */
 import { type Operation, type PlainJson, show } from "../history.ts";
 import { isSameValue } from "../values.ts";
 import type { Anomaly } from "./model.ts";
 
-/** What an operation requires of the register, and what it leaves there. */
+/** The value that an operation observed in the register, and the value that it stored. */
 export type Access = {
   readonly operation: Operation;
-  /** The value that it found: the result of a read, or what a successful cas expected. */
+  /** The value that the operation observed: the result of a read, or the expected value of a successful cas. */
   readonly found?: PlainJson;
-  /** The value that a refused cas did not find. */
+  /** The expected value of a cas whose comparison failed, which the register therefore did not hold. */
   readonly missed?: PlainJson;
-  /** The value that it wrote, or may have written if it is pending. */
+  /** The value that the operation wrote, or may have written if it is pending. */
   readonly wrote?: PlainJson;
 };
 
 type Register = { readonly init: PlainJson; readonly accesses: readonly Access[]; readonly proof: readonly Access[] };
 type Rule = (access: Access, register: Register) => Anomaly | undefined;
 
-/** Each is compared with the whole history, so their number is bounded. */
+/**
+ * Maximum number of a proof's operations that are examined for anomalies, because each is compared with the whole
+ * history.
+ */
 const SUSPECTS_MAX = 16;
 
-/** Looks only at anomalies that an operation of `proof` shows. Undefined if no rule applies. */
+/**
+ * Returns a named anomaly, such as a stale read, that involves an operation of `proof`. Undefined if no rule applies.
+ */
 export function registerAnomaly(
   init: PlainJson,
   accesses: readonly Access[],
@@ -78,13 +84,14 @@ const overwritten: Rule = (access, register) => {
   const newer = between.findLast((each) => each.wrote !== undefined) ?? between.at(-1);
   if (newer === undefined) return undefined;
   const earlier = `${gap(newer.operation, operation)}earlier`;
-  const value = left(newer)!; // holdsOther
+  const value = left(newer)!; // defined, as holdsOther has checked
   const values = [found, value].some((each) => show(each).endsWith("..."))
     ? { values: { actual: found, expected: value } }
     : {};
   const anomaly = (name: string, text: string): Anomaly => ({ ...named(name, text, [newer, access]), ...values });
   if (newer.wrote === undefined) {
-    // If its value cannot be the newer one, the earlier read is the wrong one.
+    // `newer` is a read. If its value cannot have been written after the one found now, blame that earlier read
+    // instead.
     const since = isSameValue(found, register.init) ? -1 : (writesOf(found, register)[0]?.operation.call ?? -1);
     if (!writesOf(value, register).some((write) => write.operation.return > since))
       return unwritten(newer, register) ?? overwritten(newer, register);
@@ -103,7 +110,7 @@ const overwritten: Rule = (access, register) => {
   return anomaly("lost write", `${text}. None of the ${after.length} later reads saw that write`);
 };
 
-/** Two concurrent reads between which nothing can have changed the register. */
+/** Detects two reads that returned different values although no write was in progress during or between them. */
 const disagreeing: Rule = (access, register) => {
   const isRead = (each: Access): boolean => each.found !== undefined && each.wrote === undefined;
   if (!isRead(access)) return undefined;
@@ -118,7 +125,7 @@ const disagreeing: Rule = (access, register) => {
   return named("conflicting reads", text, [access, other]);
 };
 
-/** A cas that failed although the register can only have held what it expected. */
+/** Detects a cas that failed although the register must have held its expected value. */
 const refused: Rule = (access, register) => {
   const { missed, operation } = access;
   if (missed === undefined) return undefined;
@@ -137,14 +144,18 @@ const refused: Rule = (access, register) => {
   return named("cas refused wrongly", text, last === undefined ? [access] : [last, access]);
 };
 
-/** The place in the history by which every write that can explain what `access` found has taken effect. */
+/**
+ * Returns the history index by which every write that could have supplied the value of `access` has taken effect, or -1
+ * if there is no such write.
+ */
 function lastWrittenBy(access: Access, register: Register): number {
-  const value = access.found!; // only called for those that found something
+  const value = access.found!; // the caller has checked this
   const writes = writesOf(value, register).filter(
     (each) => each !== access && each.operation.call < access.operation.return,
   );
   let end = writes.reduce((latest, { operation }) => Math.max(latest, operation.return), -1);
-  // The only source of a value has taken effect once something has found that value.
+  // If a value has only one write, that write has taken effect as soon as any operation that observed the value
+  // returns.
   if (writesOf(value, register).length === 1 && !isSameValue(value, register.init))
     for (const each of register.accesses) if (is(each.found, value)) end = Math.min(end, each.operation.return);
   return end;
@@ -154,7 +165,7 @@ function writesOf(value: PlainJson, { accesses }: Register): readonly Access[] {
   return accesses.filter(({ wrote }) => is(wrote, value));
 }
 
-/** What the register holds right after a completed operation, if that is known. */
+/** Returns the register's value right after a completed operation, or undefined if it is unknown. */
 function left({ wrote, found }: Access): PlainJson | undefined {
   return wrote === undefined ? found : wrote;
 }
@@ -193,7 +204,10 @@ function what({ operation, wrote, found }: Access): string {
   return operation.f === "cas" ? `cas to ${show(wrote)}` : `write of ${show(wrote)}`;
 }
 
-/** "1,001 ms ": from the return of one operation to the call of the next. Empty where the history has no times. */
+/**
+ * Formats the time from the return of `first` to the call of `second`, such as "1,001 ms ". Empty if it is unknown or
+ * not positive.
+ */
 function gap(first: Operation, second: Operation): string {
   if (first.returnUs < 0 || second.callUs <= first.returnUs) return "";
   const us = second.callUs - first.returnUs;

@@ -1,18 +1,20 @@
 /**
- * The search for a linearization, for any model: Wing and Gong's search with Lowe's cache, on frontiers.
+ * Searches for a linearization under any model, with Wing and Gong's algorithm and Lowe's cache, on frontiers (see
+ * problem.ts).
  *
- * Wing and Gong, "Testing and verifying concurrent objects" (1993); Lowe, "Testing for linearizability" (2017), both
- * the cache and the just-in-time rule: operations are linearized only when a return demands it, in a burst that ends
- * with the operation that returns. On top of that:
- *   - pure operations are linearized as soon as they are legal, without branching;
- *   - of open operations of one class the one that returns first goes first, pending ones last;
- *   - a blind operation absorbs the open blind ones before it: they need no step of their own. One that was absorbed is
- *     kept available until its return, where the search tries both: drop it, or use it for its value now;
- *   - dominance between configurations (nodes.ts).
- * The search goes depth first for a while, which finds a witness of most valid histories at once, then frontier by
- * frontier, where dominance cuts most and where a point with nothing open costs one configuration for each state.
- * Both share one table, so that no work is lost by the change. The first return that no configuration passes is the
- * same for every order of search, and so is the verdict.
+ * Sources: Wing and Gong, "Testing and verifying concurrent objects" (1993); Lowe, "Testing for linearizability"
+ * (2017). By Lowe's just-in-time rule, operations are linearized only when a return requires it, in a burst that ends
+ * with the returning operation. In addition:
+ * - Pure operations are linearized as soon as they are legal, without branching.
+ * - Among interchangeable open operations, the one that returns first is linearized first, and pending ones last.
+ * - A blind write absorbs the other open blind writes, which then need no step of their own. An absorbed write stays
+ *   available until its return, where the search tries both dropping it and applying it.
+ * - Dominated configurations are pruned (nodes.ts).
+ *
+ * The search starts depth-first, which quickly finds a linearization of most valid histories. It then goes frontier by
+ * frontier, where dominance prunes most, and a point without open operations costs one configuration per state. Both
+ * phases share one table, so no work is lost. The first return that no configuration gets past does not depend on the
+ * search order, and neither does the verdict.
  */
 import { BudgetSpent, type Meter } from "../budget.ts";
 import type { Model } from "./model.ts";
@@ -25,19 +27,19 @@ export type SearchResult<S> = {
   readonly nodes: NodeTable;
   readonly states: StateTable<S>;
   readonly frontiers: Frontiers;
-  /** The node behind the last return; -1 unless found. */
+  /** The node that got past the last return, or -1 if no linearization was found. */
   readonly goal: number;
-  /** The furthest frontier that a configuration reached. */
+  /** The highest number of returns that any partial linearization got past. */
   readonly furthest: number;
   readonly widest: number;
-  /** Why the search stopped; empty unless spent. */
+  /** The reason why the budget ran out, or an empty string if it did not. */
   readonly reason: string;
 };
 
-/** Up to 63 open operations are one step of the budget, each 64 more are one more. */
+/** Expanding a node costs one budget step, plus one for every 64 (2^6) open operations. */
 const LONG_STEP_SHIFT = 6;
 
-/** Expansions that the depth-first part may use, for each operation. */
+/** The depth-first phase may expand this many nodes per operation of the history. */
 const DEPTH_FIRST_FACTOR = 4;
 
 export function searchLinearization<S>(problem: Problem, model: Model<S>, meter: Meter): SearchResult<S> {
@@ -73,14 +75,17 @@ class Search<S> {
   readonly #frontiers: Frontiers;
   readonly #meter: Meter;
   readonly #bits: Int32Array;
-  /** Bits of the node that is being expanded. */
+  /** A scratch copy of the bit sets of the node that is being expanded. */
   readonly #base: Int32Array;
-  /** Bits of a node that commits to a write at its return. */
+  /** Scratch bit sets for the branch that applies an absorbed write at its return instead of dropping it. */
   readonly #commit: Int32Array;
-  /** The expansion in which a class was tried last. */
+  /**
+   * For each class of interchangeable operations, the number of the last expansion that tried it, so that an expansion
+   * tries it only once.
+   */
   readonly #triedIn: Int32Array;
   #expansions = 0;
-  /** Newly made nodes, to be expanded. */
+  /** Newly created nodes that have yet to be expanded. */
   #fresh: number[] = [];
   goal = -1;
   furthest = 0;
@@ -108,7 +113,10 @@ class Search<S> {
     return this.#sweep(stack);
   }
 
-  /** Frontier by frontier, each in the order in which its nodes were made. */
+  /**
+   * Continues the search breadth-first, one frontier at a time, expanding nodes in order of creation. Returns true if
+   * it finds a linearization.
+   */
   #sweep(pending: readonly number[]): boolean {
     const heads = new Int32Array(this.#problem.returns + 1).fill(-1);
     const tails = new Int32Array(this.#problem.returns + 1).fill(-1);
@@ -145,11 +153,12 @@ class Search<S> {
     const state = nodes.stateOf(node);
     const hasJustWritten = nodes.hasJustWritten(node);
     const { candidates } = this.#frontiers.at(at);
-    // Many open operations, as of crashed clients or of a shrunk history, make a step a long one.
+    // Charge more if many operations are open, as with crashed clients or in a shrunk history.
     this.#meter.spend(1 + (candidates.length >>> LONG_STEP_SHIFT));
     nodes.readBits(node, this.#base);
     const base = this.#base;
-    // Backwards in the sweep would be as good; depth first the last one pushed is the first one tried.
+    // The new nodes are reversed afterwards, so that the depth-first phase, which pops from the end, tries the first
+    // candidate first.
     const firstFresh = this.#fresh.length;
     for (let i = 0; i < candidates.length; i += 1) {
       const operation = candidates[i]!;
@@ -190,14 +199,15 @@ class Search<S> {
       const returningSlot = slotOf[returning[at]!]!;
       const returningOwed = bits[words + (returningSlot >>> 5)]! & (1 << (returningSlot & 31));
       for (let word = 0; word < words; word += 1) bits[words + word]! &= ~blindMask[word]!;
-      // The burst has to end with the operation that returns: it is not absorbed by others of its own burst.
+      // Restore the returning operation's required bit: it must end this burst of steps, so another write of the burst
+      // cannot absorb it.
       if (returning[at] !== operation) bits[words + (returningSlot >>> 5)]! |= returningOwed;
     }
     const wasSeen = this.#readEagerly(at, state);
     this.#settle(at, state, isBlind && !wasSeen ? JUST_WROTE : 0, node, operation);
   }
 
-  /** Linearizes every open pure operation that is legal now; true when there was one. */
+  /** Linearizes every open pure (read-only) operation that is legal in this state. Returns true if there was any. */
   #readEagerly(at: number, state: number): boolean {
     const { classOf, slotOf, words } = this.#problem;
     const { pure } = this.#frontiers.at(at);
@@ -215,7 +225,10 @@ class Search<S> {
     return isAny;
   }
 
-  /** Passes the returns that owe nothing, then keeps the configuration in #bits as a node. */
+  /**
+   * Advances past each return whose operation is no longer required, and then stores the configuration in `#bits` as a
+   * node.
+   */
   #settle(from: number, state: number, flagsAtStart: number, parent: number, operation: number): void {
     const { returns, returning, slotOf, words } = this.#problem;
     const bits = this.#bits;
@@ -227,7 +240,7 @@ class Search<S> {
       const bit = 1 << (slot & 31);
       if ((bits[words + word]! & bit) !== 0) break;
       if ((bits[word]! & bit) !== 0) {
-        // A write that was absorbed and is still available: use it now for its value, or drop it.
+        // The returning write was absorbed by another, but is still available. Branch: apply it now, or drop it.
         this.#commit.set(bits);
         this.#commit[words + word]! |= bit;
         this.#keep(at, state, this.#commit, flags, parent, operation);
@@ -249,7 +262,10 @@ class Search<S> {
     else this.#fresh.push(node);
   }
 
-  /** Adds the operations that open at a frontier to #bits. */
+  /**
+   * Sets the bits in `#bits` of the operations that open at this frontier. A pure operation that is already legal needs
+   * none.
+   */
   #open(frontier: number, state: number): void {
     const { openingStart, returns, returnsAt, kindOf, classOf, slotOf, words } = this.#problem;
     const bits = this.#bits;

@@ -1,23 +1,23 @@
 /**
- * Interned states and a lazy table of steps.
+ * Interns the states of a model, and caches its transitions.
  *
- * The search handles states and operations as small integers: equal states have one number, and operations that no
- * model can tell apart (same function, argument and outcome) form one class. A step of (state, class) asks the
- * model once and is remembered. Rows are dense while there are few classes, else they go to a hash map, so that a
- * state space without end costs only what is visited.
+ * The search represents states and operations as small integers. Equal states share a number, and interchangeable
+ * operations (same function, argument and result) share a class. The model is called once for each pair (state, class).
+ * The cache has dense rows if there are few classes, and is otherwise a hash map, so an unbounded state space costs
+ * only what is visited.
  */
 import type { Meter } from "../budget.ts";
 import type { Operation } from "../history.ts";
 import type { Model } from "./model.ts";
 
-/** What a step leads to, besides the number of the one next state. */
+/** The result of a step if the operation is illegal in the state. Results of 0 and above are state numbers. */
 export const ILLEGAL = -1;
 const UNASKED = -2;
-/** Codes at or below this one name a list of next states: the list number is FIRST_LIST - code. */
+/** Step results at or below this value denote several possible next states, as the list number FIRST_LIST - code. */
 export const FIRST_LIST = -3;
 
 const DENSE_CLASSES_MAX = 512;
-/** A rough price of one interned state, for the budget. */
+/** The estimated memory of one interned state, in bytes, which is charged to the budget. */
 const STATE_BYTES = 120;
 
 export class StateTable<S> {
@@ -44,7 +44,7 @@ export class StateTable<S> {
   }
 
   stateOf(id: number): S {
-    return this.#states[id]!; // ids come from intern
+    return this.#states[id]!; // defined, as ids come from intern()
   }
 
   intern(state: S): number {
@@ -63,11 +63,14 @@ export class StateTable<S> {
     return id;
   }
 
-  /** The next state, ILLEGAL, or a code at or below FIRST_LIST for which `list` gives the states. */
+  /**
+   * Applies a class of operations to a state. Returns the next state, ILLEGAL, or a code that `list` resolves to
+   * several states.
+   */
   step(state: number, operationClass: number): number {
     if (this.#isDense) {
       const row = this.#rows[state] ?? this.#newRow(state);
-      const known = row[operationClass]!; // one entry for each class
+      const known = row[operationClass]!; // defined, as the row covers every class
       if (known !== UNASKED) return known;
       return (row[operationClass] = this.#ask(state, operationClass));
     }
@@ -80,14 +83,14 @@ export class StateTable<S> {
     return code;
   }
 
-  /** The same as a list of states. */
+  /** Returns the possible states after applying a class of operations to a state; none if it is illegal. */
   after(state: number, operationClass: number): readonly number[] {
     const code = this.step(state, operationClass);
     return code === ILLEGAL ? [] : code >= 0 ? [code] : this.list(code);
   }
 
   list(code: number): readonly number[] {
-    return this.#lists[FIRST_LIST - code]!; // codes come from step
+    return this.#lists[FIRST_LIST - code]!; // defined, as codes come from step()
   }
 
   #newRow(state: number): Int32Array {

@@ -1,10 +1,10 @@
 /**
- * From the node behind the last return to a linearization, and the proof that it is one.
+ * Reconstructs a linearization from the search's goal node, and verifies it.
  *
- * The path of a node names the operations that the search placed one by one. Pure operations go in as soon as they are
- * legal, as in the search; a blind operation that was absorbed goes right before the blind one that hid it. The
- * result is then checked against the definition, without any of the search's shortcuts: a wrong verdict "valid" would
- * have to pass that check too.
+ * The path to the node lists the operations that the search placed individually. Pure operations are inserted as soon
+ * as they are legal, as in the search. An absorbed blind write is inserted right before the write that overwrote it.
+ * The result is then checked against the definition, without the search's shortcuts, so a bug in the search alone
+ * cannot produce a wrong `valid`.
  */
 import type { Meter } from "../budget.ts";
 import type { Operation } from "../history.ts";
@@ -15,7 +15,10 @@ import type { Model } from "./model.ts";
 
 type Step = { readonly operation: number; readonly frontier: number; readonly state: number };
 
-/** Ids of the operations in the order of a legal sequential execution. Throws when the search was wrong. */
+/**
+ * Returns the ids of the operations in the order of a legal sequential execution. Throws if the search's result fails
+ * verification.
+ */
 export function buildLinearization<S>(
   problem: Problem,
   result: SearchResult<S>,
@@ -53,13 +56,16 @@ export function readPath<S>(result: SearchResult<S>): Step[] {
   for (let node = result.goal; node >= 0; node = nodes.parentOf(node)) {
     const operation = nodes.operationOf(node);
     if (operation < 0) continue;
-    // The burst in which a step was taken belongs to the frontier of the node before it.
+    // A step is taken at its parent node's frontier; the node itself may have advanced further.
     path.push({ operation, frontier: nodes.frontierOf(nodes.parentOf(node)), state: nodes.stateOf(node) });
   }
   return path.reverse();
 }
 
-/** For each step, the absorbed blind operations that go right before it. */
+/**
+ * Returns, for each step of the path, the blind writes that it overwrote unobserved. They are linearized right before
+ * it.
+ */
 function placeAbsorbed(problem: Problem, path: readonly Step[]): (number[] | undefined)[] {
   const { operations, kindOf, opensAt, returnsAt } = problem;
   const isPlaced = new Uint8Array(operations.length);
@@ -81,7 +87,9 @@ function placeAbsorbed(problem: Problem, path: readonly Step[]): (number[] | und
   return hidden;
 }
 
-/** The first blind step at or after a frontier. Frontiers never fall along a path. */
+/**
+ * Returns the index of the first blind write in the path at or after a frontier. Frontiers never decrease along a path.
+ */
 function firstStepFrom(blindSteps: readonly number[], path: readonly Step[], frontier: number): number | undefined {
   let low = 0;
   let high = blindSteps.length;
@@ -128,7 +136,7 @@ class EagerReads<S> {
   }
 }
 
-/** Why an order is not a linearization of the operations; undefined when it is one. */
+/** Returns the reason why an order is not a linearization of the operations, or undefined if it is one. */
 export function findFault<S>(
   order: readonly Operation[],
   operations: readonly Operation[],
@@ -155,7 +163,7 @@ export function findFault<S>(
   return undefined;
 }
 
-/** Equal states once each, in order of appearance. */
+/** Returns the states without duplicates, in order of first appearance. */
 export function distinctStates<S>(states: readonly S[], model: Model<S>): readonly S[] {
   if (states.length < 2) return states;
   const buckets = new Map<string | number, S[]>();

@@ -1,35 +1,45 @@
 /**
- * Whether a statement writes values that the client computed from what it had read. A server cannot see that in one
- * execution: a blind write after an existence check looks the same. So one rule must explain all executions of a run.
+ * Decides whether a SQL statement writes values that the client computed from earlier reads. One execution cannot show
+ * that, because a blind write after an existence check looks the same. A single rule must therefore explain all
+ * executions in a run.
  */
 
 /** One execution of a statement, for one column of one row. */
 export type Sample = {
-  /** The values of the column that the client may have started from. */
+  /** The values of the column that the client had read, and from which it may have computed the written value. */
   readonly bases: readonly string[];
   readonly written: string;
-  /** The words of the requests that were in progress. */
+  /** The words of the application requests that were in progress, from which the written value may also come. */
   readonly requested: ReadonlySet<string>;
 };
 
 export type Rule = {
   readonly name: "copies" | "extends" | "adds";
-  /** Every rule also explains a value that is written back unchanged. */
+  /**
+   * True if the rule can derive the sample's written value from `base`. Every rule accepts a value that is written back
+   * unchanged.
+   */
   explains(base: string, sample: Sample): boolean;
 };
 
-/** Fewer values could be the states of an enumeration, or a few constants. */
+/**
+ * Minimum number of distinct values, both read and written, needed to infer a rule. Fewer could be an enumeration or a
+ * few constants.
+ */
 export const VALUES_MIN = 4;
 
 const WORD = /-?\d+(?:\.\d+)?(?![\p{L}\p{N}])|[\p{L}\p{N}]+/gu;
-/** Hides the rounding errors of floats. */
+/** The decimal places to which the difference between two numbers is rounded, to hide floating-point errors. */
 const STEP_DIGITS = 6;
 
 export function wordsOf(text: string): string[] {
   return text.match(WORD) ?? [];
 }
 
-/** Null if the samples do not show that the written values depend on the values read. */
+/**
+ * Returns a rule that derives every written value from a value read, or null if the samples do not show such a
+ * dependency.
+ */
 export function ruleOf(samples: readonly Sample[]): Rule | null {
   const isVaried = (values: readonly string[]): boolean => new Set(values).size >= VALUES_MIN;
   if (!isVaried(samples.map(({ written }) => written)) || !isVaried(samples.flatMap(({ bases }) => bases))) return null;
@@ -54,7 +64,10 @@ function rule(name: Rule["name"], explainsChange: Rule["explains"]): Rule {
   return { name, explains: (base, sample) => base === sample.written || explainsChange(base, sample) };
 }
 
-/** The distance between two numbers, or between two texts that differ in one number, such as JSON documents. */
+/**
+ * Returns the absolute difference between two numbers, or between two texts that differ in exactly one number, such as
+ * JSON documents. Otherwise null.
+ */
 function stepOf(from: string, to: string): number | null {
   const left = wordsOf(from);
   const right = wordsOf(to);
@@ -63,7 +76,7 @@ function stepOf(from: string, to: string): number | null {
   return Number(Math.abs(differing[0]!).toFixed(STEP_DIGITS));
 }
 
-/** The difference of two multisets. */
+/** Returns `words` minus `removed`, treating both as multisets. */
 function without(words: readonly string[], removed: readonly string[]): string[] {
   const counts = new Map<string, number>();
   for (const word of removed) counts.set(word, (counts.get(word) ?? 0) + 1);

@@ -8,16 +8,19 @@ import { type Rule, ruleOf, type Sample } from "./derivation.ts";
 import type { Access, AccessRecords } from "./record.ts";
 
 export const NO_LOST_UPDATE = "no-lost-update";
-/** The kind of the records. */
+/** The kind of observation under which a SQL server reports its clients' reads, updates and commits. */
 export const ACCESS: keyof AccessRecords = "sql.access";
 
-/** A statement, by its connection and a time at which it ran. */
+/** Identifies a SQL statement by its client's host and port, and by a time at which it ran. */
 export type Place = { readonly host: string; readonly port: number; readonly timeUs: number };
 
-/** A write, and the reads that it may rest on. Through a pool, other requests may have read the same value. */
+/**
+ * A write, and the reads from which its value may have been computed. There can be several, because other requests may
+ * have read the same value through a connection pool.
+ */
 export type Update = { readonly write: Place; readonly reads: readonly Place[] };
 
-/** The `details` of the evidence. */
+/** The `details` in the evidence of a lost update: the update that was lost, and the one that overwrote it. */
 export type LostUpdate = { readonly lost: Update; readonly overwriting: Update };
 
 type Read = Place & { readonly transaction: string; readonly value: string | null };
@@ -25,23 +28,25 @@ type Read = Place & { readonly transaction: string; readonly value: string | nul
 type Write = Place & {
   readonly transaction: string;
   readonly sql: string;
-  /** Such as "accounts.balance". */
+  /** The table and column, such as "accounts.balance". */
   readonly column: string;
   readonly row: string;
   readonly before: string | null;
   readonly after: string | null;
-  /** The reads that the new value may rest on. */
+  /** The reads from which the new value may have been computed. */
   readonly reads: readonly Read[];
   readonly previous: Write | undefined;
 };
 
-/** `write` rests on `read` and has replaced `lost`. It committed at `timeUs`. */
+/** A lost update: `write` was computed from `read`, overwrote `lost`, and committed at `timeUs`. */
 type Found = { readonly read: Read; readonly write: Write; readonly lost: Write; readonly timeUs: number };
 
-/** One column of one row. */
+/** The recent reads and the latest write of one column of one row. */
 type Cell = { readonly reads: Read[]; last?: Write };
 
-/** A read outside the writing transaction counts for this long. */
+/**
+ * Maximum age, in microseconds, at which a read outside the writing transaction still counts as a source of the write.
+ */
 const READ_US_MAX = 1_000_000;
 const READS_MAX = 200;
 const VALUE_MAX = 60;
@@ -49,7 +54,7 @@ const LITERAL = /'(?:[^']|'')*'|-?\b\d+(?:\.\d+)?/g;
 
 export class LostUpdates {
   readonly #cells: Map<string, Cell> = new Map();
-  /** The writes of supplied values after a read, by statement and column. */
+  /** The writes whose value the client supplied after reading the column, grouped by statement and column. */
   readonly #statements: Map<string, Write[]> = new Map();
   /** When each transaction committed. */
   readonly #committed: Map<string, number> = new Map();
@@ -71,13 +76,17 @@ export class LostUpdates {
       const reads = supplied.includes(name) ? readsBefore(common, cell) : [];
       cell.last = { ...common, sql, column, row, before: before[name]!, after: value, reads, previous: cell.last };
       if (value === null || reads.length === 0) continue;
-      // A transaction that found no row to read must not spoil the rule of those that found one.
+      // Group writes by whether their own transaction did the read, so that those that found no row do not prevent a
+      // rule for the others.
       const isOwnRead = reads[0]!.transaction === transaction;
       entry(this.#statements, `${column} ${isOwnRead} ${sql.replace(LITERAL, "")}`, []).push(cell.last);
     }
   }
 
-  /** Reports the earliest one. `requestedAt` returns the words of the requests that were in progress at a time. */
+  /**
+   * Returns a verdict that reports the earliest lost update, if any. `requestedAt` returns the words of the requests
+   * that were in progress at a time.
+   */
   verdict(requestedAt: (timeUs: number) => ReadonlySet<string>): Verdict {
     const statements = [...this.#statements.values()];
     const operations = statements.reduce((sum, writes) => sum + writes.length, 0);
@@ -103,7 +112,10 @@ export class LostUpdates {
     return first === undefined ? { kind: "valid", checker: NO_LOST_UPDATE, operations } : violation(first, operations);
   }
 
-  /** The committed change of another transaction that this write has replaced for good. */
+  /**
+   * Returns the committed change of another transaction that this write overwrote. Undefined if there is none, or if
+   * this write never committed.
+   */
   #overwrittenBy({ transaction, previous, before }: Write): Write | undefined {
     let lost = previous;
     while (lost !== undefined && lost.transaction !== transaction) {
@@ -115,14 +127,20 @@ export class LostUpdates {
   }
 }
 
-/** The transaction's last read, or else the recent ones of the same program, which may use a pool. */
+/**
+ * Returns the reads that a write may be based on: its transaction's last read of the cell, or else the recent reads of
+ * the same host, which may use a connection pool.
+ */
 function readsBefore(write: Place & Pick<Write, "transaction">, { reads }: Cell): Read[] {
   const own = reads.findLast(({ transaction }) => transaction === write.transaction);
   const isRecent = ({ host, timeUs }: Read): boolean => host === write.host && write.timeUs - timeUs <= READ_US_MAX;
   return (own === undefined ? reads.filter(isRecent) : [own]).filter(({ value }) => value !== null);
 }
 
-/** The read that explains the written value, if the value that it replaced was never read and does not explain it. */
+/**
+ * Returns the stale read from which a write was computed. Undefined if the overwritten value had been read, or would
+ * explain the written value too.
+ */
 function outdatedRead({ before, reads }: Write, sample: Sample, rule: Rule, alwaysChanges: boolean): Read | undefined {
   if (before === null || sample.bases.includes(before)) return undefined;
   const isRepeated = before === sample.written && rule.name === "adds" && alwaysChanges;

@@ -1,6 +1,9 @@
-/** What a SQL server observes of its clients' reads and writes, under the kind "sql.access". */
+/**
+ * The types of the observations that a SQL server publishes about its clients' reads and writes, under the kind
+ * "sql.access".
+ */
 
-/** Values as text, by column. */
+/** The values of a row as text, by column name. Null is SQL's NULL. */
 export type Cells = { readonly [column: string]: string | null };
 
 export type RowAccess = {
@@ -15,16 +18,19 @@ export type RowAccess = {
     }
   | {
       readonly type: "update";
-      /** The assigned columns. */
+      /** The old values of the columns that the UPDATE assigns. */
       readonly before: Cells;
       readonly after: Cells;
-      /** Those whose new value the client has supplied: its expression does not use the row. */
+      /** The columns whose new value the client supplied, meaning that its expression does not depend on the row. */
       readonly supplied: readonly string[];
     }
 );
 
 export type Access = {
-  /** Unique in one boot. It changes at a rollback to a savepoint, so that undone writes never count as committed. */
+  /**
+   * The transaction's id, unique within one boot of the server. It changes at a rollback to a savepoint, so that undone
+   * writes never count as committed.
+   */
   readonly transaction: string;
 } & (
   | { readonly type: "commit" }

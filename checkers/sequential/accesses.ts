@@ -1,36 +1,45 @@
-/** Operations on registers as the checks of sequential consistency need them: keys and values are numbered. */
+/** Converts register operations to accesses with numbered keys and values, for the check of sequential consistency. */
 import type { Operation, PlainJson } from "../history.ts";
 import { casArgument, isRead, isWrite, writtenBy } from "../linearizability/models/register.ts";
 import { keyOfValue } from "../values.ts";
 
-/** In an access: no condition, or no write. */
+/** The value of an access's `needs`, `excludes` or `writes` if it has no such condition or effect. */
 export const NONE = -1;
 
-/** A value is numbered together with its key: 1 in key x and 1 in key y are different values. */
+/**
+ * An operation's condition and effect on one key. Values are numbered per key, so 1 in key x and 1 in key y have
+ * different numbers.
+ */
 export type Access = {
   readonly operation: Operation;
   readonly key: number;
-  /** The value that the key must hold. */
+  /** The value that the key must hold for this operation to be legal, or NONE. */
   readonly needs: number;
-  /** The value that the key must not hold: a compare-and-set that compared unequal. */
+  /** The value that the key must not hold, for a compare-and-set whose comparison failed. Otherwise NONE. */
   readonly excludes: number;
   readonly writes: number;
 };
 
 export type Accesses = {
-  /** The completed operations of each process, in its order. */
+  /** The completed operations of each process, in program order. */
   readonly processes: readonly (readonly Access[])[];
-  /** Writes with an unknown outcome. Each may take effect once its process has done `after` operations, or never. */
+  /**
+   * The writes with an unknown outcome. Each may take effect at any time after its process's first `after` operations,
+   * or never.
+   */
   readonly pending: readonly { readonly access: Access; readonly process: number; readonly after: number }[];
-  /** By key: its value before the first operation. */
+  /** For each key, the number of its initial value. */
   readonly initial: readonly number[];
-  /** By number: the value as the history has it. */
+  /** For each value number, the original value in the history. */
   readonly values: readonly PlainJson[];
-  /** By number: how many operations, completed or pending, write the value. */
+  /** For each value number, how many completed or pending operations write that value. */
   readonly writerCounts: Int32Array;
 };
 
-/** `operations` are in order of invocation, and their shapes have been checked by a register model. */
+/**
+ * Converts register operations to numbered accesses. They must be in order of invocation, and already validated by a
+ * register model.
+ */
 export function accessesOf(operations: readonly Operation[], init: PlainJson): Accesses {
   const keys = new Map<string, number>();
   const numbers = new Map<string, number>();

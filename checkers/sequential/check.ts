@@ -1,9 +1,9 @@
 /**
- * Sequential consistency of registers (Lamport, 1979): one order of all operations keeps the order of each process and
- * explains every result. Real time plays no part.
+ * Checks sequential consistency of registers (Lamport, 1979): some order of all operations must preserve each process's
+ * order and explain every result. Real time is ignored.
  *
- * Unlike linearizability it is not local, so all keys are checked together. The problem is NP-complete (Gibbons and
- * Korach, 1997): the verdict is unknown when the budget ends.
+ * Unlike linearizability, the property is not local, so all keys are checked together. The problem is NP-complete
+ * (Gibbons and Korach, 1997), and the verdict is unknown if the budget runs out.
  */
 import { type Budget, BudgetSpent, Meter } from "../budget.ts";
 import { NO_PROCESS } from "../formats/processes.ts";
@@ -18,8 +18,9 @@ const CHECKER = "sequential";
 const OPERATIONS_SHOWN_MAX = 9;
 
 /**
- * `operations` are in order of invocation. `checkLinearizable` is tried first with half of the steps: it is faster, and
- * a linearizable history is sequentially consistent. Throws HistoryError for a history that names no processes.
+ * Checks register operations, given in order of invocation, for sequential consistency. `checkLinearizable` is tried
+ * first with half of the steps, because it is faster and linearizability implies sequential consistency. Throws
+ * HistoryError if an operation has no process.
  */
 export function checkSequential(
   operations: readonly Operation[],
@@ -50,7 +51,10 @@ export function checkSequential(
   }
 }
 
-/** False when two operations of a process overlap, as they do in `jsonl-ops` where a return and a call share a time. */
+/**
+ * True if each process's operations are also ordered in real time. They can overlap in `jsonl-ops`, if a return and the
+ * next call have the same time.
+ */
 function followsRealTime(operations: readonly Operation[]): boolean {
   const lastReturn = new Map<number, number>();
   for (const operation of operations) {

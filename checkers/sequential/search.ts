@@ -1,19 +1,22 @@
 /**
- * A depth-first search for an interleaving of the processes in which every access is legal.
+ * Searches depth-first for an interleaving of the processes in which every access is legal.
  *
- * It remembers configurations that failed, takes an access without branching where that cannot lose a solution, and
- * never overwrites a value that is still needed and cannot be written again. Branches are tried in order of invocation,
- * which is close to the true order in most histories.
+ * It memoizes failed configurations, takes an access without branching if that cannot lose a solution, and never
+ * overwrites a value that is still needed and cannot be written again. Branches are tried in order of invocation, which
+ * is close to the true order in most histories.
  */
 import type { Meter } from "../budget.ts";
 import { type Access, type Accesses, NONE } from "./accesses.ts";
 
 export type SearchResult =
   | { readonly order: readonly Access[] }
-  /** The longest order that was tried, and the next access of each unfinished process at its end. */
+  /** On failure: the length of the longest order tried, and the next access of each unfinished process at its end. */
   | { readonly longest: number; readonly blocked: readonly Access[] };
 
-/** A sequence of accesses: those of a process, or one pending write that waits for its process. */
+/**
+ * A sequence of accesses to interleave: those of one process, or a single pending write that must follow the first
+ * `after` accesses of its process.
+ */
 type Lane = { readonly accesses: readonly Access[]; readonly process: number; readonly after: number };
 
 type Move = {
@@ -23,12 +26,15 @@ type Move = {
   readonly isForced: boolean;
 };
 
-/** Throws BudgetSpent. */
+/**
+ * Returns an interleaving in which every access is legal, or else how far the search got. Throws BudgetSpent if the
+ * budget runs out.
+ */
 export function searchInterleaving(accesses: Accesses, meter: Meter): SearchResult {
   const configuration = new Configuration(accesses, meter);
   const moves: Move[] = [];
   let deepest: SearchResult = { longest: -1, blocked: [] };
-  // The id of the last operation that was tried from the current configuration; -1 on arrival.
+  // The id of the last operation tried from the current configuration, or -1 if none has been tried yet.
   let tried = -1;
   while (configuration.remaining > 0) {
     const move = tried < 0 && configuration.hasFailed() ? undefined : configuration.nextMove(tried);
@@ -54,17 +60,23 @@ class Configuration {
   readonly #lanes: readonly Lane[];
   readonly #processCount: number;
   readonly #meter: Meter;
-  /** The position in each lane, then the value of each key. */
+  /** The search state: the position in each sequence of accesses, followed by the current value of each key. */
   readonly #state: Int32Array;
-  /** By value, among the accesses not yet taken: completed ones that need it, any that need it, any that write it. */
+  /**
+   * For each value, the number of remaining completed accesses that need it. `#interest` also counts pending ones, and
+   * `#supply` counts the remaining writes of the value.
+   */
   readonly #demand: Int32Array;
   readonly #interest: Int32Array;
   readonly #supply: Int32Array;
-  /** By key: accesses not yet taken that exclude a value. */
+  /**
+   * For each key, the number of remaining failed compare-and-sets, each of which requires the key not to hold some
+   * value.
+   */
   readonly #exclusions: Int32Array;
   readonly #failed = new Map<number, Int32Array[]>();
   #hash = 0;
-  /** Completed operations not yet taken. */
+  /** The number of completed operations that are not yet in the order. */
   remaining = 0;
 
   constructor({ processes, pending, initial, values }: Accesses, meter: Meter) {
@@ -82,7 +94,10 @@ class Configuration {
     for (const lane of this.#lanes) for (const access of lane.accesses) this.#count(access, 1);
   }
 
-  /** A forced move, else the legal move with the lowest operation id above `tried`. */
+  /**
+   * Returns a move that needs no branching if there is one. Otherwise returns the legal move with the lowest operation
+   * id above `tried`, or undefined.
+   */
   nextMove(tried: number): Move | undefined {
     this.#meter.spend(1 + (this.#lanes.length >> 2));
     let best: Move | undefined;
@@ -95,7 +110,8 @@ class Configuration {
       if ((needs !== NONE && needs !== held) || excludes === held) continue;
       const isUnseen = writes !== NONE && this.#interest[writes] === 0 && this.#exclusions[key] === 0;
       if (isUnseen && operation.isPending) continue;
-      // No other access can observe whether these were taken now or later.
+      // Take a read, or an unobserved write over an unneeded value, without branching: no other access can detect when
+      // it happened.
       if (writes === NONE || (isUnseen && this.#interest[held] === 0))
         return { lane, access, overwritten: held, isForced: true };
       const othersNeeding = this.#demand[held]! - Number(needs === held && !operation.isPending);
@@ -106,7 +122,7 @@ class Configuration {
     return best;
   }
 
-  /** Takes a move (1), or takes it back (-1). */
+  /** Applies a move if `direction` is 1, and undoes it if it is -1. */
   apply({ lane, access, overwritten }: Move, direction: 1 | -1): void {
     this.#set(lane, this.#state[lane]! + direction);
     if (access.writes !== NONE) this.#set(this.#lanes.length + access.key, direction > 0 ? access.writes : overwritten);
@@ -142,10 +158,10 @@ class Configuration {
   }
 }
 
-/** What the engine needs for a remembered configuration, apart from its cells. */
+/** The estimated memory overhead of one memoized configuration, in bytes, besides its state array. */
 const ENTRY_BYTES = 400;
 
-/** 30 bits, so that the engine stores a hash as a small integer. */
+/** Hashes one entry of the state to 30 bits, so that V8 can store the hash as a small integer. */
 function hashCell(cell: number, value: number): number {
   const mixed = Math.imul(Math.imul(cell + 1, 0x9e3779b1) ^ value, 0x85ebca6b);
   return Math.imul(mixed ^ (mixed >>> 15), 0xc2b2ae35) >>> 2;

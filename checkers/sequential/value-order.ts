@@ -1,15 +1,16 @@
 /**
- * Violations of sequential consistency that need no search, found in linear time.
+ * Finds the violations of sequential consistency that need no search, in linear time.
  *
- * A value with one source (one write, or the initial state) is held for one interval. Each process sees such values of
- * a key in the order of their intervals, and the initial one is first, so these orders must not form a cycle.
+ * A value with a single source (one write, or the initial state) is held by its key for one interval. Every process
+ * must see such values in the order of those intervals, with the initial value first, so the orders that processes saw
+ * must not form a cycle.
  */
 import { show } from "../history.ts";
 import { type Access, type Accesses, NONE } from "./accesses.ts";
 
 export type Violation = { readonly sentence: string; readonly accesses: readonly Access[] };
 
-/** One process saw `from` and then `to`. */
+/** An ordering of two values of a key: one process saw `from` (in the access `first`), and then `to` (in `second`). */
 type Edge = { readonly from: number; readonly to: number; readonly first: Access; readonly second: Access };
 
 export function findValueViolation({ processes, initial, values, writerCounts }: Accesses): Violation | undefined {
@@ -48,7 +49,7 @@ export function findValueViolation({ processes, initial, values, writerCounts }:
   };
 }
 
-/** A shortest cycle through one value that lies on a cycle; undefined when there is none. */
+/** Returns a cycle of the edges, the shortest through some value, or undefined if they are acyclic. */
 function findCycle(edges: readonly Edge[], valueCount: number): Edge[] | undefined {
   const outgoing = Array.from({ length: valueCount }, (): Edge[] => []);
   const degrees = new Int32Array(valueCount);
@@ -59,7 +60,7 @@ function findCycle(edges: readonly Edge[], valueCount: number): Edge[] | undefin
   const sorted = [...degrees.keys()].filter((value) => degrees[value] === 0);
   for (const value of sorted) for (const { to } of outgoing[value]!) if (--degrees[to]! === 0) sorted.push(to);
   if (sorted.length === valueCount) return undefined;
-  // Every value that is left has a predecessor that is left, so a walk backwards ends on a cycle.
+  // Every value that the topological sort left over has a leftover predecessor, so walking backwards reaches a cycle.
   const predecessors = new Map(edges.filter(({ from }) => degrees[from]! > 0).map(({ from, to }) => [to, from]));
   const walked = new Set<number>();
   let start = degrees.findIndex((degree) => degree > 0);

@@ -1,4 +1,7 @@
-/** The rows that differ between two states. A row that was updated is both removed and added. */
+/**
+ * Computes the rows that differ between two states of an application's data. An updated row counts as both removed and
+ * added.
+ */
 import type { Collection, Row, State } from "./state.ts";
 import type { Span } from "./times.ts";
 
@@ -34,14 +37,14 @@ export function byName(state: State): ReadonlyMap<string, Collection> {
   return new Map(state.map((collection) => [collection.name, collection]));
 }
 
-/** Each row that was updated, before and after. */
+/** Returns the old and the new version of each updated row, matched by the collection's key. */
 export function updatesOf({ collection: { key = [] }, added, removed }: Changed): [was: Row, is: Row][] {
   const keyOf = (row: Row): string => JSON.stringify(key.map((field) => row[field]));
   const old = new Map(removed.map((row) => [keyOf(row), row]));
   return added.flatMap((row): [Row, Row][] => (old.has(keyOf(row)) ? [[old.get(keyOf(row))!, row]] : []));
 }
 
-/** What each list has that the other lacks, counting repetitions. */
+/** Returns the items that only `left` has and those that only `right` has, treating both as multisets. */
 export function unmatched<T>(left: readonly T[], right: readonly T[], keyOf: (item: T) => string): [T[], T[]] {
   const without = (all: readonly T[], others: readonly T[]): T[] => {
     const counts = new Map<string, number>();

@@ -1,6 +1,7 @@
 /**
- * The effect of requests: their change without noise, so that two executions can be compared. A time keeps its
- * offset from the clock, a generated value whether it is new, and a generated foreign key the row that it names.
+ * Computes the effect of requests: their change to the stored data, with nondeterministic values ("noise") masked so
+ * that two executions can be compared. A timestamp is compared by its offset from the clock, a generated value by
+ * whether it is new, and a generated foreign key by the row that it references.
  */
 import type { PlainJson } from "../history.ts";
 import { byName, type Change, unmatched } from "./change.ts";
@@ -12,9 +13,9 @@ export type Entry = {
   readonly collection: Collection;
   readonly isAdded: boolean;
   readonly row: Row;
-  /** Equal for rows that differ only in noise. */
+  /** The row as text, with generated values and timestamps masked. It is equal for rows that differ only in those. */
   readonly text: string;
-  /** The values that follow the clock, which `text` lacks. */
+  /** The row's clock-derived timestamps, in milliseconds, which are masked in `text`. */
   readonly timesMs: readonly number[];
   readonly span: Span | undefined;
 };
@@ -23,7 +24,7 @@ export type Effect = readonly Entry[];
 
 export type Masks = {
   readonly noise: Noise;
-  /** `field` is null for the whole collection. */
+  /** True if a field is excluded from the comparison. `field` is null to ask about the whole collection. */
   readonly isIgnored: (collection: Collection, field: string | null) => boolean;
 };
 
@@ -58,7 +59,8 @@ export function effectOf({ before, after, changed, span }: Change, { noise, isIg
       const [name, key] = collection.references?.[field] ?? [];
       const target = name === undefined ? undefined : now.get(name);
       if (target !== undefined && value !== null && links > 0 && isGenerated(place)) {
-        // An old row is named by what it was, so that its update does not change those that refer to it.
+        // Prefer the referenced row's old version, so that updating it does not make the rows that refer to it look
+        // changed.
         const named = [...(old.get(target.name)?.rows ?? []), ...target.rows].find((each) => each[key!] === value);
         return [[field, named === undefined ? "<no row>" : normalized(target, named, links - 1)]];
       }
@@ -87,7 +89,10 @@ export function effectOf({ before, after, changed, span }: Change, { noise, isIg
   });
 }
 
-/** Null if `found` is as `expected`. Rows that expire may be absent from it, and either may have refreshed a row's times. */
+/**
+ * Returns the extra and missing row changes of `found` compared with `expected`, or null if there are none. Expiring
+ * rows may be absent from `found`, and updates that only refresh timestamps are ignored.
+ */
 export function differenceOf(found: Effect, expected: Effect): Difference | null {
   const isSame = (x: Entry, y: Entry): boolean =>
     x.isAdded === y.isAdded && x.timesMs.every((ms, i) => agree([ms, x.span!], [y.timesMs[i]!, y.span!]));
@@ -103,7 +108,10 @@ export function differenceOf(found: Effect, expected: Effect): Difference | null
   return difference.extra.length + difference.missing.length === 0 ? null : difference;
 }
 
-/** What remains of each list when entries with the same text are paired, the earliest times first. */
+/**
+ * Pairs entries that have the same text and satisfy `isPair`, the earliest timestamps first. Returns the unpaired
+ * entries of each list.
+ */
 function unpaired(left: Effect, right: Effect, isPair: (x: Entry, y: Entry) => boolean): [Entry[], Entry[]] {
   const textOf = ({ collection, text }: Entry): string => `${collection.name} ${text}`;
   const inOrder = (all: Effect): Effect => all.toSorted((x, y) => (x.timesMs[0] ?? 0) - (y.timesMs[0] ?? 0));
@@ -122,7 +130,10 @@ export function keyOf({ collection, isAdded, text }: Entry): string {
   return `${collection.name} ${isAdded} ${text}`;
 }
 
-/** Replaces each plain value, and each list or object that is noise as a whole. */
+/**
+ * Returns a normalized form of a JSON value, in which `replace` is applied to each primitive, and to each list or
+ * object that is generated as a whole.
+ */
 function mapped(
   value: PlainJson,
   place: string,

@@ -1,37 +1,50 @@
 /**
- * Learns which values of an application's data are generated, such as keys, tokens and salts, from two executions of
- * the same requests. A place is a collection and a path in its rows: "users.settings.devices[].id".
+ * Learns which values in an application's data are nondeterministic ("noise"), such as keys, tokens and salts, by
+ * comparing two executions of the same requests. A "place" is a collection and a path in its rows, such as
+ * "users.settings.devices[].id".
  */
 import type { PlainJson } from "../history.ts";
 import { type Change, changeOf, updatesOf } from "./change.ts";
 import type { Row } from "./state.ts";
 import { agree, isDuring, type Span, timeOf } from "./times.ts";
 
-/** A row of one execution, and the places where the other differs. Null if the other has no such row. */
+/**
+ * A row of one execution, with the field paths at which the other execution's row differs. `places` is null if the
+ * other has no matching row.
+ */
 type Sample = { readonly row: Row; readonly places: ReadonlySet<string> | null };
-/** What the samples say about the rows that are equal in all fields without noise. */
+/**
+ * What is known about a group of rows that are equal in all deterministic fields: their generated paths, and whether
+ * their number varied between executions.
+ */
 type Kind = { readonly places: Set<string>; isUneven: boolean };
 
-/** Pairing more rows by likeness would take too long, so they are paired in order. */
+/**
+ * Maximum number of rows that are paired by similarity, which takes quadratic time. Longer lists are paired by
+ * position.
+ */
 const PAIRED_MAX = 200;
-/** The characters around the only item of a list. */
+/** The number of characters, such as "[" and "]", that may surround the only item of a list stored as text. */
 const BRACKETS = 2;
 
 export class Noise {
   readonly values: Set<string> = new Set();
-  /** The places of objects whose keys are generated. Their values have the place "….*". */
+  /** The field paths of objects whose keys are generated. Their values have the path "….*". */
   readonly keys: Set<string> = new Set();
-  /** The collections in which equal requests change different numbers of rows. */
+  /** The collections that grew by different numbers of rows in two executions of the same requests. */
   readonly collections: Set<string> = new Set();
-  /** The places of times that follow the clock. */
+  /** The field paths that hold timestamps derived from the clock. */
   readonly clocks: Set<string> = new Set();
-  /** Those among them that were seen to differ by more, as with jitter or a timer. Any time is right there. */
+  /**
+   * The timestamp paths whose values differed by more than the clock explains, as with jitter or a timer. Any time is
+   * accepted there.
+   */
   readonly irregular: Set<string> = new Set();
-  /** The places of texts in which only some words differ. Each word has the place "…#0", "…#1" and so on. */
+  /** The field paths of texts in which only some words vary. The words have the paths "…#0", "…#1" and so on. */
   readonly texts: Set<string> = new Set();
-  /** The columns that have any such place. */
+  /** The columns that contain generated values or timestamps, by "collection.field". */
   readonly columns: Map<string, "generated" | "clock"> = new Map();
-  /** The length of the generated values that were one word. */
+  /** For each field path whose generated value was a single word of constant length, that length. */
   readonly #lengths: Map<string, number> = new Map();
   readonly #counted: Set<string> = new Set();
   readonly #samples: Map<string, Sample[]> = new Map();
@@ -41,7 +54,8 @@ export class Noise {
     this.#kinds.clear();
     this.#learnCounters(one);
     const spans = [one.span, other.span] as const;
-    // If the earlier requests were replayed in between, the rows that a foreign key names have noise of their own.
+    // Also compare the two starting states. If they were prepared separately, the rows that foreign keys reference
+    // contain generated values too.
     for (const { collection, added, removed } of changeOf(one.before, other.before).changed)
       for (const pair of paired(removed, added)) this.#sample(collection.name, pair, spans);
     for (const name of new Set([...one.changed, ...other.changed].map(({ collection }) => collection.name))) {
@@ -56,14 +70,17 @@ export class Noise {
         if (each === undefined) continue;
         for (const row of [...each.added, ...each.removed])
           if (!matched.has(row)) this.#add(name, { row, places: null });
-        // The other execution has left these rows as they were.
+        // Rows that only this execution updated are unchanged in the other, so compare their old and new versions.
         for (const update of updatesOf(each))
           if (!update.some((row) => matched.has(row))) this.#sample(name, update, [undefined, spans[i]]);
       }
     }
   }
 
-  /** A value that is the time of its own execution differs in every other one, which saves executing that. */
+  /**
+   * Marks as timestamps the fields of added rows that hold a time during the execution. Those must differ in any other
+   * execution, so no second one is needed to learn that.
+   */
   observe({ changed, span }: Change): void {
     for (const { collection, added } of changed)
       for (const [field, value] of added.flatMap((row) => Object.entries(row))) {
@@ -73,21 +90,30 @@ export class Noise {
       }
   }
 
-  /** The generated places of a row. A token in one row of a column does not hide a count in another. */
+  /**
+   * Returns a predicate for the field paths that are generated in this row. It is specific to similar rows, so that a
+   * random token in one row does not mask a counter in the same column of another.
+   */
   generatedIn(name: string, row: Row): (place: string) => boolean {
     const kind = this.#kindOf(name, row);
     return (place) =>
       this.#counted.has(place) || (kind === undefined || kind.isUneven ? this.values : kind.places).has(place);
   }
 
-  /** How many generated values a text lists. A list with one item looks like a single value while its noise is learned. */
+  /**
+   * Returns the number of generated values that a text lists, at least 1. This is needed because a list with one item
+   * looks like a single generated value during learning.
+   */
   countIn(place: string, value: PlainJson): number {
     const length = this.#lengths.get(place);
     if (length === undefined) return 1;
     return Math.max(1, wordsOf(value).filter((word) => word.length >= length - BRACKETS).length);
   }
 
-  /** In `collections`, only those rows count that equal executions were seen to have equally often. */
+  /**
+   * True if rows like this one must be ignored because their number may vary. In a collection of varying growth, that
+   * is every row except those seen equally often in both executions.
+   */
   isUneven(name: string, row: Row): boolean {
     return this.collections.has(name) && this.#kindOf(name, row)?.isUneven !== false;
   }
@@ -108,7 +134,10 @@ export class Noise {
     return this.#kinds.get(name)!.get(textOf(row));
   }
 
-  /** The new values of counters are generated, also where a reference, or a field named like one, holds them. */
+  /**
+   * Marks auto-increment fields as generated if they got new values. Also marks foreign keys, and fields named like
+   * one, that hold those values.
+   */
   #learnCounters({ changed }: Change): void {
     for (const { collection, added, removed } of changed) {
       const { name, counter } = collection;
@@ -175,7 +204,10 @@ export class Noise {
   }
 }
 
-/** Hexadecimal and Base64 have none of these separators. Binary data is one word, and so is a date with its time. */
+/**
+ * Splits a string into words at white space, commas, semicolons and bars, none of which occur in hexadecimal or Base64.
+ * Binary data stays one word, and so does a date with its time.
+ */
 export function wordsOf(value: PlainJson | undefined): string[] {
   return typeof value !== "string" ? [] : value.includes("\uFFFD") ? [value] : value.split(/[\s,;|]+(?!\d\d:\d\d)/);
 }
@@ -184,7 +216,7 @@ export function isObject(value: PlainJson | undefined): value is Row {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** Each row with the one that has the most fields in common with it. */
+/** Pairs each row of the shorter list with the remaining row of the other list that has the most equal fields. */
 function paired(left: readonly Row[], right: readonly Row[]): [Row, Row][] {
   if (left.length > right.length) return paired(right, left).map(([x, y]) => [y, x]);
   const rest = [...right];

@@ -1,39 +1,50 @@
-/** The stored data of an application, whatever stores it: collections of rows. */
+/** Represents an application's stored data as collections of rows, independently of the kind of store. */
 import type { PlainJson } from "../history.ts";
 
 export type Row = { readonly [field: string]: PlainJson };
 
-/** A table, a collection of documents, the keys with one prefix, a file, or the calls to an outside service. */
+/**
+ * A named set of rows: a table, a collection of documents, the keys with one prefix, a file, or the calls to an
+ * external service.
+ */
 export type Collection = {
-  /** As results name it. Unique in a state. */
+  /** The collection's name in reports. It is unique within a state. */
   readonly name: string;
-  /** A row that has not changed may be the same object as in an earlier state, which makes comparing faster. */
+  /**
+   * The collection's rows. An unchanged row may be the same object as in an earlier state, which speeds up comparisons.
+   */
   readonly rows: readonly Row[];
   /** The fields that identify a row. */
   readonly key?: readonly string[];
-  /** For each foreign key, the collection and the field that it names. */
+  /** For each foreign-key field, the collection and the field that it references. */
   readonly references?: { readonly [field: string]: readonly [collection: string, field: string] };
-  /** Its rows have a time to live, so any of them may rightly be absent. */
+  /** True if the rows have a time to live, so that any of them may legitimately be absent. */
   readonly isExpiring?: boolean;
-  /** With `isExpiring`: the rows that have none, in any state. */
+  /** The rows of an expiring collection that have no time to live. The set covers all states. */
   readonly lasting?: WeakSet<Row>;
-  /** The field that counts up from the rows that there are, so that equal executions give it equal values. */
+  /**
+   * An auto-increment field whose next value depends on the existing rows, so that identical executions give it equal
+   * values.
+   */
   readonly counter?: string;
-  /** Its rows are calls that an outside service has carried out. */
+  /** True if the rows are calls that an external service has executed. */
   readonly isOutside?: boolean;
-  /** Its rows are the mails that a server has received. */
+  /** True if the rows are the emails that a mail server has received. */
   readonly isMail?: boolean;
-  /** Its rows count the unfinished jobs of queues. */
+  /** True if the rows count the unfinished jobs of job queues. */
   readonly isJobs?: boolean;
-  /** With `isJobs`: no worker can take them yet. */
+  /** For a collection of job counts: true if the jobs are delayed, so that no worker can take them yet. */
   readonly isDelayed?: boolean;
-  /** A word that a message contains if it uses the collection. Default: its name. */
+  /** The word that a message to the store contains if it accesses this collection. Default: the collection's name. */
   readonly word?: string;
 };
 
 export type State = readonly Collection[];
 
-/** Adds "in `owner`" to the names that another database or server has used first. `owners` remembers those. */
+/**
+ * Appends "in `owner`" to each collection name that another database or server used first. `owners` records the first
+ * user of each name.
+ */
 export function uniquelyNamed(state: State, owner: string, owners: Map<string, string>): State {
   for (const { name } of state) if (!owners.has(name)) owners.set(name, owner);
   if (state.every(({ name }) => owners.get(name) === owner)) return state;

@@ -1,17 +1,17 @@
 /**
- * What locks promise to the transactions that commit. A lock may be lost at any time, so two sessions may believe that
- * they hold conflicting ones; then at most one of them may commit.
+ * Checks mutual exclusion among committed transactions. A lock may be lost at any time, so two sessions may believe
+ * that they hold conflicting locks; at most one of them may then commit.
  */
 import { type Demand, quoted } from "./transaction-state.ts";
 import type { LockRecords, ModeRecord, WriteRecord } from "./record.ts";
 
 type Grant = Extract<LockRecords["txn.locker"], { kind: "granted" }>;
 
-/** `order` counts the grants and the requests to commit before this one. */
+/** A granted lock. `order` is its position in the sequence of all grants and commit requests. */
 export type Lock = Grant & {
   readonly order: number;
   readonly grantedUs: number;
-  /** The timestamp of its session's first snapshot after the grant. */
+  /** The timestamp of the first snapshot that the lock's session took after the grant, or null if it has taken none. */
   nextSnapshot: number | null;
   hasOutlastedTenure: boolean;
 };
@@ -20,11 +20,16 @@ type Asked = {
   readonly order: number;
   readonly writes: readonly WriteRecord[];
   readonly locks: readonly Lock[];
-  /** A lock whose key had another value than the one returned with the grant. */
+  /**
+   * A held lock whose key's committed value, at the commit request, differed from the value returned with the grant.
+   */
   readonly stale: Lock | undefined;
 };
 
-/** A committed transaction has relied on the lock until `order`. `timestamp` is 0 if it wrote nothing. */
+/**
+ * A committed transaction's reliance on a lock, which lasted until its commit request at position `order`. `timestamp`
+ * is the commit's, or 0 if it wrote nothing.
+ */
 type Use = { readonly txn: string; readonly lock: Lock; readonly order: number; readonly timestamp: number };
 
 const CONFLICTS: { readonly [Mode in ModeRecord]: readonly ModeRecord[] } = {
@@ -42,7 +47,7 @@ export class ExclusionRules {
   readonly #demand: Demand;
   readonly #asked = new Map<string, Asked>();
   readonly #uses = new Map<string, Use[]>();
-  /** The newest committed values. */
+  /** The newest committed value of each key. */
   readonly #values = new Map<string, string | null>();
   #order = 0;
 
@@ -54,7 +59,9 @@ export class ExclusionRules {
     return { ...grant, order: this.#order++, grantedUs, nextSnapshot: null, hasOutlastedTenure: false };
   }
 
-  /** The application asks to commit. Writes also rely on the session's own locks. */
+  /**
+   * Records a commit request and the locks that it relies on: the transaction's own and, if it writes, its session's.
+   */
   ask(txn: string, writes: readonly WriteRecord[], held: readonly Lock[]): void {
     const locks = held.filter((lock) => lock.txn === txn || (lock.txn === "" && writes.length > 0));
     const stale = locks.find(({ txn: owner, key, mode, value }) => {
@@ -63,7 +70,10 @@ export class ExclusionRules {
     this.#asked.set(txn, { order: this.#order++, writes, locks, stale });
   }
 
-  /** Returns the locks that it has relied on, and none if the commit is known already. */
+  /**
+   * Checks a commit against earlier commits with conflicting locks. Returns the locks that it relied on, or none if the
+   * commit was already processed.
+   */
   commit(txn: string, timestamp: number): readonly Lock[] {
     const asked = this.#asked.get(txn);
     if (asked === undefined) return [];

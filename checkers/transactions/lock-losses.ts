@@ -1,17 +1,23 @@
-/** The rule that every lost lock has a cause: a silent session, a lease on another node, or a write without a lock. */
+/**
+ * Checks that every lost lock has a cause: its session expired, its range's lease moved to another node, or a
+ * transaction wrote the key without a lock.
+ */
 import type { Moment } from "../monitor.ts";
 import type { RangeStepRecord, RangeTenureRecord } from "../ranges/record.ts";
 import { type Demand, holds, quoted } from "./transaction-state.ts";
 import type { Lock } from "./lock-exclusion.ts";
 import type { LockTableRecord, SpanRecord, WriteRecord } from "./record.ts";
 
-/** A tenure has begun on one boot of `node`, or (no `boot`) a step has left the lease with `node`, or unheld. */
+/**
+ * An event of a range's lease. With `boot`, that boot of `node` began to serve the range. Without, a replicated step
+ * left the lease with `node`, or with no node if that is empty.
+ */
 type LeaseEvent = SpanRecord & { readonly node: string; readonly boot?: number; readonly isAcquired?: boolean };
-/** Where a lock was first granted, and the number of lease events before that. */
+/** The node and boot that first granted a lock, and the number of lease events before the grant. */
 type Origin = { readonly node: string; readonly boot: number; readonly events: number; isDropped: boolean };
 
 const RULE = "lost-lock-has-cause";
-/** A monotonic clock runs at most so many times too fast. */
+/** The maximum factor by which a host's monotonic clock can run faster than true time. */
 const CLOCK_RATE_MAX = 2;
 
 export class LossRules {
@@ -19,12 +25,12 @@ export class LossRules {
   readonly #prefix: string;
   readonly #events: LeaseEvent[] = [];
   readonly #steps = new Set<string>();
-  /** By session and number. */
+  /** Where each lock was first granted, keyed by its session and its number. */
   readonly #origins = new Map<string, Origin>();
-  /** By node and session: the earliest true time of its expiry. */
+  /** The earliest true time at which a node may expire a session, keyed by node and session. */
   readonly #expiries = new Map<string, number>();
   readonly #livesUs = new Map<string, number>();
-  /** By transaction: the keys that it writes without the lock for that. */
+  /** For each transaction, the keys that it writes without holding a sufficient lock. */
   readonly #unlocked = new Map<string, string[]>();
 
   constructor(demand: Demand, prefix: string) {
@@ -82,7 +88,10 @@ export class LossRules {
     });
   }
 
-  /** A session reports one of its locks as lost: that on `key`, or (null) any. */
+  /**
+   * Checks that a loss that a session reports has a cause: a node dropped the lock, or the key moved to another node or
+   * boot. A null `key` means any of its locks.
+   */
   reported(session: string, held: readonly Lock[], key: string | null): void {
     const isLost = (lock: Lock): boolean => {
       const origin = this.#origins.get(`${session} ${lock.number}`);
@@ -96,14 +105,20 @@ export class LossRules {
     });
   }
 
-  /** A session gives up its lock on `key`, which it has held for `heldUs`, because no leaseholder confirms it. */
+  /**
+   * Checks that a session that gives up a lock because no leaseholder confirms it has held it (`heldUs`) long enough
+   * for it to have expired.
+   */
   unconfirmed(session: string, key: string, heldUs: number): void {
     this.#demand(heldUs >= (this.#livesUs.get(session) ?? 0) / CLOCK_RATE_MAX, RULE, () => {
       return `${session} gave up its lock on ${quoted(key)} after ${heldUs} µs, before any node could have dropped it.`;
     });
   }
 
-  /** Whether, between the node's last two tenures of the key, there was a lease that it has not served under. */
+  /**
+   * True if, between this host's last two periods of serving the key, there was a lease that it did not serve under, so
+   * that it may have missed changes.
+   */
   #wasAway(key: string, host: string): boolean {
     const events = this.#eventsOn(key, 0).slice(0, -1);
     const between = events.slice(events.findLastIndex(({ node, boot }) => node === host && boot !== undefined) + 1);

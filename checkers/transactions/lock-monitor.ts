@@ -1,6 +1,7 @@
 /**
- * The monitor of locks. It compares the results that sessions return with each other, with the commits that
- * replicas apply, and with the leases. Its transactions are those of `TransactionMonitor`, which checks the rest.
+ * Monitors the locks of the transaction layer. It compares what sessions report with each other, with the commits that
+ * replicas apply, and with the ranges' leases. `TransactionMonitor` checks the other properties of the same
+ * transactions.
  */
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../monitor.ts";
 import { AppliedCommands } from "../ranges/applied-commands.ts";
@@ -13,7 +14,7 @@ import type { AppliedRecord, CoordinatorRecord, LockRecords, ModeRecord, TxnReco
 
 type Records = TxnRecords & LockRecords & Pick<RangeRecords, "ranges.tenure" | "ranges.step">;
 type Wait = { readonly key: string; readonly mode: ModeRecord | null; wasInCycle: boolean };
-/** A commit under way. Its writes rely on the session's own locks on `keys`, also after the session gives them up. */
+/** A commit in progress. Its writes rely on the session-level locks on `keys`, even after the session releases them. */
 type Commit = { readonly txn: string; readonly keys: readonly string[]; hasLostLock: boolean };
 type Session = { readonly host: string; readonly locks: Map<number, Lock>; wait: Wait | null; commit: Commit | null };
 
@@ -43,7 +44,7 @@ export class LockMonitor implements Monitor<Records> {
       for (const [id, session] of this.#sessions) if (session.host === host) this.#sessions.delete(id);
     },
   };
-  /** How often each path was taken. */
+  /** Counts how often each case of the protocol occurred, such as a wait, an upgrade or a deadlock. */
   readonly paths: Map<string, number> = new Map();
   readonly #demand: Demand = (condition, property, message) => {
     if (!condition) this.violations.push({ property, message: message() });
@@ -51,16 +52,18 @@ export class LockMonitor implements Monitor<Records> {
   readonly #prefix: string;
   readonly #sessions = new Map<string, Session>();
   readonly #tables = new Map<string, () => readonly string[]>();
-  /** By host, until the commit that follows. */
+  /**
+   * For each host, the locks that its application says it holds. The host's next commit checks and clears the entry.
+   */
   readonly #wanted = new Map<string, LockRecords["txn.wanted"]>();
-  /** By session and key: the locks of sessions whose loss was reported to the application. */
+  /** The session-level locks whose loss was reported to the application, as "session key". */
   readonly #lost = new Set<string>();
   readonly #commands = new AppliedCommands();
   readonly #exclusion = new ExclusionRules(this.#demand);
   readonly #losses: LossRules;
   #grants = 0;
 
-  /** `prefix` makes a key of the service a whole key. */
+  /** `prefix` is prepended to the service's keys to form the keys of the range store. */
   constructor(prefix: string) {
     this.#prefix = prefix;
     this.#losses = new LossRules(this.#demand, prefix);
@@ -70,7 +73,7 @@ export class LockMonitor implements Monitor<Records> {
     return this.#grants;
   }
 
-  /** A lock or a waiter that some node still has, or null. */
+  /** Describes a lock or waiter that some node still has, or returns null if there is none. */
   leftover(): string | null {
     for (const [host, inspect] of this.#tables)
       for (const key of inspect()) return `${host} still has a lock or a waiter on ${quoted(key)}`;
@@ -104,7 +107,8 @@ export class LockMonitor implements Monitor<Records> {
     if (record.kind !== "lost") return;
     this.#take(record.key === null ? "lost" : "session-lost");
     const { commit } = session;
-    // The commit fails for a loss that a heartbeat has found first, and that was checked then.
+    // Skip this report if the commit is failing for a loss that a heartbeat already reported, because that loss was
+    // checked then.
     if (record.key === null && commit?.hasLostLock) return;
     if (record.key !== null && commit?.keys.includes(record.key)) commit.hasLostLock = true;
     if (record.key !== null) this.#lost.add(`${id} ${record.key}`);
@@ -113,7 +117,10 @@ export class LockMonitor implements Monitor<Records> {
     else this.#losses.reported(id, held, record.key);
   }
 
-  /** Only holders count: the order of a queue never justifies a deadlock. */
+  /**
+   * True if the session is in a wait-for cycle. Only lock holders count, because a position in a wait queue never
+   * justifies a deadlock error.
+   */
   #isInCycle(start: Session): boolean {
     const reached = new Set([start]);
     for (const session of reached) {

@@ -1,4 +1,4 @@
-/** The rule that a session holds a lock for exactly as long as its application wants it. */
+/** Checks at each commit that a session holds exactly the locks that its application has taken and not released. */
 import { type Demand, quoted } from "./transaction-state.ts";
 import type { Lock } from "./lock-exclusion.ts";
 import type { LockRecords, ModeRecord } from "./record.ts";

@@ -1,4 +1,7 @@
-/** The monitor of transactions. It follows each one from its coordinator to its rows; a violation names its rule. */
+/**
+ * Monitors each transaction from its coordinator's steps to the rows that it writes. Each violation names the rule that
+ * it breaks.
+ */
 import type { HostRecords, Listeners, Monitor, Violation } from "../monitor.ts";
 import { AppliedCommands } from "../ranges/applied-commands.ts";
 import { type Demand, type TransactionState, newTransaction, quoted } from "./transaction-state.ts";
@@ -7,7 +10,7 @@ import type { AppliedRecord, CoordinatorRecord, ServedRecord, TxnRecords, TxnSte
 import { RowRules } from "./row-rules.ts";
 import { VersionRules } from "./version-rules.ts";
 
-/** How far counting may carry a hybrid clock beyond the fastest wall clock. */
+/** Maximum amount, in microseconds, by which logical ticks may advance a hybrid clock beyond the fastest wall clock. */
 const COUNTED_US_MAX = 1_000;
 
 export class TransactionMonitor implements Monitor<TxnRecords> {
@@ -18,7 +21,7 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
     "txn.served": (record) => this.#served(record),
     "txn.applied": (record) => this.#applied(record),
   };
-  /** How often each path of the protocol was taken. */
+  /** Counts how often each case of the protocol occurred, such as a refresh or a one-phase commit. */
   readonly paths: Map<string, number> = new Map();
   readonly #demand: Demand = (condition, property, message) => {
     if (!condition) this.violations.push({ property, message: message() });
@@ -30,7 +33,9 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
   readonly #offsetUsMax: number;
   #newestSnapshot = 0;
 
-  /** `retentionUs` is that of the service, and `offsetUsMax` that of the clocks. */
+  /**
+   * `retentionUs` is how long the service keeps old versions, and `offsetUsMax` is the maximum offset between clocks.
+   */
   constructor({ retentionUs, offsetUsMax }: { readonly retentionUs: number; readonly offsetUsMax: number }) {
     this.#offsetUsMax = offsetUsMax;
     this.#rows = new RowRules(this.#demand, retentionUs);
@@ -40,7 +45,10 @@ export class TransactionMonitor implements Monitor<TxnRecords> {
     return this.#transactions.size;
   }
 
-  /** What a store without running transactions has yet to clean up, or null. */
+  /**
+   * Describes an intent, transaction record or old version that has not been cleaned up, or returns null. Call it when
+   * no transaction is running.
+   */
   leftover(): string | null {
     for (const [key, { txn }] of this.#rows.intents) return `the intent of ${txn} on ${quoted(key)} is not resolved`;
     for (const { id, record } of this.#transactions.values())

@@ -1,15 +1,18 @@
-/** For runs without faults: expiries and sweeps are for clients that have died, and must not hide a missing release. */
+/**
+ * Checks that no lock or transaction expires in a run without faults, and that intents are resolved promptly. Expiry
+ * and background cleanup exist for dead clients, and must not hide a missing release.
+ */
 import type { Monitor, Violation } from "../monitor.ts";
 import type { LockRecords, TxnRecords } from "./record.ts";
 
-/** A few round trips and syncs. */
+/** The time allowed from a commit to the resolution of its intents: a few round trips and disk syncs. */
 const RESOLVED_WITHIN_US = 300_000;
 
 export class PromptnessMonitor implements Monitor<TxnRecords & LockRecords> {
   readonly name: string = "nothing-expires";
   readonly violations: Violation[] = [];
   readonly #committedUs = new Map<string, number>();
-  /** By transaction and key, since every replica reports the step. */
+  /** The intents already resolved, as "txn key". Every replica reports the step, but only the first report counts. */
   readonly #resolved = new Set<string>();
   #judged = 0;
 

@@ -1,10 +1,13 @@
-/** The rules about a transaction's record: how its status may move, and what justifies a push, an abort and a removal. */
+/** Checks a transaction's record: its status transitions, and that each push, abort and removal is justified. */
 import type { Demand, TransactionState } from "./transaction-state.ts";
 import type { TxnStep } from "./record.ts";
 
 type RecordStep = Extract<TxnStep, { kind: "record" }>;
 
-/** `by` is the transaction that asked for the step, and `at` the leaseholder's time. */
+/**
+ * Checks a write of a transaction's record. `by` is the transaction that requested it, and `at` is the leaseholder's
+ * clock.
+ */
 export function checkRecord(
   demand: Demand,
   known: TransactionState,
@@ -42,7 +45,10 @@ export function checkRecord(
   known.record = step;
 }
 
-/** A leaseholder has answered "aborted" because it found no record. */
+/**
+ * Checks a leaseholder's reply that a transaction is aborted because it has no record. That is valid only after the
+ * deadline for creating one.
+ */
 export function checkMissing(demand: Demand, known: TransactionState, at: number): void {
   demand(known.record === null && at >= known.deadline, "justified-abort", () => {
     return `${known.id} counted as aborted at ${at}, but it has a record or may create one until ${known.deadline}.`;

@@ -1,4 +1,7 @@
-/** The rules about what the rows hold: intents exclude each other and follow their record, and only garbage is collected. */
+/**
+ * Checks the stored rows: a key has at most one intent, intents are resolved according to their transaction's record,
+ * and only obsolete versions are collected.
+ */
 import { type Demand, type TransactionState, quoted } from "./transaction-state.ts";
 import type { TxnStep, WriteRecord } from "./record.ts";
 
@@ -9,7 +12,7 @@ export class RowRules {
   readonly intents: Map<string, Intent> = new Map();
   readonly #demand: Demand;
   readonly #retentionUs: number;
-  /** The versions that have not been collected, newest first. */
+  /** For each key, the versions that have not been garbage-collected, newest first. */
   readonly #stored = new Map<string, Stored[]>();
 
   constructor(demand: Demand, retentionUs: number) {
@@ -17,7 +20,7 @@ export class RowRules {
     this.#retentionUs = retentionUs;
   }
 
-  /** A key with a version that will be collected some day, or undefined. */
+  /** Returns a key that still has an obsolete version or a tombstone to collect, or undefined if there is none. */
   keyWithGarbage(): string | undefined {
     return [...this.#stored].find(([, versions]) => versions.length > 1 || versions[0]?.isDeletion)?.[0];
   }
@@ -40,7 +43,7 @@ export class RowRules {
     }
   }
 
-  /** Every write has its intent, at or below the commit. */
+  /** Checks that every write of a committing transaction has its intent, at or below the commit timestamp. */
   commitRecord({ id, writes }: TransactionState, timestamp: number): void {
     for (const { key, value } of writes ?? []) {
       const intent = this.intents.get(key);
@@ -66,7 +69,9 @@ export class RowRules {
     this.#store(key, timestamp, intent?.value ?? null);
   }
 
-  /** Only what was replaced or deleted at least `retentionUs` ago may go. */
+  /**
+   * Checks a garbage collection: it may drop only versions that were replaced or deleted at least `retentionUs` ago.
+   */
   collect({ key, threshold, kept }: Extract<TxnStep, { kind: "collected" }>, at: number): void {
     this.#demand(threshold <= at - this.#retentionUs, "justified-collection", () => {
       return `versions of ${quoted(key)} up to ${threshold} were collected at ${at}, before the retention time was over.`;

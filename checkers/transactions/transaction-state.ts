@@ -1,35 +1,38 @@
-/** What the monitor knows of each transaction, from its coordinator and from the steps that replicas have applied. */
+/**
+ * The state that the monitor keeps for each transaction, from its coordinator's records and the steps that replicas
+ * have applied.
+ */
 import type { IsolationRecord, SpanRecord, WriteRecord } from "./record.ts";
 
 export type TransactionState = {
   readonly id: string;
   readonly isolation: IsolationRecord;
   readonly priority: number;
-  /** It is a session's, and its locks guard its writes. */
+  /** True if the transaction belongs to a session, and locks protect its writes. */
   readonly isLocking: boolean;
-  /** The timestamp of its snapshot, and the reads that the coordinator has accepted. */
+  /** The timestamp of the transaction's current snapshot. */
   timestamp: number;
   readonly reads: { readonly span: SpanRecord; readonly timestamp: number }[];
-  /** Null until the application commits. */
+  /** The transaction's writes, or null until the application asks to commit. */
   writes: readonly WriteRecord[] | null;
-  /** The highest timestamp at which any snapshot had been taken when the application asked it to commit. */
+  /** The highest timestamp of any transaction's snapshot at the time when this one was asked to commit. */
   snapshotBefore: number;
-  /** Its record can be created only before this time. */
+  /** The transaction's record can be created only before this time. */
   deadline: number;
-  /** The highest expiry that its coordinator has asked for. */
+  /** The latest expiry time that the coordinator has requested for the transaction's record. */
   askedExpiry: number;
   record: { readonly status: string; readonly timestamp: number; readonly expires: number } | null;
-  /** Its record was removed, or found missing after the deadline. */
+  /** True if the transaction's record was removed, or was found missing after the deadline for creating it. */
   isClosed: boolean;
   committedAt: number | null;
   outcome: string | null;
-  /** Keys whose intents have become versions. */
+  /** The keys whose intents have become committed versions. */
   readonly resolved: Set<string>;
-  /** The transactions whose intents have blocked its writes. */
+  /** The transactions whose intents have blocked this transaction's writes. */
   readonly blockers: Set<string>;
 };
 
-/** Notes that `rule` is broken unless the condition holds. */
+/** Records a violation of `rule` unless `condition` is true. */
 export type Demand = (condition: boolean, rule: string, message: () => string) => void;
 
 export function newTransaction(

@@ -1,26 +1,26 @@
 /**
- * The rules about timestamps. They compare every read with a model of all committed versions, in which a transaction
- * appears at once when its commit is applied, and from which nothing is collected.
+ * Checks the timestamps of reads and commits against a model of all committed versions. In the model, a transaction's
+ * writes appear atomically when its commit is applied, and no version is ever collected.
  */
 import { type Demand, holds, type TransactionState, quoted } from "./transaction-state.ts";
 import type { ServedRecord, SpanRecord } from "./record.ts";
 
-/** `order` counts the commits before this one. */
+/** A committed version of a key. `order` is the number of commits that were applied before its own. */
 type Version = {
   readonly txn: string;
   readonly timestamp: number;
   readonly value: string | null;
   readonly order: number;
 };
-/** `highest` is the highest timestamp of this read and of all before it. */
+/** A served read. `highest` is the highest timestamp of this read and all earlier ones. */
 type Read = { readonly txn: string; readonly span: SpanRecord; readonly timestamp: number; readonly highest: number };
 
 export class VersionRules {
   readonly #demand: Demand;
-  /** Oldest first. */
+  /** The committed versions of each key, oldest first. */
   readonly #versions = new Map<string, Version[]>();
   readonly #reads: Read[] = [];
-  /** For each snapshot, by transaction and limit: the number of commits before it was taken. */
+  /** The number of commits that preceded each snapshot, keyed by its transaction and uncertainty limit. */
   readonly #snapshots = new Map<string, number>();
   #commits = 0;
 
@@ -33,7 +33,10 @@ export class VersionRules {
     if (!this.#snapshots.has(name)) this.#snapshots.set(name, this.#commits);
   }
 
-  /** A read returns the model's state, and misses no commit that came before its snapshot in real time. */
+  /**
+   * Checks that a read returned the committed values at its timestamp, and missed no commit that preceded its snapshot
+   * in real time.
+   */
   read({ txn, span, timestamp, limit, rows }: Extract<ServedRecord, { kind: "read" }>): void {
     const before = this.#snapshots.get(`${txn} ${limit}`) ?? 0;
     const served = new Map(rows.map(({ key, value }) => [key, value]));
@@ -55,7 +58,10 @@ export class VersionRules {
     this.#noteRead(txn, span, timestamp);
   }
 
-  /** A read at `from` now counts as one at `timestamp`. */
+  /**
+   * Moves a read from timestamp `from` to `timestamp`, and checks that no other transaction wrote its key span in
+   * between.
+   */
   refresh(txn: string, span: SpanRecord, from: number, timestamp: number): void {
     if (timestamp === from) return;
     for (const [key, versions] of this.#within(span)) {
@@ -67,7 +73,7 @@ export class VersionRules {
     this.#noteRead(txn, span, timestamp);
   }
 
-  /** All reads of the transaction count as reads at `timestamp`. */
+  /** Moves all reads of the transaction to `timestamp`, and checks that they are still valid there. */
   advance({ id, reads }: TransactionState, timestamp: number): void {
     for (const read of reads) this.refresh(id, read.span, read.timestamp, timestamp);
   }

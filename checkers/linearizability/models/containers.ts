@@ -1,7 +1,8 @@
 /**
- * Containers: queue, stack, priority queue and deque. A removal that finds nothing answers null.
+ * Sequential models of containers: queue, stack, priority queue and deque. A removal from an empty container returns
+ * null.
  *
- * A pending removal took whatever is next, or found nothing; the latter changes nothing, so it need not be considered.
+ * A pending removal either took the next element or found none. The latter changes nothing, so the models omit it.
  */
 import { type Operation, type PlainJson, show } from "../../history.ts";
 import type { Model } from "../model.ts";
@@ -9,7 +10,7 @@ import { isSameValue, keyOfValue } from "../../values.ts";
 
 type Items = readonly PlainJson[];
 
-/** First in, first out: enq (enqueue), deq (dequeue), peek. */
+/** Returns the model of a FIFO queue, with the operations enq (or enqueue), deq (or dequeue) and peek. */
 export function queueModel(): Model<Items> {
   const enq = put((items, value) => [...items, value]);
   return makeContainer("queue", {
@@ -21,13 +22,15 @@ export function queueModel(): Model<Items> {
   });
 }
 
-/** Last in, first out: push, pop, peek. */
+/** Returns the model of a stack, with the operations push, pop and peek. */
 export function stackModel(): Model<Items> {
   const push = put((items, value) => [...items, value]);
   return makeContainer("stack", { push, pop: take(takeLast), peek: look(takeLast) });
 }
 
-/** Smallest number first: insert (add), poll, peek. */
+/**
+ * Returns the model of a priority queue of numbers, smallest first, with the operations insert (or add), poll and peek.
+ */
 export function priorityQueueModel(): Model<Items> {
   const insert = put((items, value) => [...items, value].sort((left, right) => Number(left) - Number(right)));
   const functions = { insert, add: insert, poll: take(takeFirst), peek: look(takeFirst) };
@@ -41,7 +44,10 @@ export function priorityQueueModel(): Model<Items> {
   return { ...model, problemWith };
 }
 
-/** Both ends: pushFront, pushBack, popFront, popBack, peekFront, peekBack; also written push_front and so on. */
+/**
+ * Returns the model of a double-ended queue, with the operations pushFront, pushBack, popFront, popBack, peekFront and
+ * peekBack. Snake case, such as push_front, is also accepted.
+ */
 export function dequeModel(): Model<Items> {
   const functions = {
     pushFront: put((items, value) => [value, ...items]),
@@ -58,7 +64,10 @@ export function dequeModel(): Model<Items> {
   return makeContainer("deque", { ...functions, ...(Object.fromEntries(snake) as typeof functions) });
 }
 
-/** True for what shows an element and leaves it: the algorithms that go by values know puts and takes alone. */
+/**
+ * True for a peek, which returns an element without removing it. The specialized container algorithms do not support
+ * peeks.
+ */
 export function isLook({ f }: Operation): boolean {
   return f.startsWith("peek");
 }
@@ -82,7 +91,7 @@ function look(apply: Take): ContainerFunction {
 }
 
 function makeContainer(name: string, functions: Readonly<Record<string, ContainerFunction>>): Model<Items> {
-  const kindOf = ({ f }: Operation): ContainerFunction["kind"] => functions[f]!.kind; // the functions are checked before a search
+  const kindOf = ({ f }: Operation): ContainerFunction["kind"] => functions[f]!.kind; // f is already validated
   return {
     name,
     functions: Object.keys(functions),
@@ -115,7 +124,10 @@ function takeLast(items: Items): Taken {
   return items.length === 0 ? undefined : { value: items[items.length - 1]!, rest: items.slice(0, -1) };
 }
 
-/** A removal without an answer belongs to no known element, which keeps the shrinker from deleting any. */
+/**
+ * Returns the value that an operation inserted or returned. A pending removal has no known value, which stops the
+ * shrinker from deleting any element.
+ */
 function elementOf(operation: Operation, isInsertion: boolean): string | undefined {
   if (isInsertion) return `${keyOfValue(operation.input)}`;
   if (operation.isPending) return undefined;

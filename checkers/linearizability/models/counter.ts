@@ -1,5 +1,6 @@
 /**
- * Counters: inc returns the new value, faa (fetch-and-add) the old one, and either may return nothing; add; read.
+ * The sequential model of a counter, with the operations inc, faa (fetch-and-add), add and read. inc returns the new
+ * value and faa the old one; either may return nothing.
  */
 import { type Operation, show } from "../../history.ts";
 import type { Model } from "../model.ts";
@@ -32,7 +33,10 @@ function step(value: number, operation: Operation): readonly number[] {
   return operation.output === (operation.f === "faa" ? value : next) ? [next] : [];
 }
 
-/** Jepsen's add echoes its argument, or says nothing; inc and faa answer with a value of the counter. */
+/**
+ * True if the operation's result is a value of the counter, as for inc and faa. Jepsen's add only echoes its argument
+ * or returns nothing.
+ */
 function isAnswered(operation: Operation): boolean {
   return operation.f !== "add" && typeof operation.output === "number";
 }

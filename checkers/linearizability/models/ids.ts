@@ -1,6 +1,4 @@
-/**
- * Generators of ids: unique ones, and ones that rise. A pending call changes nothing that anybody can see.
- */
+/** Sequential models of id generators, with unique or with increasing ids. A pending call has no observable effect. */
 import { type Operation, show } from "../../history.ts";
 import type { Model } from "../model.ts";
 import { compareText, keyOfValue } from "../../values.ts";
@@ -11,7 +9,7 @@ const COMMON = {
   isPure: (operation: Operation): boolean => operation.isPending,
 };
 
-/** Ids must be unique. The state lists the ids issued so far. */
+/** Returns the model of a generator whose ids must be unique. The state lists the ids issued so far. */
 export function uniqueIdsModel(): Model<readonly string[]> {
   return {
     ...COMMON,
@@ -27,7 +25,7 @@ export function uniqueIdsModel(): Model<readonly string[]> {
   };
 }
 
-/** Ids must increase. The state is the last id issued. */
+/** Returns the model of a generator whose ids must increase. The state is the last id issued. */
 export function monotonicIdsModel(): Model<number> {
   return {
     ...COMMON,

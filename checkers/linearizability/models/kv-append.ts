@@ -1,19 +1,21 @@
 /**
- * A key-value store of strings with append: get, put, append, as in porcupine's test data. Absent keys hold "".
+ * Models a key-value store of strings with get, put and append, as in Porcupine's test data. An absent key holds "".
  *
- * kvAppendModel is the plain definition. kvAppendModelFor refines it by the history that is to be judged, which keeps
- * the search from trying orders that no get could have seen:
- *   - a value that is not a prefix of anything a get returned can never be seen, nor can what appends make of it, until the
- *     next put: all such values are one state, LOST;
- *   - where the values written to a key are all different and none is a prefix of another, what a get returned tells exactly
- *     which writes it is made of. An append that some get has seen is then legal only where that get says it went.
- * A history is linearizable under the refined model exactly when it is under the plain one (a property test).
+ * kvAppendModel is the plain definition. kvAppendModelFor specializes it to one history, so that the search skips
+ * orders that no get could have seen:
+ * - A value that is not a prefix of any get's result can never be observed, nor can any extension of it, until the next
+ *   put. All such values become one state, LOST.
+ * - If the values written to a key are distinct and none is a prefix of another, a get's result identifies the writes
+ *   that produced it. An append that some get saw is then legal only at the position where the get saw it.
+ *
+ * A history is linearizable under the specialized model exactly when it is under the plain one; a property test checks
+ * that.
  */
 import { type Operation, show } from "../../history.ts";
 import type { Model } from "../model.ts";
 import { compareText } from "../../values.ts";
 
-/** A value that no get can return any more. */
+/** The state that replaces every value that is not a prefix of any get's result. */
 const LOST = null;
 type AppendState = string | typeof LOST;
 
@@ -28,8 +30,8 @@ export function kvAppendModel(): Model<string> {
 }
 
 /**
- * Specializes the model to one history. Pass all operations of all keys. Those that do not fit the model are ignored
- * here.
+ * Returns the kv-append model specialized to one history, which speeds up the search. Pass all operations of all keys;
+ * malformed ones are ignored here.
  */
 export function kvAppendModelFor(operations: readonly Operation[]): Model<AppendState> {
   const seen = new Map<string, ReadValues>();
@@ -67,9 +69,12 @@ function stepPlain(state: string, operation: Operation): readonly string[] {
 
 /** What the gets of one key returned. */
 type ReadValues = {
-  /** Distinct, in order of code points: the values with a given prefix are neighbours. */
+  /** The distinct results of the gets, sorted, so that those with a common prefix are adjacent. */
   readonly values: readonly string[];
-  /** Written values that a get contains; undefined when the values do not tell. */
+  /**
+   * The written strings that occur in some get's result. Undefined if the results cannot be split into writes
+   * unambiguously.
+   */
   readonly appended: ReadonlySet<string> | undefined;
 };
 
@@ -106,14 +111,17 @@ function lookAt(operations: readonly Operation[]): ReadValues {
   return { values, appended: isPrefixCode(written) ? partsOf(values, written) : undefined };
 }
 
-/** All different, none empty, none a prefix of another: then a concatenation falls apart in one way only. */
+/**
+ * True if the sorted strings are distinct and non-empty, and none is a prefix of another. A concatenation of them then
+ * splits in only one way.
+ */
 function isPrefixCode(sorted: readonly string[]): boolean {
   if (sorted[0] === "") return false;
   for (let i = 1; i < sorted.length; i += 1) if (sorted[i]!.startsWith(sorted[i - 1]!)) return false;
   return true;
 }
 
-/** The written values that the returned ones are made of, as far as they fall apart. */
+/** Splits each returned value into written strings, as far as possible, and returns the strings that occur. */
 function partsOf(values: readonly string[], written: readonly string[]): ReadonlySet<string> {
   const known = new Set(written);
   const lengths = [...new Set(written.map((text) => text.length))].sort((left, right) => left - right);
@@ -140,7 +148,7 @@ function groupByKey(operations: readonly Operation[]): Map<string, Operation[]> 
   return parts;
 }
 
-/** The text that is put or appended; problemWith has seen that it is one. */
+/** Returns the string argument of a put or append. `problemWith` has already validated its type. */
 function textOf(operation: Operation): string {
   return operation.input as string;
 }

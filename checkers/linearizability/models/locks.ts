@@ -1,14 +1,17 @@
 /**
- * Locks: a mutex that anybody may release (Knossos' mutex), one that knows its owner, one that its owner may acquire
- * again, and a semaphore.
+ * Sequential models of locks: a mutex that any process may release (as in Knossos), a mutex with an owner, a reentrant
+ * mutex, and a semaphore.
  *
- * Operations are acquire and release; of a semaphore their argument is how many permits, one where there is none. With
- * owners the holder is the process; a permit is released by who acquired it.
+ * The operations are acquire and release. For a semaphore, their argument is the number of permits, by default one.
+ * With owners, only the process that acquired a permit may release it.
  */
 import { type Operation, show } from "../../history.ts";
 import type { Model } from "../model.ts";
 
-/** Processes that hold a permit, once for each, in rising order; a negative one stands for an unknown holder. */
+/**
+ * The state of a lock: the holding process of each acquired permit, sorted. A model without owners uses -1 as the
+ * process.
+ */
 type Holders = readonly number[];
 
 const ANYBODY = -1;
@@ -17,7 +20,7 @@ export function mutexModel(hasOwners: boolean): Model<Holders> {
   return locksModel("mutex", { permits: 1, hasOwners, isReentrant: false });
 }
 
-/** Its owner may acquire it again, and holds it until it has released it as often. */
+/** Returns the model of a reentrant mutex: its owner may acquire it again, and must release it as many times. */
 export function reentrantMutexModel(): Model<Holders> {
   return locksModel("mutex", { permits: 1, hasOwners: true, isReentrant: true });
 }
@@ -43,7 +46,8 @@ function locksModel(name: string, { permits, hasOwners, isReentrant }: Kind): Mo
       const count = countOf(operation, name);
       const held = holders.filter((each) => each === holder).length;
       if (operation.f === "release") return held < count ? [] : [without(holders, holder, count)];
-      // One permit cannot be acquired twice by its owner either, unless that is what the lock is for.
+      // An acquire needs enough free permits, even if the caller is the holder. Only a reentrant lock lets its holder
+      // acquire it again.
       const isFree = holders.length + count <= permits || (isReentrant && held === holders.length);
       return isFree ? [[...holders, ...Array<number>(count).fill(holder)].sort((left, right) => left - right)] : [];
     },
@@ -57,7 +61,10 @@ function locksModel(name: string, { permits, hasOwners, isReentrant }: Kind): Mo
   };
 }
 
-/** Of a mutex the argument says nothing: Jepsen's histories have any there. */
+/**
+ * Returns the number of permits that an operation acquires or releases. A mutex ignores the argument, which is
+ * arbitrary in Jepsen's histories.
+ */
 function countOf({ input }: Operation, name: string): number {
   return name === "semaphore" && typeof input === "number" ? input : 1;
 }

@@ -1,5 +1,6 @@
 /**
- * An append-only log: append (answers with its offset, the length before it, or with nothing) and read (the whole log).
+ * The sequential model of an append-only log. append returns its offset (the previous length) or nothing, and read
+ * returns the whole log.
  */
 import { type Operation, type PlainJson, show } from "../../history.ts";
 import type { Model } from "../model.ts";

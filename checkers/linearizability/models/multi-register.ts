@@ -1,8 +1,9 @@
 /**
- * Several registers read and written together: txn with micro-operations [read, key, value] and [write, key, value].
+ * Models several registers that are accessed together by `txn`, with the micro-operations [read, key, value] and
+ * [write, key, value].
  *
- * Each operation takes effect at once, its micro-operations in their order. A read of null in a completed operation is
- * unknown to Knossos and fits any value; here it is the absent key, unless the option says otherwise.
+ * Each transaction takes effect atomically, with its micro-operations in order. Knossos treats a completed read of null
+ * as unknown, so that it matches any value. Here it means that the key is absent.
  */
 import { type Operation, type PlainJson, show } from "../../history.ts";
 import { MARK, marked, nameOf } from "../../marked-values.ts";
@@ -16,7 +17,8 @@ const READS: ReadonlySet<PlainJson> = new Set(["read", "r"]);
 const WRITES: ReadonlySet<PlainJson> = new Set(["write", "w"]);
 
 /**
- * `init` gives the initial values by register name (`x` matches `:x`, `"x"` and `x`). Other registers start as null.
+ * Returns the model of registers that transactions access atomically. `init` gives initial values by register name;
+ * other registers start as null.
  */
 export function multiRegisterModel(init: Registers): Model<Registers> {
   return {
@@ -33,8 +35,8 @@ export function multiRegisterModel(init: Registers): Model<Registers> {
 }
 
 /**
- * First registers as a person names them, by the keys that the operations use: x is the register "x", :x and x, 1 the
- * register 1 and "1". JSON has names of one kind only, and the register that a file calls :x would be another one.
+ * Maps the user's initial values to the keys that the operations use. JSON field names are always strings, so the name
+ * x applies to the keys "x", :x and x, and the name 1 to both 1 and "1".
  */
 export function registersNamed(init: Registers, operations: readonly Operation[]): Registers {
   const registers: Record<string, PlainJson> = { ...init };
@@ -48,7 +50,7 @@ export function registersNamed(init: Registers, operations: readonly Operation[]
   return registers;
 }
 
-/** Equal keys are one register, different ones are two: 1 is not "1". */
+/** Returns a distinct register name for each key, so that 1 and "1" are different registers. */
 function registerOf(key: PlainJson): string {
   return typeof key === "string" ? key : marked(canonicalText(key));
 }
@@ -61,7 +63,10 @@ function problemWith(operation: Operation): string | undefined {
   return isFine ? undefined : "a list of [read, key, value] and [write, key, value]";
 }
 
-/** What was asked, with the values that were read filled in; problemWith has seen the shape. */
+/**
+ * Returns a transaction's micro-operations, with the values read if it completed. `problemWith` has already validated
+ * their shape.
+ */
 function microOperations(operation: Operation): readonly MicroOperation[] {
   return (operation.isPending ? operation.input : operation.output) as unknown as readonly MicroOperation[];
 }
@@ -80,7 +85,7 @@ function apply(registers: Registers, operation: Operation): readonly Registers[]
   return [next === undefined ? registers : normalize(next)];
 }
 
-/** Fields in one order, so that equal registers have equal hashes. */
+/** Sorts the registers by name, so that equal states have equal hashes. */
 function normalize(registers: Registers): Registers {
   return Object.fromEntries(Object.entries(registers).sort((left, right) => compareText(left[0], right[0])));
 }

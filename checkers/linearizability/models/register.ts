@@ -1,12 +1,13 @@
 /**
- * Registers: read, write, compare-and-set; and the key-value store, which is a register for each key.
+ * Sequential models of registers (read, write, compare-and-set), and of the key-value store, which has one register per
+ * key.
  *
- * Names are taken as they come: get is read, put is write. A compare-and-set takes [from, to]; an outcome of false says
- * that it compared unequal and changed nothing, any other outcome that it took effect. An absent key holds null.
+ * get is a synonym of read, and put of write. A compare-and-set takes [from, to]. The result false means that the
+ * comparison failed and nothing changed; any other result means that it succeeded. An absent key holds null.
  *
- * The models can be refined by the history that is to be judged: values that no read returned and no cas compares with
- * cannot be told apart, so they are one state, UNSEEN. What matters of a pending write that nobody saw is then only
- * that it hides what was there, and all such writes are alike: a search tries one of them instead of each.
+ * The models can be specialized to one history. Values that no read returned and no cas compares with are
+ * indistinguishable, so they become one state, UNSEEN. All writes of such values are then interchangeable, and the
+ * search tries only one of them.
  */
 import { type Operation, type PlainJson, show } from "../../history.ts";
 import type { Model } from "../model.ts";
@@ -14,7 +15,7 @@ import { type Access, registerAnomaly } from "../register-anomalies.ts";
 import { isSameValue, keyOfValue } from "../../values.ts";
 
 export type RegisterOptions = {
-  /** What it holds before the first write; null unless given. */
+  /** The register's value before the first write. Default: null. */
   readonly init?: PlainJson;
 };
 
@@ -48,7 +49,7 @@ export function refineRegister(model: Model<PlainJson>, operations: readonly Ope
   };
 }
 
-/** Compared by identity, never by content: it equals nothing that was read or compared with. */
+/** The state that replaces every value that no read returned and no cas compared with. It is compared by identity. */
 const UNSEEN: PlainJson = Object.freeze({});
 
 function stepUnseen(operation: Operation): readonly PlainJson[] {
@@ -57,7 +58,10 @@ function stepUnseen(operation: Operation): readonly PlainJson[] {
   return !operation.isPending && operation.output === false ? [UNSEEN] : [];
 }
 
-/** Writes are alike when they leave the same state; undefined leaves it to the search. */
+/**
+ * Gives one class name to writes of never-observed values, since they are interchangeable. Returns undefined, which
+ * selects the default class, for other operations.
+ */
 function classOf(operation: Operation, blur: (value: PlainJson) => PlainJson): string | undefined {
   if (isRead(operation)) return undefined;
   const left = isWrite(operation) ? writtenBy(operation) : casArgument(operation)[1];
@@ -76,17 +80,17 @@ export function isRead(operation: Operation): boolean {
   return operation.f === "read" || operation.f === "get";
 }
 
-/** write, put or delete. */
+/** True for a write, put or delete. */
 export function isWrite(operation: Operation): boolean {
   return operation.f === "write" || operation.f === "put" || operation.f === "delete";
 }
 
-/** What a write or delete leaves behind. */
+/** Returns the value that a write stores, or null for a delete. */
 export function writtenBy(operation: Operation): PlainJson {
   return operation.f === "delete" ? null : operation.input;
 }
 
-/** [from, to] of a compare-and-set whose shape problemWith has accepted. */
+/** Returns the argument [from, to] of a compare-and-set. `problemWith` has already validated its shape. */
 export function casArgument(operation: Operation): readonly [PlainJson, PlainJson] {
   return operation.input as readonly [PlainJson, PlainJson];
 }
@@ -133,7 +137,10 @@ function isPure(operation: Operation): boolean {
   return isSameValue(from, to) || (!operation.isPending && operation.output === false);
 }
 
-/** Values written by others stand between no read and its write; a compare-and-set ties two values together. */
+/**
+ * Returns the value that a write or completed read concerns, so that the shrinker may delete all operations of one
+ * value. A cas links two values, so it has none.
+ */
 function elementOf(operation: Operation): string | undefined {
   if (isWrite(operation)) return `${keyOfValue(writtenBy(operation))}`;
   return isRead(operation) && !operation.isPending ? `${keyOfValue(operation.output)}` : undefined;

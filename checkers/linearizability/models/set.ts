@@ -1,18 +1,22 @@
 /**
- * Sets: add, remove, contains of one element; read of the whole set.
+ * Models a set, with add, remove and contains of one element, and read of the whole set.
  *
- * An outcome of true or false says whether the set was changed (add, remove) or holds the element (contains); any other
- * outcome of add and remove says nothing. Without whole reads the elements are independent, and each is a partition of
- * two states. The element is the value of the operation, else its key; a key next to a value names the set.
+ * A boolean result tells whether the set changed (add, remove) or has the element (contains). Any other result of add
+ * or remove is ignored. Without reads of the whole set, elements are independent, and each is checked as a separate
+ * partition with two states. The element is the operation's value, or else its key. If an operation has both, the key
+ * names the set.
  */
 import { type Operation, type PlainJson, show } from "../../history.ts";
 import type { Model } from "../model.ts";
 import { compareText, keyOfValue } from "../../values.ts";
 
-/** Elements in order of code points. */
+/** The state of a set: the canonical texts of its elements, sorted. */
 type Elements = readonly string[];
 
-/** Set `isWhole` if the history reads whole sets, so that elements cannot be checked independently. */
+/**
+ * Returns the model of a set. Pass true for `isWhole` if the history reads the whole set, so that elements cannot be
+ * checked independently.
+ */
 export function setModel(isWhole: boolean): Model<Elements> {
   const model: Model<Elements> = {
     name: "set",
@@ -30,8 +34,8 @@ export function setModel(isWhole: boolean): Model<Elements> {
 }
 
 /**
- * A pending add doubles the states of a whole set. If no operation ever found its element, every legal order is also
- * legal without it, so this model gives it no effect.
+ * Returns the set model specialized to one history. Each pending add would double the number of states, so it is
+ * treated as a no-op if no operation observed its element. That does not change the verdict.
  */
 export function setModelFor(operations: readonly Operation[]): Model<Elements> {
   if (!operations.some(({ f }) => f === "read")) return setModel(false);
@@ -51,12 +55,15 @@ export function setModelFor(operations: readonly Operation[]): Model<Elements> {
   };
 }
 
-/** An add or remove that is known to have changed nothing. */
+/** True if the operation returned false, which for an add or remove means that it changed nothing. */
 function isUnchanged(operation: Operation): boolean {
   return !operation.isPending && operation.output === false;
 }
 
-/** Alone in its partition, an element's add or remove without an outcome decides the state. */
+/**
+ * True for an add or remove without a boolean result. When each element is checked separately, it determines the state
+ * regardless of the previous one.
+ */
 function isBlindAlone(operation: Operation): boolean {
   if (operation.f !== "add" && operation.f !== "remove") return false;
   return operation.isPending || typeof operation.output !== "boolean";

@@ -1,4 +1,7 @@
-/** The checker of a plain model. Its failures read like those of an assertion. */
+/**
+ * Checks linearizability against a plain model, which users write as ordinary functions that mutate a state. Failures
+ * show the actual and the expected result, as an assertion does.
+ */
 import type { Meter } from "../../budget.ts";
 import type { HistoryChecker } from "../../checker.ts";
 import { type HistoryEvent, type Operation, type PlainJson, show } from "../../history.ts";
@@ -18,21 +21,26 @@ import { callsIn, Echoes } from "./recorded.ts";
 import { jsonOf } from "./results.ts";
 import { CallsDiffer, type Clocks, Steps } from "./steps.ts";
 
-/** What a simulation knows about its history. `firstFaultUs` also counts actions. */
+/**
+ * Information that a simulation adds to its history to help the checker. `firstFaultUs` is the time of the first fault,
+ * or of the first user-defined action in the fault plan.
+ */
 export type Insight = Clocks & {
   readonly hints: readonly Hint[];
   readonly firstFaultUs: number;
-  /** The run is a repro of 0.7.0, which must get the verdict of that release. */
+  /** True if the run replays a repro of release 0.7.0, and so must be checked by that release's more lenient rules. */
   readonly isLenient?: boolean;
-  /** Whether a call failed with this error because its function returned "refused". */
+  /** True if this error of a failed call means that the user's function returned "refused". */
   readonly isRefusal?: (error: string) => boolean;
 };
 
-/** What the check of one key needs to know besides its own calls. */
+/** The context that the check of one key needs, besides that key's own calls. */
 type Whole = {
   readonly operations: readonly Operation[];
   readonly insight: Insight | undefined;
-  /** The calls whose key was lost, and that are tried on this one. */
+  /**
+   * Pending calls whose key is unknown because their result was lost, and which are tentatively assigned to this key.
+   */
   readonly offered: readonly Operation[];
 };
 
@@ -42,10 +50,12 @@ const OPTIONS = {
   "skew-us": "how far a server's clock may be from the history's, in microseconds (default 0)",
 };
 const CHECKER = "frontier";
-/** How many different refused calls the model is asked about. */
+/** Maximum number of distinct refused calls that are run through the model to look for a mistake in it. */
 const REFUSED_MAX = 20;
 
-/** `check` throws ModelError for a mistake in the model. */
+/**
+ * Returns a linearizability checker for a user's plain model. Its `check` throws ModelError for a mistake in the model.
+ */
 export function plainChecker(plain: PlainModel, name: string, insight?: Insight): HistoryChecker {
   return {
     name,
@@ -67,7 +77,7 @@ export function plainChecker(plain: PlainModel, name: string, insight?: Insight)
       const warnings = new Set<string>();
       const checkKey = (own: readonly Operation[], offered: readonly Operation[], meter: Meter): Verdict => {
         const part = offered.length === 0 ? own : [...own, ...offered].sort((x, y) => x.call - y.call);
-        // The answers to other calls of these functions show the form of a lost result.
+        // Completed calls of the same functions serve as examples for guessing the lost results.
         const names = new Set(offered.map(({ f }) => f));
         const examples = names.size === 0 ? [] : operations.filter(({ f, isPending }) => !isPending && names.has(f));
         const fits = (call: Operation, result: PlainJson): boolean =>
@@ -101,7 +111,8 @@ function checkPart(part: readonly Operation[], steps: Steps, meter: Meter, whole
   if (decision.kind === "valid") return { ...decision, ...common };
   const { impasse } = decision;
   const isEarlier = ({ call }: Operation): boolean => call <= (impasse?.failing.return ?? Infinity);
-  // A result that has this key is no mere guess. If none was found, an answered call shows that the key is taken.
+  // True if the guessed results of a call without a key do not weaken a refutation. That holds if some guess has this
+  // key, or if a completed call of the same function already has it.
   const isSettled = (call: Operation): boolean =>
     offered.includes(call) &&
     (steps.guesses.get(call)!.length > 0 || part.some(({ f, isPending }) => f === call.f && !isPending));

@@ -1,21 +1,28 @@
-/** Copies and compares the states of a plain model. Values may come from another realm, as a guest's do. */
+/**
+ * Copies and fingerprints the states of a user's plain model. Values may come from another JavaScript realm, such as a
+ * guest program's.
+ */
 import type { PlainJson } from "../../history.ts";
 import { ModelError, type Untyped } from "./model.ts";
 
 /**
- * As in TLC, states with the same fingerprint of 64 bits count as equal. `bytes` estimates the memory of `value`. With
- * `isIrregular`, it or an earlier state has a subclass of a built-in class, or a field that a quick copy would lose.
+ * A state of a plain model. As in the model checker TLC, states with the same 64-bit fingerprint count as equal.
+ * `bytes` estimates the memory of `value`. `isIrregular` is true if this or an earlier state has a subclass of a
+ * built-in class, or a field that the fast copy would lose.
  */
 export type State = {
   readonly value: unknown;
   readonly fingerprint: string;
   readonly bytes: number;
   readonly isIrregular: boolean;
-  /** The number of calls that have led to it. */
+  /** The number of calls that led from the initial state to this one. */
   readonly calls: number;
 };
 
-/** The methods of a subclass may do anything, so these read and copy the content without them. */
+/**
+ * Functions that iterate over and shallow-copy each supported built-in type. They bypass the methods of subclasses,
+ * which may do anything.
+ */
 const BUILT_IN: { readonly [tag: string]: { items(it: Untyped): Iterable<unknown>; shell(it: Untyped): object } } = {
   Array: { items: (it) => Array.prototype.values.call(it), shell: (it) => [].concat(it) },
   Set: { items: (it) => Set.prototype.values.call(it), shell: () => new Set() },
@@ -24,7 +31,10 @@ const BUILT_IN: { readonly [tag: string]: { items(it: Untyped): Iterable<unknown
   // biome-ignore lint/style/noRestrictedGlobals: a copy of a date reads no clock.
   Date: { items: (it) => [it.getTime()], shell: (it) => new Date(it) },
 };
-/** To look for irregular fields nearly doubles the time of a check. A model that has any creates some early. */
+/**
+ * Only the states after this many calls or fewer are inspected for unusual fields, such as accessors. The inspection
+ * nearly doubles the time of a check, and a model with such fields creates them early.
+ */
 const INSPECTED_CALLS = 100;
 
 const NUMBER = new DataView(new ArrayBuffer(8));
@@ -38,7 +48,7 @@ export function tagOf(value: unknown): string {
     : Object.prototype.toString.call(value).slice(8, -1);
 }
 
-/** Keeps prototypes, and objects that are in several places. The value must have passed `stateOf`. */
+/** Deep-copies a value, preserving prototypes and shared references. The value must be one that `stateOf` accepts. */
 export function copyOf<T>(value: T, isIrregular?: boolean, copies?: Map<object, unknown>): T;
 export function copyOf(value: Untyped, isIrregular = false, copies: Map<object, unknown> = new Map()): unknown {
   if (typeof value !== "object" || value === null) return value;
@@ -66,7 +76,7 @@ export function copyOf(value: Untyped, isIrregular = false, copies: Map<object, 
   return copy;
 }
 
-/** All own fields, apart from the indexes and the length of a list. */
+/** Returns an object's own property names, except the indexes and length of an array. */
 function fieldNamesOf(value: object, tag: string): (string | symbol)[] {
   const names = Reflect.ownKeys(value);
   if (tag === "Array") return names.slice(names.indexOf("length") + 1);
@@ -74,8 +84,8 @@ function fieldNamesOf(value: object, tag: string): (string | symbol)[] {
 }
 
 /**
- * The fingerprint covers all that a model can observe, so also the order of keys, and which objects are the same. Throws
- * ModelError for what cannot be copied. `before` is the state from which this one was made.
+ * Wraps a value as a State, and computes its fingerprint. That covers everything that a model can observe, including
+ * key order and object identity. `before` is the preceding state. Throws ModelError if the value cannot be copied.
  */
 export function stateOf(root: unknown, before?: State): State {
   const seen = new Map<object, number>();
@@ -132,11 +142,11 @@ export function stateOf(root: unknown, before?: State): State {
     const { value, get, set, enumerable } = Object.getOwnPropertyDescriptor(holder, name)!;
     const accessor = get ?? set;
     isIrregular ||= accessor !== undefined || !enumerable || typeof name === "symbol" || tag !== "Object";
-    // All copies would share the variables of its closure.
+    // An accessor that does not use `this` must use closure variables, which all copies of the state would share.
     if (accessor !== undefined && !/\bthis\b/.test(`${accessor}`))
       refuse(`the accessor ${String(name)}, which does not use this`);
     add(name);
-    // A method such as Symbol.iterator is no data.
+    // Skip methods with symbol keys, such as Symbol.iterator, because they are not data.
     if (typeof name !== "symbol" || typeof value !== "function") add(value);
   };
   add(root);
@@ -147,7 +157,7 @@ export function refuse(what: string): never {
   throw new ModelError("model", `its state holds ${what}. Use objects, arrays, maps, sets and simple values.`);
 }
 
-/** Calls `visit` for a value, and for all values and keys in it, each with the name of the field that holds it. */
+/** Calls `visit` for a value and for every nested value and key, each with the name of the field that contains it. */
 export function walk(value: PlainJson, visit: (part: PlainJson, field: string) => void, field = ""): void {
   visit(value, field);
   if (Array.isArray(value)) for (const each of value) walk(each, visit, field);
@@ -158,7 +168,9 @@ export function walk(value: PlainJson, visit: (part: PlainJson, field: string) =
     }
 }
 
-/** The number of simple values that only one of two results has. */
+/**
+ * Measures how much two results differ: the number of primitive values and keys, by field, that only one of them has.
+ */
 export function distanceOf(left: PlainJson, right: PlainJson): number {
   const counts = new Map<string, number>();
   const counter = (sign: number) => (part: PlainJson, field: string) =>

@@ -1,14 +1,23 @@
-/** Warnings about a model that accepts more than its author meant. Such a model is legal, so it gets its verdict. */
+/**
+ * Produces warnings about a model that probably accepts more than its author meant. The warnings do not change the
+ * verdict.
+ */
 import { Meter } from "../../budget.ts";
 import { type HistoryEvent, type Operation, type PlainJson, show } from "../../history.ts";
 import type { State } from "./data.ts";
 import { ModelError } from "./model.ts";
 import type { Branch, Steps } from "./steps.ts";
 
-/** For each function. */
+/**
+ * Limits the alternative results with which one predicate of the model is probed: about this many parts of the state,
+ * and this many recorded results.
+ */
 const TRIES_MAX = 40;
 
-/** To be called after the search. `refused` are some of the calls that the participants have refused. */
+/**
+ * Returns warnings about likely mistakes in a model. Call it after the search. `refused` is a sample of the calls that
+ * the system refused.
+ */
 export function doubtsAbout(steps: Steps, calls: readonly Operation[], refused: readonly HistoryEvent[]): string[] {
   const meter = new Meter({ stepsMax: Infinity, bytesMax: Infinity });
   const tried = (state: State, f: string, input: PlainJson, output: PlainJson): Branch => {
@@ -20,7 +29,7 @@ export function doubtsAbout(steps: Steps, calls: readonly Operation[], refused: 
         meter,
       );
     } catch (error) {
-      // The call has not happened in this state, so the model need not cope with it.
+      // This call is hypothetical, so an error of the model in it is not a mistake.
       if (error instanceof ModelError) return {};
       throw error;
     }
@@ -28,7 +37,7 @@ export function doubtsAbout(steps: Steps, calls: readonly Operation[], refused: 
   const doubts = new Set<string>();
   for (const { state, operation, answer } of steps.vague.values()) {
     const { f, input, output } = operation;
-    // The results that the predicate is looking for are probably among the parts of the state.
+    // Collect parts of the state as candidate results, because the predicate probably accepts one of them.
     const queue: unknown[] = [state.value];
     for (const each of queue)
       if (queue.length < TRIES_MAX && typeof each === "object" && each !== null)
@@ -38,7 +47,8 @@ export function doubtsAbout(steps: Steps, calls: readonly Operation[], refused: 
     const results = calls.flatMap((each) => (each.f === f && !each.isPending ? [each.output] : []));
     const isTelling = (other: PlainJson): boolean => {
       const { answer: given } = tried(state, f, input, other);
-      // An assignment returns the result itself, which may be 0 or null. Unlike `result && …`, it rejects nothing.
+      // A predicate that ends in an assignment returns the result itself, which may be 0 or null. Do not warn about
+      // that: unlike `result && …`, it never returns false.
       return answer === output ? given === false && Boolean(other) : Boolean(given);
     };
     if (![...(queue as PlainJson[]), ...results.slice(-TRIES_MAX)].some(isTelling)) continue;

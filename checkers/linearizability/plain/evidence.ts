@@ -8,12 +8,18 @@ import type { State } from "./data.ts";
 import { describeCall, type ModelError } from "./model.ts";
 import type { Branch, Steps } from "./steps.ts";
 
-/** The one kind of all mismatches in 0.7.0. Users store kinds, so keep these words. */
+/** The kind of failure that release 0.7.0 reported for every mismatch. Users store kinds, so do not reword it. */
 const FORMER_KIND = "a result differs from the model";
-/** A failure has room for `shown` calls besides the failing one. */
+/**
+ * Limits on the calls in a failure report, besides the failing one: the total `shown`, the `concurrent` and
+ * `overlapping` calls among them, and the state changes `searched` for causes.
+ */
 const CALLS = { shown: 6, concurrent: 2, overlapping: 2, searched: 200 };
 
-/** Returns the model's error instead, if the model has no result for the failing call. */
+/**
+ * Builds the evidence for a call whose result the model cannot explain. If the model threw for that call, returns its
+ * error instead.
+ */
 export function evidenceOf(
   { path, failing }: Impasse<State>,
   part: readonly Operation[],
@@ -24,7 +30,8 @@ export function evidenceOf(
   const branchAt = (i: number): Branch => steps.firstBranch(stateAt(i), failing, meter);
   const { expected, thrown } = branchAt(path.length - 1);
   if (thrown !== undefined) return thrown;
-  // The calls that matter are those that changed what the failing one would have returned.
+  // To find the causes, examine the latest steps that changed the state. Those that changed the failing call's expected
+  // result are relevant.
   const changes = [...path.keys()].filter((i) => stateAt(i) !== stateAt(i - 1)).slice(-CALLS.searched);
   const outcomeAt = (i: number): string => {
     const { next, expected: result = next !== undefined } = branchAt(i);
@@ -32,7 +39,7 @@ export function evidenceOf(
   };
   const relevant = changes.filter((i) => outcomeAt(i) !== outcomeAt(i - 1));
   const causes = (relevant.length > 0 ? relevant : changes).map((i) => path[i]!.operation).reverse();
-  // The failing call may be legal by itself, and only contradict a concurrent one.
+  // Also list concurrent calls: the failing call may be legal by itself, and only contradict one of them.
   const rivals = path.flatMap(({ operation: it }) => (!it.isPending && it.return > failing.call ? [it] : []));
   const earlier = part.filter((each) => each !== failing && each.call < failing.return);
   const nearest = [...causes.slice(0, 1), ...rivals.slice(-CALLS.concurrent), ...causes.slice(1, 2)];
@@ -55,15 +62,16 @@ export function evidenceOf(
 }
 
 /**
- * The other calls that overlap a listed one. The faulty call is often one that should have changed nothing, so those
- * of functions that are not yet listed come first, and among them those that share an argument with the listed call.
+ * Returns the unlisted calls that overlap a listed one in time. The faulty call is often one that should have changed
+ * nothing, so calls of functions that are not yet listed come first, preferably with the same first argument as the
+ * listed call.
  */
 function overlapping(calls: readonly Operation[], listed: readonly Operation[]): Operation[] {
   const firstArgumentOf = ({ input }: Operation): string => canonicalText([input].flat()[0] ?? null);
   const found = listed.flatMap((it) => {
     const others = calls.filter((each) => !listed.includes(each) && each.call < it.return && it.call < each.return);
     const isAlike = (each: Operation): number => Number(firstArgumentOf(each) === firstArgumentOf(it));
-    // A call without an answer overlaps all later ones, so it says little.
+    // Sort pending calls last: they overlap every later call, so their overlap means little.
     return others.reverse().sort((x, y) => Number(x.isPending) - Number(y.isPending) || isAlike(y) - isAlike(x));
   });
   const names = new Set(listed.map(({ f }) => f));

@@ -1,6 +1,6 @@
 /**
- * The results that a call without an answer may have had, if the model cannot predict them. An id that the server chose
- * for it can appear in later results, and does so in the same fields as the ids of answered calls.
+ * Guesses the result of a pending call when the model cannot predict it. An id that the server chose for the call can
+ * appear in later results, in the same fields as the ids of completed calls.
  */
 import type { Meter } from "../../budget.ts";
 import type { Operation, PlainJson } from "../../history.ts";
@@ -8,12 +8,15 @@ import { canonicalText } from "../../values.ts";
 import { tagOf, walk } from "./data.ts";
 
 type Fields = { readonly [name: string]: PlainJson };
-/** The first occurrence of a value in one field of one function, with the object that has this field. */
+/** The first occurrence of a value in one field of one function: the operation, and the object that has the field. */
 type Sighting = { readonly by: Operation; readonly owner: Fields | undefined };
 
 const GUESSES_MAX = 24;
 
-/** The likeliest come first. The true result may be missing, so no proof can rest on them. */
+/**
+ * Returns a function that lists possible results of a pending call, the likeliest first. The true result may be
+ * missing, so a refutation cannot rely on the list.
+ */
 export function guesser(operations: readonly Operation[]): (pending: Operation, meter: Meter) => PlainJson[] {
   const places = new Map<string, Map<PlainJson, Sighting>>();
   for (const by of operations)
@@ -63,7 +66,10 @@ export function guesser(operations: readonly Operation[]): (pending: Operation, 
   };
 }
 
-/** The field that serves as an id, if results are objects. */
+/**
+ * Returns the field with the most distinct values among the results, which is assumed to be an id. Undefined if no
+ * result is an object.
+ */
 function mostVariedField(results: readonly PlainJson[]): string | undefined {
   const objects = results.filter((each) => typeof each === "object" && each !== null) as Fields[];
   const variety = (name: string): number =>

@@ -1,9 +1,12 @@
-/** The orders that the checker of a plain model tries first. */
+/** Builds the candidate orders of operations that the checker of a plain model tries before an exhaustive search. */
 import type { Operation, PlainJson } from "../../history.ts";
 import type { Hint } from "../guided.ts";
 import { walk } from "./data.ts";
 
-/** `given` are the orders that the simulation suggests, the likeliest first. */
+/**
+ * Returns the orders to try first when searching for a linearization. `given` are those that the simulation suggests,
+ * the likeliest first.
+ */
 export function hintsFor(operations: readonly Operation[], given: readonly Hint[]): Hint[] {
   const byReturn: Hint = (operation) => operation.return;
   const first = given[0] ?? byReturn;
@@ -14,8 +17,8 @@ export function hintsFor(operations: readonly Operation[], given: readonly Hint[
 }
 
 /**
- * A queue or log shows the order of two writes only much later, and too late for a search to go back. So this puts a
- * call with a unique argument right before the first result that shows that argument.
+ * Ranks operations so that a call with a unique argument comes right before the first result that contains that
+ * argument. This helps with queues and logs, which reveal the order of two writes too late for the search to backtrack.
  */
 function ranksByResults(operations: readonly Operation[], base: Hint): Map<Operation, number> {
   const authors = new Map<PlainJson, Operation | null>();
@@ -34,7 +37,8 @@ function ranksByResults(operations: readonly Operation[], base: Hint): Map<Opera
     });
     ranks.set(reader, reader.isPending ? Infinity : rank++);
   }
-  // A write that no result shows stays behind the one before it, or is left out if it has no answer.
+  // A write that appears in no result is ranked after the previous observed write of its function, or is left out if it
+  // is pending.
   const writers = new Set(authors.values());
   const latest = new Map<string, number>();
   for (const operation of ordered) {

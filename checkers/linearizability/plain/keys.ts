@@ -1,4 +1,7 @@
-/** Splits a history by the `keyOf` of a plain model. A call whose key was in a lost result may belong to any key. */
+/**
+ * Partitions a history by the `keyOf` of a plain model. A pending call whose key is part of its result may belong to
+ * any key.
+ */
 import type { Operation } from "../../history.ts";
 import { canonicalText } from "../../values.ts";
 import type { Verdict } from "../../verdict.ts";
@@ -6,10 +9,13 @@ import { copyOf } from "./data.ts";
 import { argumentsIn, calling, describeCall, ModelError, type PlainModel } from "./model.ts";
 import { jsonOf } from "./results.ts";
 
-/** The key of a call that has lost it. */
+/** The key given to a pending call whose real key is unknown, because it was part of the lost result. */
 export const NO_KEY = "";
 
-/** Throws ModelError for a mistake in `keyOf`. */
+/**
+ * Returns the partition key of an operation, using the model's `keyOf` if it has one. Throws ModelError for a mistake
+ * in `keyOf`.
+ */
 export function keyIn(plain: PlainModel, operation: Operation): string {
   if (plain.keyOf === undefined) return operation.key ?? "";
   const { f, input, output, isPending } = operation;
@@ -24,7 +30,10 @@ export function keyIn(plain: PlainModel, operation: Operation): string {
   return canonicalText([operation.key ?? null, jsonOf(key, refuse)]);
 }
 
-/** For a guessed result, with which `keyOf` need not cope. */
+/**
+ * True if an operation with a guessed result has this key. An error in `keyOf` counts as false, because it need not
+ * handle guesses.
+ */
 export function hasKey(plain: PlainModel, operation: Operation, key: string): boolean {
   try {
     return keyIn(plain, operation) === key;
@@ -33,7 +42,9 @@ export function hasKey(plain: PlainModel, operation: Operation, key: string): bo
   }
 }
 
-/** The calls without a key. Each can have taken effect on only one. */
+/**
+ * Assigns pending calls with unknown keys to the keys that need them. Each call can have taken effect on only one key.
+ */
 export class KeylessCalls {
   readonly #all: readonly Operation[];
   readonly #used: Set<number> = new Set();
@@ -42,7 +53,10 @@ export class KeylessCalls {
     this.#all = all;
   }
 
-  /** Returns the verdict of one key. `check` verifies its calls together with the given ones. */
+  /**
+   * Returns the verdict of one key, and adds calls with unknown keys if it is not valid without them. `check` verifies
+   * the key's own calls together with the given ones.
+   */
   verdictOf(check: (offered: readonly Operation[]) => Verdict): Verdict {
     const alone = check([]);
     if (alone.kind === "valid") return alone;
@@ -50,7 +64,8 @@ export class KeylessCalls {
     const withAll = this.#all.length === 0 ? alone : check(this.#all);
     if (withAll.kind !== "valid") return withAll.kind === alone.kind ? alone : withAll;
     const free = this.#all.filter(({ id }) => !this.#used.has(id));
-    // The latest call that can explain the result leaves the earlier ones to keys that cannot use a later one.
+    // Try the latest call that can explain the result first. That leaves the earlier calls for keys that cannot use a
+    // later one.
     const singles = free.toSorted((x, y) => Number(x.call > failing) - Number(y.call > failing) || y.call - x.call);
     for (const offered of [...singles.map((each) => [each]), free]) {
       const verdict = check(offered);

@@ -1,4 +1,7 @@
-/** A model as users write it: a first state, and one ordinary function for each operation (docs/simulation/models.md). */
+/**
+ * Defines plain models, which users write: an initial state, and one ordinary function for each operation
+ * (docs/simulation/models.md).
+ */
 import { CheckUsageError } from "../../checker.ts";
 import { type Operation, type PlainJson, show } from "../../history.ts";
 
@@ -8,38 +11,43 @@ export type UntypedFunctions = { readonly [name: string]: (...args: Untyped[]) =
 export type ArgumentsOf<F> = F extends (...args: infer Args) => unknown ? Args : never;
 export type ResultOf<F> = F extends (...args: never) => infer Result ? Exclude<Awaited<Result>, "refused"> : never;
 
-/** A moment that is known only within bounds. `this.after` makes one, and a model's state may hold it. */
+/** A point in time that is known only within bounds. `this.after` creates one, and a model's state may store it. */
 export type Deadline = readonly [earliestUs: number, latestUs: number];
 
-/** What `this` offers in the functions of a model. */
+/** The helpers that a model's functions can call on `this`. */
 export type ModelContext = {
-  /** The checker tries both false and true, so the system may behave in either way. */
+  /** Makes a nondeterministic choice. The checker tries both false and true, so the system may behave in either way. */
   maybe(): boolean;
-  /** The moment that lies this long after the call takes effect. */
+  /** Returns the deadline that is `delayUs` microseconds after the call takes effect. */
   after(delayUs: number): Deadline;
   /**
-   * Whether the call takes effect after a deadline, or after a wall-clock time in microseconds since 1970. If the
-   * call's duration or the difference between clocks leaves that open, the checker tries both.
+   * True if the call takes effect after a deadline, or after a wall-clock time in microseconds since 1970. If the
+   * call's duration or clock skew allows both outcomes, the checker tries both.
    */
   hasPassed(deadline: Deadline | number): boolean;
 };
 
 /** The members of a model that are not operations. */
 export type ModelBase<State> = {
-  /** Returns the first state: an object, array, Map or Set, which may contain more of them. */
+  /** Returns the initial state: an object, array, Map or Set, which may be nested. */
   readonly initial: () => State;
-  /** Runs before each call, and makes the changes that happen by themselves, such as expiry. */
+  /** Runs before each call, to apply changes that happen without a call, such as expiry. */
   readonly meanwhile?: (this: ModelContext, state: NoInfer<State>) => void;
-  /** Gets `{ f, args, result }` of a call, and returns its key. Each key is checked alone, with a state of its own. */
+  /**
+   * Receives `{ f, args, result }` of a call, and returns its key. Each key is checked separately, with its own state.
+   */
   readonly keyOf?: (call: Untyped) => Untyped;
-  /** As in `startReplica`. It gets the only argument of each call that has no function of its own. */
+  /**
+   * Handles each call that has no function of its own, and receives its single argument. It has the same form as the
+   * `apply` of `startReplica`.
+   */
   readonly apply?: (this: ModelContext, state: NoInfer<State>, ...command: Untyped[]) => Untyped;
 };
 
 /**
- * What a system does when calls come one at a time. Each function gets the state and the call's arguments, changes the
- * state in place, and returns the expected result. If it cannot predict that, it returns a function, which gets the
- * actual result, may change the state too, and returns false to reject it.
+ * Specifies how a system behaves when calls execute one at a time. Each function receives the state and the call's
+ * arguments, changes the state in place, and returns the expected result. If it cannot predict the result, it returns a
+ * predicate instead, which receives the actual result, may also change the state, and returns false to reject it.
  */
 export type PlainModel<State = Untyped, Functions = UntypedFunctions> = ModelBase<State> & {
   readonly [Name in keyof Functions]?: (
@@ -49,7 +57,10 @@ export type PlainModel<State = Untyped, Functions = UntypedFunctions> = ModelBas
   ) => Expected<ResultOf<Functions[Name]>>;
 };
 
-/** The result itself, or a predicate of it. An untyped participant allows any result. */
+/**
+ * What a model's function may return: the expected result, or a predicate of the actual one. If the result is untyped,
+ * any value is allowed.
+ */
 type Expected<Result> = ((result: Result) => unknown) | (unknown extends Result ? Anything : AsJson<Result> | Nothing);
 
 // biome-ignore lint/suspicious/noConfusingVoidType: a function without a return statement expects no result.
@@ -57,14 +68,14 @@ type Nothing = null | undefined | void;
 type Anything = NonNullable<unknown> | Nothing;
 
 /**
- * The values whose JSON can equal that of a T: a Map can stand for an object, a Set for a list, and undefined for null.
- * Literal types are widened, as the compiler widens those of a model that is declared alone.
+ * The values whose JSON can equal that of a T: a Map can replace an object, a Set a list, and undefined null. Literal
+ * types are widened, because the compiler widens those of a separately declared model.
  */
 type AsJson<T> = JsonForms<T> | IfGeneric<T>;
 
 /**
- * Nothing is assignable to the forms of a type parameter, because the compiler cannot resolve them. It replaces an
- * unresolved index by its bound, so this allows anything for a type parameter, and adds nothing to a known type.
+ * Allows any value if T is an unresolved type parameter, and adds nothing to a known type. The compiler accepts no
+ * value for `JsonForms` of a type parameter, but it replaces an unresolved index, as here, by its bound.
  */
 type IfGeneric<T> = { generic: Anything }[[T] extends [never] ? "generic" : never];
 
@@ -88,10 +99,16 @@ type JsonForms<T> = unknown extends T
 
 type AsMap<Value> = ReadonlyMap<unknown, AsJson<Value> | Nothing>;
 
-/** Each field is optional, because a type such as that of `Object.fromEntries` does not say which ones it has. */
+/**
+ * An object with T's fields in any JSON-equivalent form. Each field is optional, because a type such as that of
+ * `Object.fromEntries` does not name its fields.
+ */
 type AsObject<T> = object & { readonly then?: never } & { readonly [Name in keyof T]?: AsJson<T[Name]> | Nothing };
 
-/** A mistake in a model, and no verdict about the system. If the model threw in the call `part`, `cause` has the error. */
+/**
+ * Reports a mistake in the user's model, rather than in the system under test. `part` names the model's function. If
+ * that function threw, `cause` is its error.
+ */
 export class ModelError extends CheckUsageError {
   readonly part: string;
   readonly what: string | null;
@@ -105,7 +122,7 @@ export class ModelError extends CheckUsageError {
 
 const RESERVED = ["initial", "meanwhile", "keyOf"];
 
-/** What keeps this value from being a model of these operations, or null. */
+/** Returns the reason why `given` is not a valid model of the operations `names`, or null if it is valid. */
 export function problemWithModel(given: unknown, names: readonly string[] = []): string | null {
   const model: { readonly [name: string]: unknown } = Object(given);
   const has = (name: string): boolean => typeof model[name] === "function";
@@ -119,12 +136,15 @@ export function problemWithModel(given: unknown, names: readonly string[] = []):
   return `the function ${missing}(state, …) is missing. It has ${Object.keys(model).filter(has).join(", ")}.`;
 }
 
-/** A history has null for no argument, and a list for several. Any other value is the only argument. */
+/**
+ * Converts a history's value to a list of arguments: null means none, a list means its items, and any other value is
+ * the only argument.
+ */
 export function argumentsIn(value: PlainJson): readonly PlainJson[] {
   return Array.isArray(value) ? value : value === null ? [] : [value];
 }
 
-/** The inverse of `argumentsIn`. */
+/** Converts a list of arguments to the value that a history records. It is the inverse of `argumentsIn`. */
 export function valueOfArguments(args: readonly PlainJson[]): PlainJson {
   return args.length > 1 || args[0] === null || Array.isArray(args[0]) ? args : (args[0] ?? null);
 }
@@ -133,7 +153,7 @@ export function describeCall({ f, input }: Pick<Operation, "f" | "input">): stri
   return `${f}(${argumentsIn(input).map(show).join(", ")})`;
 }
 
-/** Calls a function of the model whose error is a mistake in any order of the calls. */
+/** Runs a function of the model that must never throw, such as `initial`, and wraps any error in a ModelError. */
 export function calling<T>(part: string, task: () => T): T {
   try {
     return task();

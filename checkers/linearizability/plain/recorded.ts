@@ -10,14 +10,18 @@ import { looksIndependent, splitIndependent } from "../independent.ts";
 import { tagOf, walk } from "./data.ts";
 import type { PlainModel } from "./model.ts";
 
-/** The calls with plain values, and with the keys of Jepsen's independent form taken out of them. */
+/**
+ * Returns a history's operations for a plain model, with EDN values converted to plain JSON, and keys extracted from
+ * Jepsen's independent [key, value] form.
+ */
 export function callsIn(
   history: RecordedHistory,
   plain: PlainModel,
   options: Readonly<Record<string, PlainJson>>,
 ): readonly Operation[] {
   const paired = operationsOf(history);
-  // A model whose read has a parameter for the key handles the pairs itself.
+  // Pairs are split automatically only if the model has no `keyOf` and its read takes no key. Otherwise the model
+  // handles keys itself.
   const ignoresKeys = plain.keyOf === undefined && (plain["read"] ?? plain["get"] ?? ((_, __) => {})).length < 2;
   const isIndependent = booleanOption(options, "independent", ignoresKeys && looksIndependent(paired));
   const operations = isIndependent ? splitIndependent(paired) : paired;
@@ -28,7 +32,7 @@ export function callsIn(
   const convert = (value: PlainJson): PlainJson => {
     if (isMarked(value)) {
       const plainValue = unmark(value);
-      // A history that has both :a and "a" must keep them apart.
+      // Keep the marked form if the plain string also occurs in the history, so that :a and "a" stay distinct.
       return texts.has(plainValue) ? value : plainValue;
     }
     if (tagOf(value) !== "Object") return Array.isArray(value) ? value.map(convert) : value;
@@ -41,7 +45,10 @@ export function callsIn(
   return operations.map((each) => ({ ...each, input: convert(each.input), output: convert(each.output) }));
 }
 
-/** An integer beyond 2^53 becomes its digits, as a bigint among the results of a model does. */
+/**
+ * Converts a marked value (marked-values.ts) to plain JSON. An integer beyond 2^53 becomes a string of digits, as a
+ * bigint in a model's result does.
+ */
 function unmark(value: string): PlainJson {
   const text = value.slice(1);
   const [, over, under] = /^(-?\d+)\/(\d+)$/.exec(text) ?? [];
@@ -50,10 +57,10 @@ function unmark(value: string): PlainJson {
   return numberOf(value) ?? nameOf(value) ?? text.replace(/^["\\]|^#\S+ "(.*)"$/s, "$1");
 }
 
-/** Tells which completions only repeat their argument, as those of Jepsen's writes do, and so have no result. */
+/** Detects completions that only echo their argument, as Jepsen's writes do, and so have no real result. */
 export class Echoes {
   readonly #withResult: ReadonlySet<number>;
-  /** The functions whose completions have results, although these may equal the argument. */
+  /** The functions known to return real results, even if those sometimes equal the argument. */
   readonly #returning: Set<string> = new Set();
   readonly #accepted: Set<string> = new Set();
   readonly #isLenient: boolean;
@@ -67,7 +74,10 @@ export class Echoes {
     }
   }
 
-  /** Whether the call's completion stands for this result of the model. It must be asked for each result. */
+  /**
+   * True if the completion only echoes its argument and the model expects null or true, so that the two match. Call it
+   * for every expected result, because it also learns which functions return real results.
+   */
   standsFor({ f, input, output, return: end }: Operation, expected: PlainJson): boolean {
     if (input === null || this.#withResult.has(end)) return false;
     if ((expected ?? true) !== true) {
@@ -79,7 +89,10 @@ export class Echoes {
     return isEcho;
   }
 
-  /** Whether a function was taken for one without results before the model returned its argument. Forgets the former. */
+  /**
+   * True if an echo was accepted for a function that later proved to return real results, so that the check must be
+   * repeated. Clears the record of accepted echoes.
+   */
   takeMistake(): boolean {
     const wasWrong = !this.#isLenient && [...this.#accepted].some((f) => this.#returning.has(f));
     this.#accepted.clear();

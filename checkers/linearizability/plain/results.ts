@@ -8,8 +8,9 @@ import type { Untyped } from "./model.ts";
 type OnLoss = (loss: Loss) => void;
 
 /**
- * A value as JSON: undefined becomes null, a Map an object, a Set a sorted list, and bytes a list of numbers. `onLoss`
- * gets each part that the JSON lacks. Without it, errors and buffers become {}, as the repros of 0.7.0 have them.
+ * Converts a value to JSON: undefined becomes null, a Map an object, a Set a sorted list, and bytes a list of numbers.
+ * `onLoss` is called for each part that JSON cannot represent. Without it, errors and buffers become {}, as in the
+ * repros of release 0.7.0.
  */
 export function jsonOf(given: Untyped, onLoss?: OnLoss): PlainJson {
   const value: Untyped = onLoss === undefined ? given : dataIn(given, onLoss);
@@ -30,7 +31,10 @@ export function jsonOf(given: Untyped, onLoss?: OnLoss): PlainJson {
   return json;
 }
 
-/** Whether a recorded result is the JSON of a model's result, apart from the order of what is a Set in the model. */
+/**
+ * True if a recorded result equals the model's expected result, ignoring the order of lists for which the model
+ * returned a Set.
+ */
 export function isSameInAnyOrder(returned: unknown, expected: PlainJson, actual: PlainJson): boolean {
   return typeof actual === "object" && isSameValue(expected, sortedLike(returned, actual));
 }

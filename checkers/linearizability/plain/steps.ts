@@ -1,4 +1,7 @@
-/** Turns a plain model, which changes its state in place, into a Model of the search, and charges what that costs. */
+/**
+ * Adapts a plain model, which mutates its state, to the Model interface of the search, and charges its work to the
+ * budget.
+ */
 import { describeLoss, type Loss } from "../../../sim/plain-data.ts";
 import type { Meter } from "../../budget.ts";
 import { type Operation, type PlainJson, show } from "../../history.ts";
@@ -15,13 +18,16 @@ export type Clocks = { readonly epochUs: number; readonly skewUs: number };
 
 export type StepOptions = Clocks & {
   readonly echoes: Echoes;
-  /** For the repros of 0.7.0: results are compared as they were then. */
+  /** True when replaying a repro of release 0.7.0, so that results are compared by that release's rules. */
   readonly isLenient: boolean;
-  /** Whether a call without an answer belongs to this key if it had this result. */
+  /** True if a pending call with this result would belong to the key that is being checked. */
   readonly fits: (pending: Operation, result: PlainJson) => boolean;
 };
 
-/** One way in which a call can go. `next` is absent if the model threw, or disagrees with the call's result. */
+/**
+ * One possible outcome of running a call in the model. `next`, the new state, is absent if the model threw or rejected
+ * the call's result.
+ */
 export type Branch = {
   readonly next?: State;
   readonly expected?: PlainJson;
@@ -30,27 +36,42 @@ export type Branch = {
   readonly thrown?: ModelError;
 };
 
-/** The model has used more of a call than its arguments and result, so the search must not take equal calls for one. */
+/**
+ * Thrown to restart the search when the model first depends on more than a call's arguments and result, such as its
+ * time. Calls that look equal are then no longer interchangeable.
+ */
 export class CallsDiffer extends Error {}
 
-/** A step of the budget stands for about a microsecond. */
+/**
+ * The budget steps charged per call of the model, and the bytes of state that cost one more step. A step is about a
+ * microsecond.
+ */
 const COST = { call: 8, bytesPerStep: 128 };
-/** Twice what a simulated clock drifts at most. */
+/** The relative clock drift allowed for: twice the maximum drift of a simulated clock. */
 const DRIFT = 0.0004;
-/** What V8 and the compilers of TypeScript throw for an object that its class has not constructed. */
+/**
+ * Matches the errors that V8 or compiled TypeScript throws when a private member is used on a copy that its class did
+ * not construct.
+ */
 const NOT_CONSTRUCTED = /\bprivate (member|field|method)|Receiver must be an instance of class/;
-/** How many states `samples` has at most. */
+/** Maximum number of states kept in `samples`. */
 const SAMPLES_MAX = 32;
 
 export class Steps {
   readonly model: Measured<State>;
-  /** The calls without an answer whose results the model could not predict. */
+  /** The guessed results of each pending call whose result the model could not predict. */
   readonly guesses: Map<Operation, readonly PlainJson[]> = new Map();
-  /** The first error of each call for which the model has never returned. Others come from orders that did not happen. */
+  /**
+   * The model's first error for each call, or null once the model has returned normally for it. In that case its errors
+   * are blamed on orders that did not happen.
+   */
   readonly errors: Map<Operation, ModelError | null> = new Map();
-  /** For each function, calls whose predicate returned a falsy value other than false, in the largest such state. */
+  /**
+   * Examples, by function, of calls whose predicate returned a falsy value other than false, each with the largest
+   * state in which it did. Used for warnings.
+   */
   readonly vague: Map<string, { readonly state: State; readonly operation: Operation; answer: unknown }> = new Map();
-  /** Some states that the search has reached, from its start to its end. */
+  /** A sample of the states that the search reached, taken at growing intervals. */
   readonly samples: State[] = [];
   readonly #plain: PlainModel;
   readonly #operations: readonly Operation[];
@@ -59,7 +80,7 @@ export class Steps {
   #areCallsDistinct = false;
   #runs = 0;
 
-  /** `operations` are the calls from whose values lost results are guessed. */
+  /** `operations` are the calls whose values are used to guess the results of pending calls. */
   constructor(plain: PlainModel, operations: readonly Operation[], options: StepOptions) {
     this.#plain = plain;
     this.#operations = operations;
@@ -82,7 +103,7 @@ export class Steps {
     };
   }
 
-  /** Runs the model once for each combination of the choices that it makes. */
+  /** Runs a call in the model once for each combination of its nondeterministic choices, and returns the outcomes. */
   #branches(state: State, operation: Operation, meter: Meter): Branch[] {
     const branches: Branch[] = [];
     if (this.#runs++ >= this.samples.length * this.samples.length && this.samples.length < SAMPLES_MAX)
@@ -107,7 +128,9 @@ export class Steps {
     if (state.bytes > (this.vague.get(key)?.state.bytes ?? 0)) this.vague.set(key, { state, operation, answer });
   }
 
-  /** For evidence and warnings, after the search. */
+  /**
+   * Runs a call in the model with the first option of every choice. Used after the search, for evidence and warnings.
+   */
   firstBranch(state: State, operation: Operation, meter: Meter): Branch {
     this.#areCallsDistinct = true;
     return this.#run(state, operation, () => 0, meter);
@@ -167,7 +190,7 @@ export class Steps {
 
   #contextOf({ callUs, returnUs, isPending }: Operation, choose: (count: number) => number): ModelContext {
     const { epochUs, skewUs } = this.#options;
-    // The call takes effect at one moment, and each answer of hasPassed narrows these bounds on it.
+    // Bounds on the wall-clock time at which the call takes effect. Each result of `hasPassed` narrows them.
     let earliestUs = epochUs + Math.floor(callUs * (1 - DRIFT)) - skewUs;
     let latestUs = isPending ? Infinity : epochUs + Math.ceil(returnUs * (1 + DRIFT)) + skewUs;
     const requireTime = (name: string, us: unknown): void => {
@@ -216,7 +239,10 @@ function requireSynchronous(returned: unknown, part: () => string): void {
   throw new ModelError(part(), "expected a synchronous result, found a promise.");
 }
 
-/** Throws ModelError for a result that would equal any other of its class. */
+/**
+ * Converts a model's result to JSON. Throws ModelError if it contains a promise, or an object whose JSON has none of
+ * its data and so cannot be compared.
+ */
 function expectedOf(returned: unknown, part: () => string): PlainJson {
   const onLoss = (loss: Loss): void => {
     if (loss.kind === "all fields" || loss.name === "promise")
@@ -230,7 +256,10 @@ function expectedOf(returned: unknown, part: () => string): PlainJson {
   }
 }
 
-/** A copy has no private members, but that shows only once a method uses them. */
+/**
+ * Throws a ModelError that names the state's custom classes, if it has any. Called after a method has failed on a copy,
+ * because copies lack private members.
+ */
 function refusePrivate({ value, isIrregular }: State): void {
   const copies = new Map<object, unknown>();
   copyOf(value, isIrregular, copies);

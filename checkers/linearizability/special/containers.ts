@@ -1,10 +1,11 @@
 /**
- * Queues, stacks and priority queues: what went in, matched with what came out.
+ * Matches insertions with removals, for the specialized checks of queues, stacks, deques and priority queues.
  *
- * The algorithms for containers need values that are all different, so that each removal names its insertion. What is
- * contradictory already by that is found here: a value that came out but never went in, came out twice, or came out
- * before it went in. A pending insertion whose value never came out is dropped: it may not have happened, and it helps
- * nobody.
+ * These algorithms need distinct values, so that each removal identifies its insertion. The matching alone detects a
+ * value that was removed but never inserted, removed twice, or removed before its insertion. A pending insertion whose
+ * value was never removed is dropped, because it may not have happened and explains nothing.
+ *
+ * A value's "stay" is the interval in which it is certainly in the container: from `putReturn` to `takeCall`.
  */
 import { type Operation, type PlainJson, show } from "../../history.ts";
 import { keyOfValue } from "../../values.ts";
@@ -15,27 +16,35 @@ import { contradiction, nameOf, type SpecialResult, unsuited } from "./special.t
 export type Item = {
   readonly value: PlainJson;
   readonly put: Operation;
-  /** Undefined when it never came out. */
+  /** The operation that removed the value, or undefined if none did. */
   readonly take: Operation | undefined;
   readonly putCall: number;
-  /** By then it is certainly in, or has been: the earlier return of the two. */
+  /**
+   * The time by which the value was certainly inserted: the earlier of the returns of its insertion and its removal.
+   */
   readonly putReturn: number;
-  /** From then on it may be out: the later call of the two; Infinity when it never came out. */
+  /**
+   * The earliest time at which the value may have been removed: the later of the calls of its insertion and its
+   * removal. Infinity if it was never removed.
+   */
   readonly takeCall: number;
   readonly takeReturn: number;
 };
 
 export type Container = {
   readonly items: readonly Item[];
-  /** Completed removals that found nothing. */
+  /** The completed removals that found the container empty. */
   readonly empties: readonly Operation[];
-  /** Removals without an answer: each may have taken one of the values that stayed. */
+  /** The removals that never returned. Each may have taken a value that no completed removal returned. */
   readonly pendingTakes: readonly Operation[];
 };
 
 export type Names = { readonly put: string; readonly take: string };
 
-/** The container of a history, or the result that is clear without looking at order. */
+/**
+ * Pairs each inserted value with its removal. Returns a result instead if the pairing alone shows a violation, or that
+ * the algorithm does not apply.
+ */
 export function matchItems(
   operations: readonly Operation[],
   isPut: (operation: Operation) => boolean,
@@ -84,13 +93,13 @@ function makeItem(put: Operation, take: Operation | undefined): Item {
   };
 }
 
-/** A violation, unless a pending removal could explain it. */
+/** Returns the violation `result`, or `unsuited` if a pending removal could explain it. */
 export function unlessUncertain({ items, pendingTakes }: Container, result: SpecialResult): SpecialResult {
   const isUncertain = pendingTakes.length > 0 && items.some((item) => item.take === undefined);
   return isUncertain ? unsuited("a removal without an answer may have taken a value") : result;
 }
 
-/** "7 was in from entry 12 (operation 3 returned) until entry 40 (operation 9 was called)" */
+/** Describes when a value was certainly in the container, such as "7 must have been present from entry 12 to 40". */
 export function stay(item: Item): string {
   const value = show(item.value);
   if (item.take === undefined) return `${value} was present from entry ${item.putReturn} on and was never removed`;
@@ -115,10 +124,13 @@ function takenBefore(put: Operation, take: Operation): SpecialResult {
   return contradiction([line], [put, take]);
 }
 
-/** A span of time, open at both ends, in which the container is certainly not empty, and an item that lasts longest. */
+/** An open time interval in which the container is certainly not empty, with the items that keep it so. */
 export type Span = { readonly start: number; end: number; items: Item[] };
 
-/** The union of the certain stays of items, as spans in order of time. Items with no certain stay are left out. */
+/**
+ * Merges the overlapping intervals in which items are certainly present, and returns the resulting spans in time order.
+ * Omits items whose insertion and removal overlap.
+ */
 export function mergeStays(items: readonly Item[]): Span[] {
   const sorted = items.filter((item) => item.putReturn < item.takeCall);
   sorted.sort((left, right) => left.putReturn - right.putReturn);
@@ -135,7 +147,7 @@ export function mergeStays(items: readonly Item[]): Span[] {
   return spans;
 }
 
-/** The last span that starts before a time. */
+/** Returns the last span that starts before `time`, if any. That span may also end before `time`. */
 export function spanAround(spans: readonly Span[], time: number): Span | undefined {
   let low = 0;
   let high = spans.length;
@@ -147,7 +159,10 @@ export function spanAround(spans: readonly Span[], time: number): Span | undefin
   return spans[low - 1];
 }
 
-/** A removal that found nothing although something was in all the time. */
+/**
+ * Builds the violation for a removal that found the container empty, although some value was present throughout the
+ * call.
+ */
 export function notEmpty(empty: Operation, span: Span): SpecialResult {
   const cover: Item[] = [];
   for (let reached = empty.call; reached <= empty.return; ) {
@@ -170,7 +185,10 @@ export function notEmpty(empty: Operation, span: Span): SpecialResult {
   );
 }
 
-/** A removal that found nothing within a span: at some moment of its time everything in the span has to be out. */
+/**
+ * Builds the conflict for a removal that found the container empty within a non-empty span. To resolve it, all the
+ * span's values must be absent at some time during the call.
+ */
 export function emptyConflict(empty: Operation, span: Span): Conflict {
   const moments = span.items
     .map((item) => item.putReturn)
@@ -179,7 +197,7 @@ export function emptyConflict(empty: Operation, span: Span): Conflict {
   return { result: notEmpty(empty, span), items: span.items, moments: moments.sort((a, b) => a - b), isPut: isIn };
 }
 
-/** The stays of the items are open at both ends. */
+/** True if the item was certainly inserted strictly before `moment`. */
 export function isIn(item: Item, moment: number): boolean {
   return item.putReturn < moment;
 }

@@ -1,12 +1,11 @@
 /**
- * Counters whose increments answer: the answers give the order, O(n log n).
+ * Checks a counter whose increments return a value, in O(n log n). The returned values determine the order.
  *
- * With deltas above zero each state is reached once, so an increment that left the counter at 7 with delta 2 comes
- * right after whatever left it at 5, and reads of 7 come next. If the completed increments form a chain without a gap
- * from the initial value to the largest value that anybody saw, their order is forced, and only real time has to agree.
- * A pending increment then can only come after all of them, or never. If there is a gap, pending increments may fill
- * it: unsuited. Increments answer with the new value (inc) or the old one (faa, fetch-and-add); an increment by zero is
- * a read.
+ * With positive deltas, each value is reached once. An increment by 2 that left the counter at 7 directly follows the
+ * one that left it at 5, and the reads of 7 come next. If the completed increments form a gapless chain from the
+ * initial value to the largest observed value, their order is forced, and only real time remains to be checked. A
+ * pending increment can then only come last, or never. If pending increments could fill a gap, the algorithm does not
+ * apply. inc returns the new value and faa (fetch-and-add) the old one; an increment by zero is a read.
  */
 import { type Operation, show } from "../../history.ts";
 import {
@@ -28,12 +27,12 @@ export function counterByValues(init: number): Special {
   };
 }
 
-/** What an operation adds; a read adds nothing. */
+/** Returns the amount that an operation adds to the counter; 0 for a read. */
 export function deltaOf(operation: Operation): number {
   return operation.f === "read" ? 0 : Number(operation.input);
 }
 
-/** The value that a completed operation left behind. */
+/** Returns the counter's value after a completed operation. */
 function valueAfter(operation: Operation): number {
   return operation.f === "faa" ? Number(operation.output) + deltaOf(operation) : Number(operation.output);
 }
@@ -79,7 +78,7 @@ function arrange(
     else if (value > largest && hasPendingSteps) return unsuited("pending increments may explain a read");
     else return contradiction([`${nameOf(read)} saw ${value}, which the counter never held`], [read]);
   }
-  // The increment first, then those who read what it left.
+  // The forced order: each increment, followed by the reads of the value that it produced.
   const groups: Operation[][] = [(readsOf.get(init) ?? []).sort(byCall)];
   for (const step of steps) groups.push([step], (readsOf.get(valueAfter(step)) ?? []).sort(byCall));
   const turned = findTurned(groups);

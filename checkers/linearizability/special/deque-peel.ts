@@ -1,26 +1,31 @@
 /**
- * Deques: values that can be deleted from a span of time without changing whether it is linearizable.
+ * Reduces a deque history by deleting values whose deletion does not change whether it is linearizable.
  *
- * Deleting a value from a legal order leaves it legal, for any value. So of each rule only the other direction needs an
- * argument: given an order of the rest, where does the value go? E is an end, F the other one; start is the earliest
- * moment by which a value is certainly in, so that no operation of the rest has to take effect before it.
- *   nested: v goes in and out at E, and every other operation at E that may take effect while v is certainly in belongs to a
- *     value that goes in and out at E within that time. Push v as late and pop it as early as possible: in between, what
- *     happens at E is above v, and what happens at F never reaches v, because each pop there finds its own value behind v.
- *   first: v may be put in by the start, and comes out at E. With q the earliest moment of that, every other
- *     operation at E can wait until q, and no value put in at E must come out at F by then. Put v into the empty deque at the
- *     start, let the operations at E wait until q in the order they have, and take v just before them. Until then F never
- *     reaches v: there the values in front of v are what they were, for those that wait to be put in come out later, and those
- *     that wait to be taken out lie behind those that F takes.
- *   last: the same with time reversed, which turns a deque into a deque.
- * In a legal history without concurrency these rules find every value; else the rest is for somebody else to decide.
+ * Deleting any value from a legal order leaves it legal. Each rule therefore only has to show how its value is put back
+ * into a legal order of the rest. E is one end and F the other. "Start" is the earliest time by which some value is
+ * certainly inserted, so no other operation has to take effect before it.
+ * - nested: v is pushed and popped at E, and every other operation at E that may take effect while v is certainly
+ *   present belongs to a value that is pushed and popped at E within that time. Push v as late and pop it as early as
+ *   possible. In between, the operations at E stay above v, and those at F never reach v, because each pop there finds
+ *   its own value first.
+ * - first: v can be pushed by the start, and is popped at E, at time q at the earliest. Every other operation at E can
+ *   wait until q, and no value pushed at E must be popped at F by then. Push v into the empty deque at the start, delay
+ *   the operations at E until q in their existing order, and pop v just before them. Until then, operations at F never
+ *   reach v: the values whose push is delayed are popped later, and those whose pop is delayed lie behind the ones that
+ *   F takes.
+ * - last: the same rule with time reversed, which turns a deque history into a deque history.
+ *
+ * In a legal history without concurrency, these rules delete every value. Otherwise deque.ts decides the remainder.
  */
 import type { Operation } from "../../history.ts";
 import type { Item } from "./containers.ts";
 
 export type End = "front" | "back";
 
-/** An item with its ends; undefined for a removal that never happened (or, in reversed time, an insertion). */
+/**
+ * A value with the ends of the deque at which it was pushed and popped. `takeEnd` is undefined if it was never popped;
+ * in reversed time, `putEnd` is.
+ */
 export type Piece = {
   readonly item: Item;
   readonly putEnd: End | undefined;
@@ -31,13 +36,13 @@ export type Piece = {
   readonly takeReturn: number;
 };
 
-/** An operation at its moment; in lists moments never fall. */
+/** A deque operation with its linearization point. In a list of steps, the points never decrease. */
 export type Step = { readonly operation: Operation; readonly end: End; point: number };
 
 export type Removal = {
   readonly rule: "nested" | "first" | "last";
   readonly piece: Piece;
-  /** For first and last: the moment at which the value is alone. */
+  /** For the rules "first" and "last": the time at which the value is the only one in the deque. */
   readonly edge: number;
 };
 
@@ -45,7 +50,10 @@ export function isSameEnd(piece: Piece): boolean {
   return piece.takeEnd === undefined || piece.takeEnd === piece.putEnd;
 }
 
-/** Deletes values until no rule finds another; they are appended to `removals` in order. */
+/**
+ * Deletes values until no reduction rule applies, and returns the rest. Appends the deleted values to `removals`, in
+ * order.
+ */
 export function peel(given: readonly Piece[], removals: Removal[]): readonly Piece[] {
   let pieces = given;
   for (;;) {
@@ -57,7 +65,7 @@ export function peel(given: readonly Piece[], removals: Removal[]): readonly Pie
   }
 }
 
-/** What a piece does at one end, and when it can. */
+/** A push or pop of the value `index` at one end of the deque, with the interval in which it can take effect. */
 type Use = { readonly index: number; readonly call: number; readonly return: number };
 
 function usesOf(pieces: readonly Piece[], end: End): Use[] {
@@ -91,7 +99,8 @@ function peelNested(pieces: readonly Piece[], removals: Removal[]): readonly Pie
 }
 
 /**
- * True when another operation at the end may take effect during the certain stay, and belongs to no value within it.
+ * True if the rule "nested" cannot delete this value: while it is certainly present, another operation at its end may
+ * take effect that does not belong to a value nested within it.
  */
 function isDisturbed(
   index: number,
@@ -111,7 +120,7 @@ function isDisturbed(
   return false;
 }
 
-/** How many are called by a time. */
+/** Returns the number of operations in `uses` that were called at or before `time`. */
 function countUntil(uses: readonly Use[], time: number): number {
   let low = 0;
   let high = uses.length;
@@ -145,21 +154,21 @@ function reverse(piece: Piece): Piece {
   };
 }
 
-/** A list of moments, and the first place whose piece may still be there. */
+/** Operations sorted by return, with a cursor `at` that skips those of values already deleted. */
 type Queue = { readonly uses: readonly Use[]; at: number };
 
 class EdgePeeling {
   readonly #pieces: readonly Piece[];
   readonly #isGone: Uint8Array;
   readonly #byPutReturn: Queue;
-  /** By the time of the call. */
+  /** The pushes of all values, sorted by call time. */
   readonly #waiting: readonly Use[];
   #waitingAt = 0;
-  /** Invariant: every piece that may be put in by the start and is there; their puts all overlap. */
+  /** The undeleted values that can be pushed before any other must be. Invariant: their pushes all overlap. */
   #candidates: number[] = [];
-  /** Operations at an end, by return. */
+  /** For each end of the deque, its operations, sorted by return. */
   readonly #uses: Readonly<Record<End, Queue>>;
-  /** Pieces put in at an end and taken at the other, by the call of the removal. */
+  /** For each end, the values pushed there and popped at the other end, sorted by the call of the pop. */
   readonly #crossing: Readonly<Record<End, Queue>>;
 
   constructor(pieces: readonly Piece[], isGone: Uint8Array) {
@@ -180,7 +189,10 @@ class EdgePeeling {
     this.#crossing = { front: crossing("front"), back: crossing("back") };
   }
 
-  /** Deletes one more piece. */
+  /**
+   * Deletes the next value to which the rule "first" applies, and returns it with its push time. Undefined if there is
+   * none.
+   */
   next(): { readonly index: number; readonly start: number } | undefined {
     const start = this.#earliest(this.#byPutReturn, -1);
     for (
@@ -207,7 +219,10 @@ class EdgePeeling {
     );
   }
 
-  /** The earliest moment in a queue of a piece that is there, apart from one; Infinity when there is none. */
+  /**
+   * Returns the earliest time in the queue among the undeleted values other than `except`, or Infinity if there is
+   * none.
+   */
   #earliest(queue: Queue, except: number): number {
     const { uses } = queue;
     while (queue.at < uses.length && this.#isGone[uses[queue.at]!.index] === 1) queue.at += 1;
@@ -224,12 +239,15 @@ function queueOf(uses: readonly Use[]): Queue {
   return { uses: sorted, at: 0 };
 }
 
-/** A difference would not do: there are infinite ones. */
+/** Compares two times. Subtraction would not work, because Infinity - Infinity is NaN. */
 function compare(left: number, right: number): number {
   return left < right ? -1 : left > right ? 1 : 0;
 }
 
-/** Puts a value back into an order of the rest, as its rule says. */
+/**
+ * Reinserts a deleted value's push and pop into a legal order of the remaining values, according to the rule that
+ * deleted it.
+ */
 export function restore(steps: Step[], removal: Removal): void {
   const { piece, rule, edge } = removal;
   const { put, take } = piece.item;
@@ -271,7 +289,9 @@ function prepend(steps: Step[], more: readonly Step[]): void {
   for (const step of rest) steps.push(step);
 }
 
-/** The first place from which a claim holds that, once true, stays so. */
+/**
+ * Returns the first index at which `holds` is true, by binary search. Once true, it must stay true for all later steps.
+ */
 function placeOf(steps: readonly Step[], holds: (step: Step) => boolean): number {
   let low = 0;
   let high = steps.length;

@@ -1,17 +1,20 @@
 /**
- * Deques: an order made of two stacks and two queues, for values that cross as well as those that do not.
+ * Tries to construct a linearization of a deque history by treating it as two stacks and two queues.
  *
- * An order is legal if and only if it is for each pair of values. So, for an end E and the other one F:
- *   - the values that go in and out at E are a stack, and while one of them is in, nothing else happens at E;
- *   - those from E to F are a queue, and so are those from F to E, and never is one of each in: either would have to go first.
- *     A value that stays belongs to the queue of its end, but two that stay get along.
- * Stacks and queues can be arranged to be empty whenever no value of theirs is certainly in. So each stack forbids its
- * spans to other operations at its end, and each queue its spans to the other queue; that narrows when an operation can
- * take effect, which makes some stays longer. Then each queue takes its values as early as its span allows, in an order
- * that nothing forbids.
+ * An order is legal if and only if it is legal for each pair of values. So, for an end E and the other end F:
+ * - The values pushed and popped at E form a stack. While one of them is present, no other value is pushed or popped at
+ *   E.
+ * - The values that travel from E to F form a queue, and so do those from F to E. The two queues are never both
+ *   non-empty, because their values would block each other. A value that is never popped belongs to the queue of its
+ *   end, but two such values do not conflict.
  *
- * This constructs an order and no more. What is forbidden to push and pop leaves some values a choice between times
- * that exclude each other, and such choices are not made here: no order does not mean that there is none.
+ * Each stack or queue can be arranged to be empty whenever none of its values is certainly present. A stack therefore
+ * excludes other operations at its end during its non-empty spans, and a queue excludes the other queue. That narrows
+ * the intervals in which operations can take effect, which in turn lengthens some spans. Finally, each queue processes
+ * its values as early as its span allows.
+ *
+ * This is only a heuristic. Some values are left with a choice between disjoint intervals, which is not explored, so a
+ * failure does not prove that no order exists.
  */
 import type { Operation } from "../../history.ts";
 import { type Item, mergeStays, type Span, spanAround } from "./containers.ts";
@@ -20,19 +23,24 @@ import { findInversion, topologicalOrder } from "./queue.ts";
 import { orderByPoint, type OrderPoint } from "./special.ts";
 import { conquer } from "./stack.ts";
 
-/** Rounds in which spans narrow windows and windows lengthen spans. */
+/**
+ * The number of rounds in which the operations' intervals are narrowed. Each round can lengthen spans, which allows
+ * further narrowing.
+ */
 const ROUNDS_MAX = 6;
 
 const ENDS = ["front", "back"] as const;
 
 type Spans = readonly Span[];
 
-/** Forbidden times of each end. */
+/** For each end of the deque, the spans in which its stack is non-empty, so that other values cannot use that end. */
 type Holes = Readonly<Record<End, Spans>>;
 
 type Flow = { readonly from: End; readonly to: End; items: readonly Item[] };
 
-/** An order that is probably legal; undefined when none was found. The caller has to replay it. */
+/**
+ * Returns an order that is probably legal, or undefined if none was found. The caller must verify it by replaying it.
+ */
 export function arrangePhases(pieces: readonly Piece[]): readonly OrderPoint[] | undefined {
   const placed: OrderPoint[] = [];
   const holes: Record<End, Spans> = { front: [], back: [] };
@@ -53,13 +61,16 @@ export function arrangePhases(pieces: readonly Piece[]): readonly OrderPoint[] |
   return isPlaced ? placed : undefined;
 }
 
-/** Values that go in at an end and do not come out there. */
+/** Returns the values that are pushed at the end `from`, and popped at the other end or never. */
 function flowFrom(from: End, pieces: readonly Piece[]): Flow {
   const flowing = pieces.filter((piece) => piece.putEnd === from && piece.takeEnd !== from);
   return { from, to: from === "front" ? "back" : "front", items: flowing.map((piece) => piece.item) };
 }
 
-/** Narrows the times of a flow's operations to what is allowed; false when nothing is left of one. */
+/**
+ * Narrows the intervals of a flow's operations to exclude the times at which a stack or the opposite flow blocks them.
+ * Returns false if an interval becomes empty.
+ */
 function narrow(flow: Flow, opposite: Flow, holes: Holes): boolean {
   const leaving = mergeStays(opposite.items.filter((item) => item.take !== undefined));
   const all = mergeStays(opposite.items);
@@ -77,7 +88,7 @@ function narrow(flow: Flow, opposite: Flow, holes: Holes): boolean {
   return narrowed.every((item) => item.putCall <= item.putReturn && item.takeCall <= item.takeReturn);
 }
 
-/** The first time from which on none of the spans forbids it. */
+/** Returns the earliest time at or after `from` that is inside none of the forbidden spans. */
 function earliest(forbidden: readonly Spans[], from: number): number {
   for (let time = from; ; ) {
     let moved = time;
@@ -102,7 +113,10 @@ function latest(forbidden: readonly Spans[], until: number): number {
   }
 }
 
-/** At one moment: what ends a span of a queue, what needs a moment, what begins one. Stacks lie further out. */
+/**
+ * Tie-breakers for operations at the same time: first those that end a queue's span, then instant push-pop pairs, then
+ * those that begin a span. Stack operations come before or after all of these.
+ */
 const END_TIE = -1;
 const MOMENT_TIE = 0;
 const BEGIN_TIE = 1;
@@ -138,10 +152,10 @@ function placeQueue(items: readonly Item[], span: Span, takesFrom: number, place
   }
 }
 
-/** A removal goes after the insertions of the same moment. */
+/** Added to a removal's tie-breaker, so that it follows the insertions at the same time. */
 const TAKE_TIE = 0.5;
 
-/** The operations at their moments, in order. */
+/** Returns each operation with its linearization point, in linearization order. */
 export function orderPhases(placed: readonly OrderPoint[]): readonly (readonly [Operation, number])[] {
   const pointOf = new Map<Operation, number>();
   for (const { point, operations } of placed) for (const operation of operations) pointOf.set(operation, point);

@@ -1,25 +1,25 @@
 /**
- * Deques whose values are all different: reductions, then a search for what they leave over.
+ * Checks a deque whose values are all distinct, by reductions and then a search of what remains.
  *
- * In the manner of Lee and Mathur (OOPSLA 2025): delete values until nothing is left. Deleting a value from a legal
- * order leaves it legal; what follows is why each deletion can be undone, that is, why the history is linearizable if
- * the rest is.
- * 1. A value that goes in and out at one end, by operations that overlap, can do both in one moment, whatever else
- *   happens.
- * 2. Every other value certainly stays in from the return of its push to the call of its pop. At a moment that no such
- *   stay covers the deque can be empty: take any legal order, and move all operations of the values that are certainly
- *   in before that moment to before it (they can be out by then), those of all others to after it. Both parts remain
- *   legal, each for itself, and the first leaves nothing behind. So every span of stays is a history of its own. A pop
- *   that finds nothing needs such a moment; so does nothing else, and a value that goes in at one end and out at the
- *   other, by operations that overlap, is deleted if it can have one. If it cannot, it belongs to the span.
- * 3. Within a span: the rules of deque-peel.ts.
- * 4. If all values left in a span go out where they went in, they are two stacks that meet at their bottoms. One value
- *    that crosses may be among them, if it can go in first and come out last: it is the bottom of both.
- * 5. Else deque-phases.ts may construct an order, which is replayed before it counts.
- * 6. Values that went in at one end and out at the other are a queue by themselves, those of one end a stack. A
- *   violation there is a violation of the whole. No proof says that nothing else can be decided. What is left over of a
- *   span is given to the search, which needs to know nothing of the values deleted before: the answer is exact, for
- *   legal and illegal histories alike.
+ * As in Lee and Mathur (OOPSLA 2025), values are deleted until none is left. Deleting a value from a legal order leaves
+ * it legal. Each step below shows the converse: the history is linearizable if the rest is.
+ * 1. A value that is pushed and popped at one end by overlapping operations can do both at one instant, whatever else
+ *    happens.
+ * 2. Every other value is certainly present from the return of its push to the call of its pop, which is its "stay". At
+ *    a time that no stay covers, the deque can be empty: in any legal order, move all operations of the values that
+ *    were certainly pushed earlier to before that time, and all others to after it. Both parts remain legal, and the
+ *    first leaves the deque empty. Each span of overlapping stays is therefore a separate history. A pop that finds
+ *    nothing needs an uncovered time. A value that crosses from one end to the other by overlapping operations is
+ *    deleted if it can use such a time, and otherwise joins the span.
+ * 3. Within a span, the rules of deque-peel.ts apply.
+ * 4. If all remaining values of a span are popped where they were pushed, they are two stacks that meet at their
+ *    bottoms. One crossing value is allowed if it can be pushed first and popped last, as the bottom of both.
+ * 5. Otherwise deque-phases.ts may construct an order, which is verified by replay.
+ * 6. The values that cross in one direction must form a legal queue, and those that stay at one end a legal stack. A
+ *    violation there is a violation of the whole.
+ *
+ * These rules are not proven complete. The remainder of a span goes to the general search, which needs no knowledge of
+ * the deleted values, so the result is exact for both legal and illegal histories.
  */
 import { type Operation, show } from "../../history.ts";
 import { keyOfValue } from "../../values.ts";
@@ -91,14 +91,17 @@ function pieceOf(item: Item): Piece {
   return { item, putEnd: endOf(item.put), takeEnd, putCall, putReturn, takeCall, takeReturn };
 }
 
-/** The first moment of an interval that no span covers. */
+/** Returns the first time in [from, until] that no span covers, or undefined if there is none. */
 function findGap(spans: readonly Span[], from: number, until: number): number | undefined {
   const span = spanAround(spans, from);
   if (span === undefined || from >= span.end) return from;
   return until < span.end ? undefined : span.end;
 }
 
-/** The pieces of a span that starts at a time, or operations that need only a moment with nothing in. */
+/**
+ * An independent part of a deque history at time `at`: either the values of one non-empty span, or operations
+ * (`moment`) that need only an instant with an empty deque.
+ */
 type Part = { readonly at: number; readonly moment?: readonly Operation[]; readonly pieces: readonly Piece[] };
 
 function partsOf(pieces: readonly Piece[]): readonly Part[] {
@@ -125,7 +128,7 @@ function partsOf(pieces: readonly Piece[]): readonly Part[] {
 
 function arrange(parts: readonly Part[], search: SearchRest | undefined): Outcome {
   const isSpan = (part: Part): number => (part.moment === undefined ? 1 : 0);
-  // A span is open, so a moment at its very start goes before it.
+  // Spans are open intervals, so an instant at the start of a span is sorted before it.
   const sorted = parts.slice().sort((left, right) => left.at - right.at || isSpan(left) - isSpan(right));
   const steps: Step[] = [];
   for (const { at, moment, pieces } of sorted) {
@@ -154,7 +157,7 @@ function decideSpan(pieces: readonly Piece[], search: SearchRest | undefined): O
   return { steps };
 }
 
-/** Of values that no rule deletes. */
+/** Finds a linearization or a violation for the values of a span that no reduction rule could delete. */
 function decideRest(rest: readonly Piece[], search: SearchRest | undefined): Outcome {
   const parts = partsOf(rest);
   if (parts.length !== 1 || parts[0]!.moment !== undefined) return arrange(parts, search);
@@ -172,7 +175,7 @@ function decideRest(rest: readonly Piece[], search: SearchRest | undefined): Out
   return arrangeStepwise(rest) ?? searchRest(rest, start, end, search);
 }
 
-/** The order of deque-phases.ts, if it found one that is legal. */
+/** Returns the order that deque-phases.ts constructs, or undefined if it finds none or its order is illegal. */
 function arrangeStepwise(rest: readonly Piece[]): Outcome | undefined {
   const placed = arrangePhases(rest);
   if (placed === undefined) return undefined;
@@ -193,7 +196,10 @@ function stepsOf(placed: readonly OrderPoint[]): Step[] {
   return sorted.flatMap(({ point, operations }) => operations.map((operation) => stepOf(operation, point)));
 }
 
-/** A queue or a stack within the deque that is none; places the stacks. */
+/**
+ * Returns a violation if the crossing values do not form legal queues, or the others legal stacks. Adds the stacks'
+ * operations to `placed`.
+ */
 function findContradiction(rest: readonly Piece[], placed: OrderPoint[]): SpecialResult | undefined {
   for (const end of ["front", "back"] as const) {
     const pushed = rest.filter((piece) => piece.putEnd === end);

@@ -1,12 +1,11 @@
 /**
- * Mutexes and semaphores that know their holders: certain holds, O(n log n).
+ * Checks mutexes and semaphores with owners, in O(n log n).
  *
- * A process holds what it acquired from some moment before its acquire returned until some moment after it called
- * release. Between that return and that call it certainly holds. The acquire can always take effect as late, the
- * release as early as this allows, so the history is linearizable exactly when at no moment more certain holds overlap
- * than there are permits, and nobody releases what it does not hold or (with one permit) acquires what it holds. A
- * pending acquire is dropped: it may not have happened, and it could only hinder. A pending release takes effect when
- * it was called.
+ * A process certainly holds a permit from the return of its acquire to the call of its release. An acquire can always
+ * take effect that late, and a release that early. The history is therefore linearizable exactly when no more of these
+ * intervals overlap than there are permits, no process releases a permit that it does not hold, and (with one permit)
+ * none acquires a lock that it holds. A pending acquire is dropped, because it may not have happened and could only
+ * cause conflicts. A pending release takes effect at its call.
  */
 import type { Operation } from "../../history.ts";
 import { contradiction, nameOf, orderByPoint, type OrderPoint, type Special, type SpecialResult } from "./special.ts";

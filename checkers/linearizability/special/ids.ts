@@ -1,5 +1,6 @@
 /**
- * Generators of ids: unique, and rising along real time. O(n log n). A pending call may have used up any id nobody saw.
+ * Checks that generated ids are unique, and optionally that they increase in real-time order, in O(n log n). Pending
+ * calls are ignored, since they may have used any unobserved id.
  */
 import { type Operation, show } from "../../history.ts";
 import { keyOfValue } from "../../values.ts";

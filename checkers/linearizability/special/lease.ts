@@ -1,13 +1,13 @@
 /**
- * Leases: locks that expire by themselves, judged in true time. O(n log n).
+ * Checks leases, which are locks that expire, against true time.
  *
- * acquire answers with the true time at which the lease ends (microseconds), or with [end, token]; release gives it
- * back early. A process certainly holds from the return of its acquire until it calls release or the lease ends,
- * whichever comes first. The acquire can take effect as late, the release as early as that, so there was a moment with
- * two holders for sure exactly when certain holds of two processes overlap. Holds of one process may overlap: it
- * renewed. Fencing tokens must rise with the holds. A pending acquire is dropped, it may have failed; a pending release
- * may have worked at once. A simulator knows true time; a history whose times come from the hosts' own clocks is not
- * for this checker.
+ * acquire returns the time at which the lease ends (in microseconds), or [end, token]. release ends it early. A process
+ * certainly holds the lease from the return of its acquire until it calls release or the lease ends, whichever is
+ * first. There were certainly two holders exactly when these intervals overlap for two processes. Those of one process
+ * may overlap, which is a renewal. Fencing tokens must increase in real-time order. A pending acquire is dropped,
+ * because it may have failed, and a pending release counts from its call. The check takes O(n log n).
+ *
+ * A simulator knows true time. Do not use this checker for a history whose times come from the hosts' own clocks.
  */
 import type { Operation } from "../../history.ts";
 import { byCall, contradiction, findTurned, nameOf, type SpecialResult, turnedRound, unsuited } from "./special.ts";
@@ -19,7 +19,9 @@ type Hold = {
   readonly token: number | undefined;
 };
 
-/** Operations of one lease, in order of invocation. The order of a valid answer is that of the acquires. */
+/**
+ * Checks the operations on one lease, which must be in order of invocation. A valid result lists them in that order.
+ */
 export function checkLease(operations: readonly Operation[]): SpecialResult {
   const holds: Hold[] = [];
   const open = new Map<number, Operation>();
@@ -48,7 +50,10 @@ function makeHold(acquire: Operation, release: Operation | undefined): Hold {
   return { acquire, release, endUs: Number(end), token: typeof token === "number" ? token : undefined };
 }
 
-/** In order of their beginnings, the hold that lasts longest so far is the only one that can reach into the next. */
+/**
+ * Returns a violation if two processes certainly held the lease at the same time. `holds` must be sorted by their
+ * start.
+ */
 function findOverlap(holds: readonly Hold[]): SpecialResult | undefined {
   const current: Hold[] = [];
   for (const hold of holds) {
@@ -63,15 +68,16 @@ function findOverlap(holds: readonly Hold[]): SpecialResult | undefined {
   return undefined;
 }
 
-/** Releases are compared by the order of the history, ends by time. */
+/**
+ * True if `hold` is still in force when `acquire` returns. Its release is compared by history index, and its expiry by
+ * time.
+ */
 function isHeldAt(hold: Hold, acquire: Operation): boolean {
   if (hold.release !== undefined && hold.release.call < acquire.return) return false;
   return acquire.returnUs < hold.endUs;
 }
 
-/**
- * In order of their tokens (equal ones: the later call first) no acquire may return before one ahead of it is called.
- */
+/** Returns a violation if an acquire that was called after another had returned got a lower or equal fencing token. */
 function findFallingToken(holds: readonly Hold[]): SpecialResult | undefined {
   const tokenOf = new Map<Operation, number>();
   for (const { acquire, token } of holds) if (token !== undefined) tokenOf.set(acquire, token);
@@ -102,7 +108,7 @@ function tell({ acquire, release, endUs }: Hold): string {
   return `process ${acquire.process} held the lease from ${acquire.returnUs} us (operation ${acquire.id}) until ${endUs} us, and ${back}`;
 }
 
-/** What is wrong with the shape of an operation; undefined when nothing is. */
+/** Describes the expected result if a completed acquire returned something else. Otherwise undefined. */
 export function leaseProblem({ f, isPending, output }: Operation): string | undefined {
   if (f !== "acquire" || isPending) return undefined;
   const parts = Array.isArray(output) ? output : [output];

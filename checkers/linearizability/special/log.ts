@@ -1,10 +1,12 @@
 /**
- * Append-only logs of different values: appends, reads of the whole log, offsets. O(n log n) plus what was read.
+ * Checks an append-only log of distinct values, in O(n log n) plus the size of the reads.
  *
- * Every read is a prefix of the longest one, or two reads contradict each other. The longest read and the offsets that
- * appends returned (the length before the append) give positions; completed appends that nobody placed come after all
- * that was read. That order is forced, so only real time has to agree. Unsuited: a value appended twice, a position
- * without a known value while some append has no known position, offsets beyond the reads next to appends without one.
+ * Every read must be a prefix of the longest one. The longest read and the offsets that appends returned (the length
+ * before the append) give positions. Completed appends without a position come after everything that was read. That
+ * order is forced, so only real time remains to be checked.
+ *
+ * The algorithm does not apply if a value is appended twice, or if an append without a position could fill a gap or
+ * precede an offset that no read reached.
  */
 import { type Operation, type PlainJson, show } from "../../history.ts";
 import { isSameValue, keyOfValue } from "../../values.ts";
@@ -44,7 +46,7 @@ function check(operations: readonly Operation[]): SpecialResult {
 }
 
 function itemsOf(read: Operation): readonly PlainJson[] {
-  return read.output as readonly PlainJson[]; // the model's problemWith has seen that it is an array
+  return read.output as readonly PlainJson[]; // an array, as the model's problemWith has checked
 }
 
 function findConflict(reads: readonly Operation[], longest: Operation | undefined): SpecialResult | undefined {
@@ -133,7 +135,7 @@ function arrange(
     return unsuited("appends without an offset may lie between those with one");
   }
   const readsOf: Operation[][] = Array.from({ length: positions.length + 1 }, () => []);
-  for (const read of reads) readsOf[itemsOf(read).length]!.push(read); // no read is longer than the positions
+  for (const read of reads) readsOf[itemsOf(read).length]!.push(read); // no read is longer than `positions`
   const groups: Operation[][] = [readsOf[0]!.sort(byCall)];
   positions.forEach((append, at) => {
     if (append !== undefined) groups.push([append], readsOf[at + 1]!.sort(byCall));

@@ -1,36 +1,43 @@
 /**
- * Containers with removals that never returned: which values did those take, if any?
+ * Handles container histories with pending removals, by searching for the values that those removals took.
  *
- * A pending removal may have taken any value that stayed, at any time after its call, or nothing. A value that may
- * leave early constrains others no more than one that stays, so nothing is chosen before it has to be: the algorithm is
- * asked first with every pending removal left out. A contradiction that it then finds names the values that were in,
- * and the moments at one of which they must have been out. For each such moment the values that stayed get it as their
- * deadline, and the algorithm is asked again. Deadlines can be met when the n-th earliest is never before the n-th
- * earliest call of a pending removal (earliest deadline first). Before that search every value that stays is given to
- * the earliest pending removal, to all of them the same one: a contradiction that is left then is one for every choice.
+ * A pending removal may have taken any value that no completed removal returned, at any time after its call, or
+ * nothing. A value that may leave early constrains the others no more than one that stays, so choices are made lazily:
+ * 1. The container's algorithm runs without the pending removals.
+ * 2. If it finds a conflict, a relaxed run lets the earliest pending removal take every remaining value. A conflict
+ *    that persists is a violation under every choice.
+ * 3. Otherwise the conflict names some values, and times at one of which they must be gone. Each time is tried as their
+ *    deadline, and the algorithm runs again. Deadlines can be met if the n-th earliest is never before the n-th
+ *    earliest call of a pending removal (earliest deadline first).
  *
- * The moments of a contradiction must be complete: every legal order has the values out at one of them. Then the search
- * is exact: without a moment left there is no legal order. It ends undecided only after a fixed amount of work.
+ * A conflict's list of times must be complete: every legal order has the values gone at one of them. The search is then
+ * exact, and is undecided only if it exceeds a fixed amount of work.
  */
 import type { Operation } from "../../history.ts";
 import { type Container, type Item, proofOf } from "./containers.ts";
 import { contradiction, type SpecialResult, unsuited } from "./special.ts";
 
 export type Conflict = {
-  /** The contradiction, as it stands if no pending removal took anything. */
+  /** The violation to report if no pending removal can resolve this conflict. */
   readonly result: SpecialResult;
-  /** The values that are in too long, those that cannot leave earlier included. */
+  /** The values whose presence causes the conflict, including any that cannot be removed earlier. */
   readonly items: readonly Item[];
-  /** At one of these moments none of the items is in; the best guess first. */
+  /**
+   * The candidate times, the likeliest first. In every legal order, none of `items` is in the container at one of these
+   * times.
+   */
   readonly moments: readonly number[];
-  /** Whether an item has gone in by a moment. */
+  /** True if the item was certainly inserted by this time. */
   isPut(item: Item, moment: number): boolean;
 };
 
-/** Decides a history whose pending removals each have a value, or are left out. */
+/**
+ * Checks a container history in which each pending removal is either assigned a value or omitted. Returns an order or a
+ * conflict.
+ */
 export type Attempt = (items: readonly Item[]) => { readonly order: readonly Operation[] } | Conflict;
 
-/** Items that all attempts together may look at. */
+/** Maximum number of items, summed over all attempts, that the search for pending removals may examine. */
 const WORK_MAX = 3_000_000;
 
 export function decideContainer(container: Container, attempt: Attempt): SpecialResult {
@@ -48,13 +55,16 @@ export function decideContainer(container: Container, attempt: Attempt): Special
   return unexplained(search.conflicts, pendingTakes);
 }
 
-/** When each value has to be out, by its insertion; only values that stay have one. */
+/**
+ * The time by which each value must be removed, keyed by its insertion. Only values without a completed removal have
+ * one.
+ */
 type Deadlines = ReadonlyMap<Operation, number>;
 
 class DeadlineSearch {
   readonly #items: readonly Item[];
   readonly #attempt: Attempt;
-  /** Pending removals in order of call. */
+  /** The pending removals, in order of invocation. */
   readonly #takes: readonly Operation[];
   #workLeft = WORK_MAX;
   readonly conflicts: Conflict[] = [];
@@ -69,7 +79,10 @@ class DeadlineSearch {
     return this.#workLeft <= 0;
   }
 
-  /** The conflict that remains even if every value that stays was taken by the earliest pending removal. */
+  /**
+   * Returns a conflict that persists even if the earliest pending removal could take every remaining value, or
+   * undefined if there is none.
+   */
   relax(): Conflict | undefined {
     const take = this.#takes[0]!;
     const outcome = this.#attempt(
@@ -80,7 +93,10 @@ class DeadlineSearch {
     return "order" in outcome ? undefined : outcome;
   }
 
-  /** A legal order that meets the deadlines; undefined when there is none, or when the work is spent. */
+  /**
+   * Tries to resolve a conflict by adding deadlines for removals, recursively. Returns a legal order, or undefined if
+   * there is none or the work limit is reached.
+   */
   resolve(deadlines: Deadlines, conflict: Conflict): readonly Operation[] | undefined {
     this.conflicts.push(conflict);
     for (const moment of conflict.moments) {
@@ -97,7 +113,10 @@ class DeadlineSearch {
     return undefined;
   }
 
-  /** A pending removal for each value that has a deadline; undefined when some deadline cannot be met. */
+  /**
+   * Assigns a pending removal to each value that has a deadline, earliest deadline first. Returns undefined if a
+   * deadline cannot be met.
+   */
   #assign(deadlines: Deadlines): ReadonlyMap<Operation, Operation> | undefined {
     if (deadlines.size > this.#takes.length) return undefined;
     const sorted = [...deadlines].sort((left, right) => left[1] - right[1]);
@@ -110,7 +129,10 @@ class DeadlineSearch {
   }
 }
 
-/** Deadlines that also have the items of a conflict out at a moment; undefined when one of them cannot be. */
+/**
+ * Returns the deadlines extended so that the conflict's values are removed by `moment`. Undefined if a completed
+ * removal makes that impossible, or if nothing changes.
+ */
 function tighten(deadlines: Deadlines, conflict: Conflict, moment: number): Deadlines | undefined {
   const tighter = new Map(deadlines);
   let isTighter = false;
@@ -123,13 +145,19 @@ function tighten(deadlines: Deadlines, conflict: Conflict, moment: number): Dead
   return isTighter ? tighter : undefined;
 }
 
-/** The removal counts as called at the deadline, so that another one that was called by then can stand in for it. */
+/**
+ * Returns the item with its assigned pending removal, if any. The removal counts as called at the deadline, so that any
+ * pending removal called by then is interchangeable with it.
+ */
 function leaveBy(item: Item, deadlines: Deadlines, takeOf: ReadonlyMap<Operation, Operation>): Item {
   const take = takeOf.get(item.put);
   return take === undefined ? item : { ...item, take, takeCall: deadlines.get(item.put)! };
 }
 
-/** The first contradiction; the proof has every value that any of them is about, since each moment was tried. */
+/**
+ * Builds the violation for conflicts that no pending removal resolves. It describes the first conflict, and its proof
+ * has the operations of all of them.
+ */
 function unexplained(conflicts: readonly Conflict[], pendingTakes: readonly Operation[]): SpecialResult {
   const proof = new Set<Operation>(pendingTakes);
   for (const { result, items } of conflicts) {

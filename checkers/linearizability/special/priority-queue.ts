@@ -1,13 +1,15 @@
 /**
- * Priority queues (the least value comes out first) whose values are all different, O(n log n).
+ * Checks a priority queue (smallest value first) whose values are all distinct, in O(n log n).
  *
- * After Lee and Mathur (OOPSLA 2025); the argument in short. A value comes out at a moment at which no smaller value is
- * in, and it never hinders a smaller one. At a moment that the certain stay of no smaller value covers, all smaller
- * ones can be out: those around it can come out before it or go in after it. So the history is linearizable exactly
- * when, for each value, the time in which its removal can take effect has a moment that no smaller value's certain stay
- * covers. Values are taken in rising order, and a union-find over the moments gives the first one that is still free; a
- * moment that is free for a larger value is free for a smaller one, so what can be out by then is. A removal that finds
- * nothing is the removal of a value above all others. Removals that never returned: pending-takes.ts.
+ * It follows Lee and Mathur (OOPSLA 2025). A value can be removed only when no smaller value is present, and it never
+ * obstructs a smaller one. At a time when no smaller value is certainly present, all of them can be absent, by being
+ * removed earlier or inserted later. The history is therefore linearizable exactly when the interval of each removal
+ * contains such a time.
+ *
+ * Values are processed in ascending order, and a union-find structure gives the first time that is still free. A time
+ * that is free for a larger value is also free for a smaller one, so the smaller values that can be removed by then
+ * already are. A removal that finds nothing is treated as the removal of a value above all others. pending-takes.ts
+ * handles removals that never returned.
  */
 import { type Operation, show } from "../../history.ts";
 import { type Item, matchItems, proofOf, stay } from "./containers.ts";
@@ -41,7 +43,10 @@ function check(operations: readonly Operation[]): SpecialResult {
   return decideContainer(container, (some) => arrange(some, empties, gaps));
 }
 
-/** Items in rising order. */
+/**
+ * Returns a linearization of the priority queue's operations, or a conflict. `rising` must be sorted by ascending
+ * value.
+ */
 function arrange(rising: readonly Item[], empties: readonly Operation[], gaps: Gaps): ReturnType<Attempt> {
   gaps.clear();
   const placed: OrderPoint[] = [];
@@ -50,7 +55,7 @@ function arrange(rising: readonly Item[], empties: readonly Operation[], gaps: G
       const point = gaps.firstFree(item.takeCall, item.takeReturn);
       if (point === undefined) return hinderedConflict(item, item.take, rising, gaps);
       placed.push({ point, tie: 1, operations: [item.take] });
-      // As late as can be: in at its return, or at the moment at which it comes out.
+      // Insert as late as possible: at the insertion's return, or at the removal if that is earlier.
       placed.push({ point: Math.min(item.put.return, point), tie: 0, operations: [item.put] });
     } else placed.push({ point: item.putReturn, tie: 0, operations: [item.put] });
     gaps.cover(item.putReturn, item.takeCall);
@@ -64,7 +69,8 @@ function arrange(rising: readonly Item[], empties: readonly Operation[], gaps: G
 }
 
 /**
- * In one of the gaps of the removal's time everything smaller has to be out; gaps are told by the event before them.
+ * Builds the conflict for a removal during which a smaller value was always present. To resolve it, all smaller values
+ * must be absent in some gap between two events of the call; each gap is named by the event before it.
  */
 function hinderedConflict(item: Item | undefined, take: Operation, rising: readonly Item[], gaps: Gaps): Conflict {
   const limit = item === undefined ? Number.POSITIVE_INFINITY : Number(item.value);
@@ -82,10 +88,12 @@ function hinderedConflict(item: Item | undefined, take: Operation, rising: reado
   };
 }
 
-/** Which moments between two neighbouring events are free of certain stays. */
+/**
+ * Tracks which gaps between consecutive events are free, meaning that no value processed so far is certainly present.
+ */
 class Gaps {
   readonly #times: Float64Array;
-  /** Union-find: the first free gap at or after each one. */
+  /** A union-find structure that leads from each gap to the first free gap at or after it. */
   readonly #next: Int32Array;
 
   constructor(operations: readonly Operation[]) {
@@ -99,17 +107,17 @@ class Gaps {
     this.#next = Int32Array.from({ length: times.length + 1 }, (_, i) => i);
   }
 
-  /** Frees all of them. */
+  /** Marks all gaps as free. */
   clear(): void {
     for (let gap = 0; gap < this.#next.length; gap += 1) this.#next[gap] = gap;
   }
 
-  /** The last event before a time. */
+  /** Returns the time of the last event before `time`, or -Infinity if there is none. */
   before(time: number): number {
     return this.#times[this.#rank(time) - 1] ?? Number.NEGATIVE_INFINITY;
   }
 
-  /** A point in a free gap between two times; undefined when all are covered. */
+  /** Returns the start of the first free gap between two times, or undefined if all are covered. */
   firstFree(from: number, to: number): number | undefined {
     const gap = this.#find(this.#rank(from));
     return gap < this.#rank(to) ? this.#times[gap] : undefined;

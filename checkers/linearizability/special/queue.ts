@@ -1,17 +1,17 @@
 /**
- * Queues whose values are all different, O(n log n).
+ * Checks a FIFO queue whose values are all distinct, in O(n log n).
  *
- * After Lee and Mathur, "Efficient decrease-and-conquer linearizability monitoring" (OOPSLA 2025), and the bad patterns
- * of Bouajjani, Emmi, Enea and Hamza (ICALP 2015); the argument in short. First in, first out means that one order of
- * the values serves insertions and removals both. Value a must precede b when a's insertion returned before b's was
- * called, or likewise for their removals. Both are interval orders, so if there is a cycle, two values contradict each
- * other; if there is none, we repeatedly take a value that nothing precedes and delete it. A value that never came out
- * is removed at infinity.
+ * It follows Lee and Mathur, "Efficient decrease-and-conquer linearizability monitoring" (OOPSLA 2025), and the bad
+ * patterns of Bouajjani, Emmi, Enea and Hamza (ICALP 2015). FIFO means that insertions and removals have the same order
+ * of values. Value a must precede b if a's insertion returned before b's was called, or likewise for their removals.
+ * Both relations are interval orders, so any cycle implies a contradiction between just two values. Without one, the
+ * order is built by repeatedly taking a value that no other must precede. A value that was never removed counts as
+ * removed at infinity.
  *
- * A removal that finds nothing needs a moment with an empty queue. The queue can be empty at every moment that no
- * value's certain stay covers: the values around such a moment can all be dealt with before it or after it. So it is
- * contradictory exactly when it lies within a span of certain stays, and else it cuts the history in two. Removals that
- * never returned: pending-takes.ts.
+ * A removal that finds nothing needs a time at which the queue is empty. The queue can be empty whenever no value is
+ * certainly present, because each value can be handled wholly before or after that time. Such a removal is therefore a
+ * violation exactly when some value is certainly present throughout it; otherwise it splits the history in two.
+ * pending-takes.ts handles removals that never returned.
  */
 import type { Operation } from "../../history.ts";
 import { keyOfValue } from "../../values.ts";
@@ -36,12 +36,18 @@ function check(operations: readonly Operation[]): SpecialResult {
   });
 }
 
-/** The first value has to be out when the second one is. */
+/**
+ * Builds the conflict for two values dequeued out of order. To resolve it, `first` must be removed by the time that the
+ * removal of `second` returns.
+ */
 function inversionConflict(first: Item, second: Item): Conflict {
   return { result: inversion(first, second), items: [first], moments: [second.takeReturn], isPut: isIn };
 }
 
-/** Two values that went in one after the other and came out the other way round, if there are any. */
+/**
+ * Returns two values of which the first was certainly enqueued before the second, but dequeued after it or never.
+ * Undefined if there are none.
+ */
 export function findInversion(items: readonly Item[]): readonly [Item, Item] | undefined {
   const byReturn = items.slice().sort((left, right) => left.putReturn - right.putReturn);
   const byCall = items.slice().sort((left, right) => left.putCall - right.putCall);
@@ -76,7 +82,10 @@ export function inversion(first: Item, second: Item): SpecialResult {
   );
 }
 
-/** Finds the moment of each empty removal; between them, values in an order that nothing forbids. */
+/**
+ * Builds a linearization of a queue without inversions: picks a time for each removal that found the queue empty, and
+ * orders the values between those times. Returns a conflict if no such time exists.
+ */
 function arrange(items: readonly Item[], empties: readonly Operation[]): ReturnType<Attempt> {
   const spans = mergeStays(items);
   const cuts: number[] = [];
@@ -94,14 +103,20 @@ function arrange(items: readonly Item[], empties: readonly Operation[]): ReturnT
   return { order: orderByPoint(placed) };
 }
 
-/** At one moment: what belongs before an empty removal, the removal, what belongs after it. */
+/**
+ * Tie-breakers for operations at the same time, relative to a removal that found the queue empty: those of earlier
+ * values go before it, and the others after it.
+ */
 const EMPTY_TIE = 0;
 const BEFORE_TIE = -3;
 const AFTER_TIE = 1;
 
 type Segment = { readonly from: number; readonly items: Item[] };
 
-/** The items between two cuts: those certainly begun before a cut belong before it, all others can wait. */
+/**
+ * Splits the items into segments at `cuts`, the times at which the queue is empty. Each item goes into the latest
+ * segment in which it can be enqueued.
+ */
 function sortValues(items: readonly Item[], cuts: readonly number[]): Segment[] {
   const distinct = cuts.filter((cut, i) => i === 0 || cuts[i - 1] !== cut);
   const segments: Segment[] = [{ from: Number.NEGATIVE_INFINITY, items: [] }];
@@ -128,7 +143,8 @@ function placeValues(segments: readonly Segment[], placed: OrderPoint[]): void {
     for (const item of topologicalOrder(segment.items)) {
       putPoint = Math.max(putPoint, item.putCall);
       placed.push({ point: putPoint, tie: tieOf(putPoint, until, 0), operations: [item.put] });
-      // Behind a value that stays nothing comes out; what remains are pending removals, which need not have happened.
+      // No value can be dequeued from behind one that is never dequeued. Any removals left are pending, so they are
+      // omitted.
       if (item.take === undefined) isTaking = false;
       if (item.take === undefined || !isTaking) continue;
       takePoint = Math.max(takePoint, item.takeCall, putPoint);
@@ -141,7 +157,10 @@ function tieOf(point: number, until: number, isTake: 0 | 1): number {
   return (point === until ? BEFORE_TIE : AFTER_TIE) + isTake;
 }
 
-/** Repeatedly a value that no other must precede. There always is one, once inversions are excluded. */
+/**
+ * Returns the items in a FIFO order that respects real time for both insertions and removals. The items must have no
+ * inversion.
+ */
 export function topologicalOrder(items: readonly Item[]): Item[] {
   const count = items.length;
   const indexes = items.map((_, i) => i);

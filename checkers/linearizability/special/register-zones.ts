@@ -1,15 +1,15 @@
 /**
- * Registers whose written values are all different: zones, O(n log n).
+ * Checks a register whose written values are all distinct, by the zone method, in O(n log n).
  *
- * Gibbons and Korach, "Testing shared memories" (SIAM J. Comput. 26(4), 1997), in the form of Golab, Li and Shah,
- * "Analyzing consistency properties for fun and profit" (PODC 2011). The operations on one value form a cluster. From
- * its first return to its last call (a forward zone) the register must hold that value; if its last call comes before
- * its first return (a backward zone), all its operations fit into one moment of that time. A history is linearizable
- * exactly when each read has its write, no read returned before its write was called, no two forward zones overlap, and
- * no backward zone lies within a forward one. The initial value is a write before everything.
+ * The method is from Gibbons and Korach, "Testing shared memories" (SIAM J. Comput. 26(4), 1997), in the form of Golab,
+ * Li and Shah, "Analyzing consistency properties for fun and profit" (PODC 2011). The operations on one value form a
+ * cluster. If its first return precedes its last call, the register must hold the value between them (a forward zone).
+ * Otherwise all its operations can take effect at one instant between the two (a backward zone). A history is
+ * linearizable exactly when each read has a write, no read returned before its write was called, no two forward zones
+ * overlap, and no backward zone lies within a forward one. The initial value counts as a write before all operations.
  *
- * Pending writes that nobody read are dropped; one that was read has no return. Unsuited: compare-and-set, a value
- * written twice, the initial value written again.
+ * A pending write is dropped unless it was read. The method does not apply to compare-and-set, to a value written
+ * twice, or to a write of the initial value.
  */
 import { type Operation, type PlainJson, show } from "../../history.ts";
 import { isRead, isWrite, writtenBy } from "../models/register.ts";
@@ -26,13 +26,13 @@ import {
 
 type Cluster = {
   readonly value: PlainJson;
-  /** Absent for the initial value. */
+  /** The write of this value, or undefined for the initial value. */
   readonly write: Operation | undefined;
   readonly reads: Operation[];
-  /** The first return, and whose it is; the initial write returned before everything. */
+  /** The earliest return among the operations on this value; -1 for the initial value. */
   first: number;
   firstOperation: Operation | undefined;
-  /** The last call. */
+  /** The latest call among the operations on this value. */
   last: number;
   lastOperation: Operation | undefined;
 };
@@ -59,7 +59,7 @@ function checkZones(operations: readonly Operation[], init: PlainJson): SpecialR
     if (cluster.write !== undefined && operation.return < cluster.write.call) return tooEarly(operation, cluster.write);
     addRead(cluster, operation);
   }
-  // A pending write that nobody read may just as well not have happened.
+  // Drop pending writes that were never read, since they may not have happened.
   const live = [...clusters.values()].filter(
     (cluster) => cluster.write?.isPending !== true || cluster.reads.length > 0,
   );
@@ -90,7 +90,10 @@ function addRead(cluster: Cluster, read: Operation): void {
   }
 }
 
-/** Forward zones in order of time, then each backward zone at a moment outside of them. */
+/**
+ * Builds a linearization: orders the forward zones by time, and places each backward zone at an instant outside them.
+ * Returns a violation if that is impossible.
+ */
 function arrange(clusters: readonly Cluster[]): SpecialResult {
   const forward = clusters.filter((cluster) => cluster.first < cluster.last);
   forward.sort((left, right) => left.first - right.first);
@@ -109,7 +112,8 @@ function arrange(clusters: readonly Cluster[]): SpecialResult {
 }
 
 /**
- * Within a cluster the write goes first, the reads by their calls. At the end of a forward zone that zone goes first.
+ * Places a value's operations at one point: the write first, then the reads by invocation. At equal points, a forward
+ * zone precedes a backward one.
  */
 function place(cluster: Cluster, point: number): OrderPoint {
   const reads = cluster.reads.sort((left, right) => left.call - right.call);
@@ -143,7 +147,9 @@ function tooEarly(read: Operation, write: Operation): SpecialResult {
   );
 }
 
-/** One anomaly, whether the zones of two values overlap or one lies within the other. */
+/**
+ * The message for both violations, overlapping zones and one zone within another, so that they count as one anomaly.
+ */
 const TWO_VALUES = "the register would have to hold two values at once";
 
 function overlap(left: Cluster, right: Cluster): SpecialResult {

@@ -1,9 +1,10 @@
 /**
- * Special algorithms for linearizability: what they share.
+ * Types and helpers for the specialized linearizability algorithms.
  *
- * Each one decides histories of one type in O(n log n), if a precondition on the data holds that it verifies itself;
- * else it is unsuited and the generic search takes over. A valid answer carries an order, which is checked against the
- * definition before anybody sees it; an invalid one names the operations that contradict each other.
+ * Each algorithm decides the histories of one data type, typically in O(n log n), and verifies its own precondition on
+ * the data. If that fails, it returns `unsuited` and the general search runs instead. A valid result carries an order,
+ * which is verified against the definition before it is reported. An invalid result names the operations that
+ * contradict each other.
  */
 import type { Operation } from "../../history.ts";
 import type { Evidence } from "../../verdict.ts";
@@ -14,19 +15,28 @@ export type SpecialResult =
   | { readonly kind: "unsuited"; readonly reason: string };
 
 /**
- * The generic search, for the part of a history that an algorithm leaves undecided. Unsuited when the budget is spent.
+ * Runs the general search on the part of a history that a specialized algorithm cannot decide. Returns `unsuited` if
+ * the budget runs out.
  */
 export type SearchRest = (operations: readonly Operation[]) => SpecialResult;
 
 export type Special = {
   readonly name: string;
-  /** Operations of one partition, in order of invocation. Without `search`, what needs one is unsuited. */
+  /**
+   * Checks the operations of one key, given in order of invocation. Returns `unsuited` if it needs `search` but none is
+   * given.
+   */
   check(operations: readonly Operation[], search?: SearchRest): SpecialResult;
-  /** Why an order is not legal for the object; undefined when it is. Knows nothing of the algorithm. */
+  /**
+   * Executes an order sequentially, independently of `check`. Returns why it is illegal, or undefined if it is legal.
+   */
   replay(order: readonly Operation[]): string | undefined;
 };
 
-/** Operations at a moment of the history; `tie` orders those of the same moment. */
+/**
+ * Operations that take effect together at the linearization point `point`. At equal points, the lower `tie` comes
+ * first.
+ */
 export type OrderPoint = {
   readonly point: number;
   readonly tie: number;
@@ -48,13 +58,16 @@ export function contradiction(lines: readonly string[], proof: readonly (Operati
   };
 }
 
-/** The operations in order of their points. */
+/** Returns the operations sorted by linearization point, and then by tie-breaker. */
 export function orderByPoint(placed: readonly OrderPoint[]): Operation[] {
   const sorted = placed.slice().sort((left, right) => left.point - right.point || left.tie - right.tie);
   return sorted.flatMap((one) => one.operations);
 }
 
-/** Why an order contradicts real time or leaves out a completed operation; undefined when it does neither. */
+/**
+ * Returns why an order is invalid: it repeats an operation, contradicts real time, or omits a completed operation.
+ * Otherwise undefined.
+ */
 export function findMisplaced(order: readonly Operation[], operations: readonly Operation[]): string | undefined {
   const seen = new Set<Operation>();
   let latestCall = Number.NEGATIVE_INFINITY;
@@ -70,12 +83,15 @@ export function findMisplaced(order: readonly Operation[], operations: readonly 
   return undefined;
 }
 
-/** "operation 12, process 3" */
+/** Returns the name of an operation for messages, such as "operation 12, process 3". */
 export function nameOf(operation: Operation): string {
   return `operation ${operation.id}, process ${operation.process}`;
 }
 
-/** Groups in a forced order: two operations that real time puts the other way round, the one placed later first. */
+/**
+ * Given groups of operations in their required order, finds a pair that violates real time: `placedLater` returned
+ * before `placedEarlier` was called. Undefined if there is none.
+ */
 export function findTurned(
   groups: readonly (readonly Operation[])[],
 ): { readonly placedLater: Operation; readonly placedEarlier: Operation } | undefined {
@@ -94,7 +110,7 @@ export function byCall(left: Operation, right: Operation): number {
   return left.call - right.call;
 }
 
-/** Values force one order and real time another. */
+/** Builds the violation for two operations whose results require one order, while real time requires the opposite. */
 export function turnedRound(
   turned: { readonly placedLater: Operation; readonly placedEarlier: Operation },
   tell: (operation: Operation) => string,

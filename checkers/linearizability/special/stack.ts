@@ -1,17 +1,19 @@
 /**
- * Stacks whose values are all different: decrease and conquer.
+ * Checks a stack whose values are all distinct, by decrease and conquer.
  *
- * After Lee and Mathur (OOPSLA 2025) and Abdulla, Grahn, Jonsson, Krishna and Mishra (PLDI 2025); the argument in
- * short.
- * 1. A value whose push and pop overlap can be pushed and popped in one moment, whatever else happens: delete it.
- * 2. Every other value certainly stays in from the return of its push to the call of its pop. At a moment that no such
- *   stay covers the stack can be empty: of the values around that moment, each pop can move before it or each push
- *   after it. So every span of stays is a history of its own.
- * 3. Within a span the stack was never empty, but no single value can have stayed at its bottom. Its push was called before
- *   any push of the span returned, and its pop returned after every pop was called. Any value like that will do: pushed
- *   first and popped last it disturbs nobody. Delete all of them, and go on with what is left. A span without one is a
- *   violation. O(n log n) for each level of nesting. Pops that never returned: pending-takes.ts. A pop that finds
- *   nothing needs a moment outside of all spans.
+ * It follows Lee and Mathur (OOPSLA 2025) and Abdulla, Grahn, Jonsson, Krishna and Mishra (PLDI 2025):
+ * 1. A value whose push and pop overlap can be pushed and popped at one instant, whatever else happens, so it is
+ *    deleted.
+ * 2. Every other value is certainly present from the return of its push to the call of its pop. At a time that no such
+ *    interval covers, the stack can be empty, because each pop can move before it or each push after it. Each span of
+ *    overlapping intervals is therefore a separate history.
+ * 3. Within a span the stack is never empty, so one value must stay at the bottom. Its push was called before any push
+ *    of the span returned, and its pop returned after every pop was called. Any such value can be pushed first and
+ *    popped last, so all of them are deleted, and the rest is checked in the same way. A span without such a value is a
+ *    violation.
+ *
+ * The time is O(n log n) per level of nesting. A pop that finds nothing needs a time outside all spans.
+ * pending-takes.ts handles pops that never returned.
  */
 import { type Operation, show } from "../../history.ts";
 import { keyOfValue } from "../../values.ts";
@@ -60,8 +62,9 @@ function arrange(items: readonly Item[], empties: readonly Operation[]): ReturnT
 }
 
 /**
- * A span without a bottom is really several, or a shorter one. A value that stays and was pushed in time would be a
- * bottom, so either everything is out when some value goes in, or all is out by the time at which the bottom comes out.
+ * Builds the conflict for a non-empty span in which no value can be the bottom of the stack. Pending pops can resolve
+ * it only by splitting or shortening the span: the stack must be empty when some value is pushed, or by the time that
+ * some pop returns.
  */
 function bottomConflict(span: Span): Conflict {
   const moments = new Set<number>();
@@ -73,13 +76,19 @@ function bottomConflict(span: Span): Conflict {
   return { result: noBottom(span), items: span.items, moments: sorted, isPut: isIn };
 }
 
-/** At one moment pops that end a span go before what needs no span; a larger tie is later. */
+/**
+ * The tie-breaker of operations that need only an instant. At the same time, they follow the pops that end a span, and
+ * precede the pushes that begin one.
+ */
 const MOMENT_TIE = 0;
 
-/** Deletes bottom values until nothing is left; the span that has none is returned. */
+/**
+ * Linearizes a stack's spans into `placed` by repeatedly deleting the values that can be at the bottom. Returns a span
+ * that has no such value, or undefined on success.
+ */
 export function conquer(spans: readonly Span[], placed: OrderPoint[]): Span | undefined {
   const work = spans.slice().reverse();
-  // Outer pushes come first and outer pops last, so ties count outwards from the pairs that are found first.
+  // A tie-breaker that grows with nesting, so that at equal times outer values are pushed first and popped last.
   let depth = 1;
   for (let span = work.pop(); span !== undefined; span = work.pop()) {
     const rest: Item[] = [];
@@ -90,7 +99,7 @@ export function conquer(spans: readonly Span[], placed: OrderPoint[]): Span | un
       }
       depth += 1;
       placed.push({ point: span.start, tie: depth, operations: [item.put] });
-      // What nothing has to come out of forever is not a removal's business: a pending one need not have happened.
+      // If the span never ends, the value need not be popped: its pop, if any, is pending and may not have happened.
       if (item.take !== undefined && span.end < Number.POSITIVE_INFINITY) {
         placed.push({ point: span.end, tie: -depth, operations: [item.take] });
       }
@@ -101,7 +110,10 @@ export function conquer(spans: readonly Span[], placed: OrderPoint[]): Span | un
   return undefined;
 }
 
-/** Two values that the span holds against each other: the one that starts it and the one that ends it do at most. */
+/**
+ * Builds the violation for a span in which no value can be the bottom of the stack. It cites the values that start and
+ * end the span.
+ */
 function noBottom(span: Span): SpecialResult {
   const first = span.items.reduce((best, item) => (item.putReturn < best.putReturn ? item : best));
   const last = span.items.reduce((best, item) => (item.takeCall > best.takeCall ? item : best));
