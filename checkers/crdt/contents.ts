@@ -1,23 +1,32 @@
 /**
- * Contents: which updates a replica holds, as intervals of counters for each actor. The record type of all CRDT
- * checkers.
+ * `Contents` is the set of updates that a replica holds, as intervals of counters for each actor (writer). All CRDT
+ * checkers use this representation.
  *
- * An update is named by (actor, counter) forever; the naming is the recorder's own and need not be the dots of the type
- * under test. As JSON: { "n1.1": 12, "n2.1": [1, 3, 5, 9] } holds 1 to 12 of n1.1, and 1 to 3 and 5 to 9 of n2.1.
+ * An update has the permanent id (actor, counter). The recorder assigns these ids, so they need not be the dots of the
+ * type under test. In JSON, { "n1.1": 12, "n2.1": [1, 3, 5, 9] } holds updates 1 to 12 of n1.1, and 1 to 3 and 5 to 9
+ * of n2.1.
  */
 import { HistoryError, type PlainJson, show } from "../history.ts";
 
 export type UpdateId = { readonly actor: string; readonly counter: number };
 
-/** The updates that a replica has, by actor: ascending, non-adjacent counter intervals as low, high, low, high, …. */
+/**
+ * A set of updates. For each actor, it has ascending, non-adjacent intervals of counters as [low, high, low, high, …].
+ */
 export type Contents = ReadonlyMap<string, readonly number[]>;
 
-/** The folder of a replica's journal. An explanation shows the last changes of its files if a violation is about it. */
+/**
+ * The folder of a replica's journal. If a violation lists this folder in `about`, the explanation of the failure shows
+ * the last changes of the folder's files.
+ */
 export const FOLDER = "/crdt/";
 
 const NAMES_MAX = 32;
 
-/** Throws HistoryError if the value is not valid Contents. */
+/**
+ * Parses a set of updates from JSON: for each actor, a count or a list of interval bounds. Throws HistoryError if the
+ * JSON is malformed.
+ */
 export function parseContents(json: PlainJson): Contents {
   if (json === null || typeof json !== "object" || Array.isArray(json)) throw malformed(json);
   const contents = new Map<string, readonly number[]>();
@@ -49,12 +58,12 @@ export function holds(contents: Contents, id: UpdateId): boolean {
   return false;
 }
 
-/** True when everything in `part` is in `whole`. */
+/** True if every update of `part` is also in `whole`. */
 export function covers(whole: Contents, part: Contents): boolean {
   return firstMissing(whole, part) === null;
 }
 
-/** An update of `part` that `whole` does not hold; null when it holds all. */
+/** Returns an update of `part` that `whole` lacks, or null if `whole` has them all. */
 export function firstMissing(whole: Contents, part: Contents): UpdateId | null {
   for (const [actor, intervals] of part) {
     const mine = whole.get(actor) ?? [];
@@ -64,14 +73,14 @@ export function firstMissing(whole: Contents, part: Contents): UpdateId | null {
       const high = intervals[i + 1]!;
       while (j < mine.length && mine[j + 1]! < low) j += 2;
       if (j >= mine.length || mine[j]! > low) return { actor, counter: low };
-      // Intervals never touch, so what one of mine does not cover up to its end is missing.
+      // Intervals are never adjacent, so if this interval of `whole` ends before `high`, the next counter is missing.
       if (mine[j + 1]! < high) return { actor, counter: mine[j + 1]! + 1 };
     }
   }
   return null;
 }
 
-/** Adds to `contents` what the other holds. */
+/** Adds all updates of `other` to `contents`, in place. */
 export function uniteInto(contents: Map<string, readonly number[]>, other: Contents): void {
   for (const [actor, intervals] of other) {
     const mine = contents.get(actor);
@@ -101,7 +110,7 @@ export function keyOfContents(contents: Contents): string {
   return names.map((actor) => `${actor}:${contents.get(actor)!.join()}`).join(" ");
 }
 
-/** For people: "n1#1/1-3 n2#1/1". */
+/** Formats a set of updates for a message, such as "n1#1/1-3 n2#1/1". */
 export function describeContents(contents: Contents): string {
   const ranges = [...contents].flatMap(([actor, bounds]) =>
     bounds.flatMap((low, i) =>
@@ -111,7 +120,7 @@ export function describeContents(contents: Contents): string {
   return ranges.sort((a, b) => (a < b ? -1 : 1)).join(" ") || "no updates";
 }
 
-/** The names of each actor's last updates, the latest first. */
+/** Returns the ids of up to `NAMES_MAX` updates from each actor's last interval, newest first, as "actor/counter". */
 export function namesOf(contents: Contents): string[] {
   return [...contents].flatMap(([actor, bounds]) => {
     const [low = 1, high = 0] = bounds.slice(-2);

@@ -1,17 +1,20 @@
-/** What counters and extremum registers must show: sums and extremes of the updates held. */
+/**
+ * Specifications of counters and of max and min registers: a read returns the sum or the extreme of the updates that
+ * the replica holds.
+ */
 import type { PlainJson } from "../history.ts";
 import type { Call, CrdtSpec, DeclinedRecord, DeclinedView, UpdateRecord, View } from "./record.ts";
 
 /** The change that a call makes to the value of a counter. */
 function amountOf({ f, value }: Call): number {
   if (f === "increment") return Number(value);
-  // Rights that are handed on change no value.
+  // Any other call is a transfer of decrement rights in a bounded counter, which does not change the value.
   return f === "decrement" ? -Number(value) : 0;
 }
 
 /**
- * A counter returns the sum of its replica's updates. Calls without a response may or may not count, which widens the
- * sum to a range. With `isBounded`, it must never be negative.
+ * Returns the specification of a counter: a read returns the sum of its replica's updates. Calls without a response may
+ * or may not count, which widens the sum to a range. With `isBounded`, the value must never be negative.
  */
 export function counterSpec(name: string, options: { readonly isBounded?: boolean } = {}): CrdtSpec {
   return {
@@ -31,7 +34,10 @@ export function counterSpec(name: string, options: { readonly isBounded?: boolea
   };
 }
 
-/** Who would spend or hand on holds too few rights, or knows nobody to hand them to. */
+/**
+ * Checks a call that a bounded counter declined, and returns null if that was correct. A decrement or transfer may be
+ * declined if the actor has too few rights, and a transfer also if the actor knows no recipient.
+ */
 function judgeRights({ actor, call }: DeclinedRecord, { updates }: DeclinedView): string | null {
   if (call.f === "increment") return "could increment";
   const isAlone = !updates.some((update) => update.id.actor !== actor && update.call.f !== "decrement");
@@ -40,7 +46,7 @@ function judgeRights({ actor, call }: DeclinedRecord, { updates }: DeclinedView)
   return Number(call.value) > rights ? null : `held the rights to decrement or transfer ${rights}`;
 }
 
-/** What an update adds to the rights of an actor. */
+/** Returns the change that an update of a bounded counter makes to the amount that `actor` may decrement. */
 function rightsOf({ id, call, told }: UpdateRecord, actor: string): number {
   const receiver = call.f === "transfer" ? (told as { readonly to: string }).to : null;
   const amount = Number(call.value);
@@ -48,7 +54,10 @@ function rightsOf({ id, call, told }: UpdateRecord, actor: string): number {
   return receiver === actor ? amount : 0;
 }
 
-/** A register that keeps the largest (sign 1) or smallest (sign -1) number written. Initially null. */
+/**
+ * Returns the specification of a register that keeps the largest (sign 1) or smallest (sign -1) number written. The
+ * register starts as null.
+ */
 export function extremumSpec(name: string, sign: 1 | -1): CrdtSpec {
   return {
     name,
@@ -57,7 +66,8 @@ export function extremumSpec(name: string, sign: 1 | -1): CrdtSpec {
         numbers.reduce<number | null>((best, n) => (best === null || sign * (n - best) > 0 ? n : best), null);
       const certain = extreme(numbersOf(view.updates.map(({ call }) => call)));
       if (value === certain) return null;
-      // What nobody answered may have been put, and then it can only have won.
+      // A put without a response may have taken effect. The read may return its value only if that value beats all
+      // known puts.
       const isPossible = numbersOf(view.unanswered).some((n) => n === value && extreme([n, certain ?? n]) === n);
       return isPossible ? null : `shows ${JSON.stringify(value)}, expected ${JSON.stringify(certain)}`;
     },

@@ -1,16 +1,17 @@
 /**
- * Whether stores declined calls rightly. A store that does nothing and says so breaks no promise about updates, so no
- * read shows it: a remove of what is there must be made, and a move that makes no cycle may not be refused. The
- * decision follows from what was held.
+ * Checks calls that a store refused or treated as no-ops. Such a call makes no update, so no read can reveal a wrong
+ * refusal. For example, a remove of a present member must take effect, and a move that creates no cycle must not be
+ * refused. The expected decision follows from the updates that the replica held.
  */
 import { covers } from "./contents.ts";
 import type { CrdtSpec, DeclinedRecord, UpdateIndex } from "./record.ts";
 
-/** What an operation replica answers when it lacks something that a call speaks about. */
+/** The error code of an operation-based replica that lacks an update on which a call depends. */
 const MISSING = "missing-dots";
 
 /**
- * Describes why the store should not have declined the call. Null if it was right, or its contents are not fully known.
+ * Describes why the store should not have declined the call. Returns null if declining was correct, or if the replica's
+ * updates are not all known or not causally closed.
  */
 export function judgeDeclined(declined: DeclinedRecord, index: UpdateIndex, spec: CrdtSpec): string | null {
   const { saw, observed, error } = declined;

@@ -1,10 +1,12 @@
 /**
- * Compares what replicas say of their disks with what these hold: the durable bytes, read from outside at the very
- * moment. A power loss that would bring a difference to light need not come.
+ * Compares what replicas claim about their disks with the durable bytes, which are read from outside at the moment of
+ * the claim. This finds a false claim without waiting for a power loss.
  *
- * Demanded of disks that were not harmed: whatever a replica has acknowledged, or counts as durable, is on its disk; an
- * update acknowledged with copies is on as many others; and a whole state on a disk is one that some replica had while
- * it contained exactly what the record names.
+ * On undamaged disks, the monitor requires that:
+ * - every update that a replica has acknowledged, or counts as durable, is on its disk;
+ * - an update acknowledged with k copies is on k other disks;
+ * - a full state on a disk equals the state of some replica that held exactly the updates which the stored record
+ *   lists.
  */
 import type { Violation } from "../monitor.ts";
 import {
@@ -20,17 +22,17 @@ import {
 
 export type DiskState = { readonly key: string; readonly holds: Contents; readonly state: string };
 
-/** What a disk holds durably. */
+/** The durable content of a replica's disk: the set of updates, and the full CRDT states stored there. */
 export type DiskImage = { readonly holds: Contents; readonly states: readonly DiskState[] };
 
 export class DiskMonitor {
   readonly violations: Violation[] = [];
   readonly #states: Set<string> = new Set();
-  /** Stored states that were found in #states, which only grows. */
+  /** Caches the stored states that were found in `#states`. That set only grows, so an entry never becomes stale. */
   readonly #found: WeakSet<DiskState> = new WeakSet();
 
   /**
-   * Checks that the disk durably holds what the replica promised or relies on. `how` is the verb, such as
+   * Checks that the disk durably holds all updates of `claim`. `how` is the verb for the violation's message, such as
    * "acknowledged".
    */
   claimed(replica: string, how: string, claim: Contents, disk: DiskImage): void {
@@ -43,8 +45,8 @@ export class DiskMonitor {
   }
 
   /**
-   * Checks an update that was acknowledged with this many copies. `others` has the other replicas' disks, null if
-   * damaged.
+   * Checks that an update acknowledged with `copies` copies is durable on that many other disks. In `others`, null
+   * stands for a damaged disk, which counts as a copy.
    */
   copied(replica: string, id: UpdateId, copies: number, others: readonly (DiskImage | null)[]): void {
     const count = others.filter((disk) => disk === null || holds(disk.holds, id)).length;
@@ -53,12 +55,15 @@ export class DiskMonitor {
     this.violations.push({ message: `${replica} acknowledged ${nameOf(id)} with ${copies} copies, but ${found}.` });
   }
 
-  /** A replica has this state in memory. */
+  /** Records that some replica had this state in memory, so that a disk may legitimately store it. */
   reached(state: DiskState): void {
     this.#states.add(nameOfState(state));
   }
 
-  /** Checks that the disk holds a state that some replica had. Every state must have been reported to `reached`. */
+  /**
+   * Checks that each full state on the disk is a state that some replica had in memory. All in-memory states must first
+   * be reported to `reached`.
+   */
   stored(replica: string, disk: DiskImage): void {
     const strange = disk.states.find((state) => !this.#wasReached(state));
     if (strange === undefined) return;

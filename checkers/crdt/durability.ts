@@ -1,14 +1,15 @@
 /**
- * Watches what replicas hold durably: an update that reached the disk of a replica must survive as long as that disk
- * does.
+ * Checks durability: an update that reached the disk of a replica must survive as long as that disk is undamaged. A
+ * disk counts as damaged if it was wiped, falsely reported a write as durable, or had its bytes corrupted. Updates that
+ * only damaged disks held may be lost.
  *
- * Obligations. An acknowledged update is durable at its replica, and with everything the replica held when it took it
- * (a journal keeps the order). Acknowledged with `copies` k, it is also durable at k others, so it must survive harm of
- * any k disks. Harm is a disk that was wiped, or lied, or whose bytes were damaged: what it alone held may be gone.
+ * An acknowledged update is durable at its replica, together with all updates that the replica held before it, because
+ * the journal preserves order. An update acknowledged with `copies` = k is also durable at k other replicas, so it must
+ * survive damage to any k disks.
  *
- * Demanded at each boot: a disk without harm brings back all that was durable on it. Demanded at the end, of every
- * replica that has converged: all that a disk without harm holds, and all that had more copies than disks were harmed
- * since.
+ * At each boot, an undamaged disk must restore every update that was durable on it. At the end of the run, each
+ * converged replica must hold every update on an undamaged disk, and every update that had more copies than the number
+ * of disks damaged since.
  */
 import type { Violation } from "../monitor.ts";
 import { type Contents, FOLDER, firstMissing, holds, nameOf, uniteInto, type UpdateId } from "./contents.ts";
@@ -29,7 +30,7 @@ export type DurabilityRecord =
       readonly copies: number;
     }
   | { readonly kind: "acknowledged"; readonly id: UpdateId }
-  /** The replica reported to a peer, or was observed, to hold this durably. */
+  /** A record that these updates are durable at the replica, as it reported to a peer or as was observed. */
   | { readonly kind: "durable"; readonly replica: string; readonly holds: Contents };
 
 type DurabilityPromise = {
@@ -37,7 +38,10 @@ type DurabilityPromise = {
   readonly id: UpdateId;
   readonly saw: Contents;
   readonly copies: number;
-  /** Disks harmed since the update was taken: an acknowledgement of a peer may be that old. */
+  /**
+   * The replicas whose disks were damaged since the update was made. The count starts then, and not at the
+   * acknowledgement, because a peer may have confirmed its copy that early.
+   */
   readonly harmed: Set<string>;
   isAcknowledged: boolean;
 };
@@ -55,7 +59,10 @@ export class DurabilityMonitor {
     else uniteInto(this.#durableOf(record.replica), record.holds);
   }
 
-  /** Checks the contents to which the replicas converged. Describes the first missing update, or returns null. */
+  /**
+   * Checks that a converged replica holds every update that had to survive. Describes the first missing update, or
+   * returns null.
+   */
   judgeEnd(replica: string, contents: Contents): string | null {
     for (const [owner, durable] of this.#durable) {
       const lost = firstMissing(contents, durable);
@@ -70,7 +77,7 @@ export class DurabilityMonitor {
     return null;
   }
 
-  /** The disk of this replica is damaged or stays down, so what it alone held may be gone. */
+  /** Records that the replica's disk is damaged or stays offline, so updates that only this disk held may be lost. */
   lose(replica: string): void {
     for (const promised of this.#promised.values()) promised.harmed.add(replica);
     this.#durable.delete(replica);
@@ -86,7 +93,7 @@ export class DurabilityMonitor {
         about: [FOLDER],
       });
     }
-    // What was read back is on the disk, and the boot has written it again.
+    // The updates recovered at boot are durable: they came from the disk, and the boot has rewritten them.
     uniteInto(durable, contents);
   }
 

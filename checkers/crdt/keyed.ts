@@ -1,13 +1,14 @@
 /**
- * What replicas of many objects must show: each key by the specification of its object, and exactly the keys that were
- * updated.
+ * The specification of a replica that holds many CRDT objects by key. Each object must satisfy its own specification,
+ * and a read must list exactly the keys that were updated.
  */
 import type { PlainJson } from "../history.ts";
 import type { Call, CrdtSpec, UpdateRecord } from "./record.ts";
 import { groupBy } from "./sets.ts";
 
 /**
- * Checks each key with `object`. A call's value is both key and value of the inner call. Reads return [key, value] pairs.
+ * Returns a specification that checks each key with the specification `object`. A call's value serves as both the key
+ * and the value of the call on that object. Reads return [key, value] pairs.
  */
 export function keyedSpec(name: string, object: CrdtSpec): CrdtSpec {
   return {

@@ -1,9 +1,9 @@
-/** The laws that a join of states must obey, on states that a run has really reached. */
+/** Checks the semilattice laws of a CRDT's join on states that a run has actually reached. */
 
 export type Lattice = {
   /** Joins two encoded states. Throws for bytes that are not a valid state, which counts as a violation. */
   join(a: Uint8Array, b: Uint8Array): Uint8Array;
-  /** If given, the report of a broken law has a further line for each state involved. */
+  /** Formats an encoded state. If given, the report of a broken law has one more line for each state involved. */
   readonly show?: (state: Uint8Array) => string;
 };
 

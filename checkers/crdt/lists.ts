@@ -1,17 +1,17 @@
 /**
- * What replicated lists must show. Elements are all different, so each is one name.
+ * The specification of replicated lists. All elements are distinct numbers, so a value identifies its element.
  *
- * - Nothing is lost, nothing comes back: shown are exactly the elements inserted and not deleted.
- * - One order: the order of all reads, at any time and anywhere, deleted elements included, and of the neighbours
- *   between which each element was inserted, is one total order (the strong list specification: Attiya et al. 2016,
+ * - Contents: a read returns exactly the elements that were inserted and not deleted.
+ * - Order: one total order, which includes deleted elements, agrees with all reads on all replicas and with the
+ *   neighbours between which each element was inserted. This is the strong list specification (Attiya et al. 2016,
  *   "Specification and complexity of collaborative text editing").
- * - Places: an insert that a client asked for next to an element which the replica shows stands next to it; a delete of
- *   named elements takes of those and no others.
- * - No interleaving, where the type promises it: what stands between an element and the neighbour it was inserted
- *   beside has seen that neighbour; so a run that somebody typed stays in one piece unless others typed into it
- *   (Weidner, Kleppmann 2023, "The art of the fugue"). `forward`: next to the left neighbour, and inside one insert.
- *   `backward`: next to the right one, where both stand on the same left neighbour and nothing was deleted, since
- *   tombstones in between may belong elsewhere.
+ * - Position: if a client inserts next to an element that is visible at the replica, the new elements go next to that
+ *   element. A delete of named elements removes no others.
+ * - No interleaving, if the type promises it: any element between an inserted element and its original neighbour was
+ *   inserted by an update that had seen that neighbour. So a typed run stays contiguous unless others typed into it
+ *   (Weidner, Kleppmann 2023, "The art of the fugue"). `forward` checks this for the left neighbour and within one
+ *   insert. `backward` checks it for the right neighbour, if both inserts had the same left neighbour and nothing was
+ *   deleted, since tombstones in between may belong elsewhere.
  */
 import type { PlainJson } from "../history.ts";
 import { holds, nameOf } from "./contents.ts";
@@ -20,13 +20,18 @@ import type { CrdtSpec, ReplicaHistory, UpdateIndex, UpdateRecord, View } from "
 export type Interleaving = {
   readonly forward?: boolean;
   readonly backward?: boolean;
-  /** Nothing is ever deleted. */
+  /** True if the list type does not support deletes, so it may decline every delete. */
   readonly isGrowOnly?: boolean;
 };
 
-/** What a client asked for, besides the place. */
+/**
+ * The elements that a client's call names: the element to insert behind or before, or the elements to insert or delete.
+ */
 type ListRequest = { readonly behind?: number; readonly before?: number; readonly elements?: readonly number[] };
-/** From a share of the length on, in thousandths, this many; or the first of these elements that are there. */
+/**
+ * A delete call. If `elements` is given, it deletes from the first of them that is visible. Otherwise it deletes
+ * `count` elements from `place`, which is in thousandths of the list's length.
+ */
 type Deletion = { readonly place: number; readonly count: number; readonly elements?: readonly number[] };
 type InsertionPoint = { readonly left: number | null; readonly right: number | null };
 
@@ -66,16 +71,16 @@ function shownBy(updates: readonly UpdateRecord[]): ReadonlySet<number> {
 }
 
 /**
- * A client names elements that it has read, or put there itself: what the replica still shows of them is where the
- * update goes.
+ * Checks that each insert or delete took effect at the elements that its client named, if those were still visible at
+ * the replica. Describes the first misplaced update, or returns null.
  */
 function judgePlaces(index: UpdateIndex): string | null {
   for (const update of index.all) {
     const asked = update.call.value as unknown as ListRequest;
     if (asked.behind === undefined && asked.before === undefined && asked.elements === undefined) continue;
     const { known, unknown } = index.within(update.saw);
-    // An update that nobody answered may have deleted any element, and an element waits unseen for the one that it was
-    // put beside.
+    // Skip the update if the visible elements are uncertain. An unrecorded update may have deleted any element, and an
+    // element stays invisible until the neighbour next to which it was inserted has arrived.
     if (unknown > 0 || !index.isClosed(update.saw)) continue;
     const shown = shownBy(known);
     const wrong = update.call.f === "insert" ? misplaced(update, asked, shown) : missed(update, asked, shown);
@@ -118,7 +123,7 @@ function judgeElements(view: View, shown: readonly number[]): string | null {
   );
   const madeUp = shown.find((element) => !expected.has(element) && !uncertain.has(element));
   if (madeUp !== undefined) return `shows ${madeUp}, which no operation inserted`;
-  // A delete that nobody answered may have taken any element.
+  // A delete without a response may have removed any element, so missing elements prove nothing.
   if (view.unanswered.some(({ f }) => f === "delete")) return null;
   const lost = [...expected].find((element) => !found.has(element) && !gone.has(element));
   return lost === undefined ? null : `has lost ${lost}`;
@@ -135,7 +140,8 @@ function split(updates: readonly UpdateRecord[]): {
 }
 
 /**
- * Elements between two that belong side by side must have been inserted by somebody who had seen the older of the two.
+ * Checks that concurrent inserts are not interleaved. If two elements were inserted next to each other, each element
+ * between them must come from an update that had seen the older of the two.
  */
 function judgeRuns(view: View, shown: readonly number[], promise: Interleaving): string | null {
   if (promise.forward !== true || view.unanswered.length > 0) return null;
@@ -148,7 +154,7 @@ function judgeRuns(view: View, shown: readonly number[], promise: Interleaving):
     const to = places.get(right);
     if (from === undefined || to === undefined) return null;
     for (let place = from + 1; place < to; place++) {
-      const maker = makers.get(shown[place]!); // place is below the length
+      const maker = makers.get(shown[place]!); // `place` is a valid index of `shown`.
       if (maker === undefined || maker === older || holds(maker.saw, older.id)) continue;
       return `shows ${shown[place]} of ${nameOf(maker.id)} between ${left} and ${right}, though it had not seen ${nameOf(older.id)}`;
     }
@@ -157,7 +163,8 @@ function judgeRuns(view: View, shown: readonly number[], promise: Interleaving):
   for (const insert of inserts) {
     const elements = elementsOf(insert);
     const { left, right } = besideOf(insert);
-    let found = left === null ? null : intruder(left, elements[0]!, makers.get(left) ?? insert); // an insert has elements
+    // `elements[0]` exists, because an insert is never empty.
+    let found = left === null ? null : intruder(left, elements[0]!, makers.get(left) ?? insert);
     for (let i = 1; i < elements.length; i++) found ??= intruder(elements[i - 1]!, elements[i]!, insert);
     const maker = right === null ? undefined : makers.get(right);
     if (promise.backward === true && deletes.length === 0 && maker !== undefined && isSameGap(insert, maker, right!))
@@ -168,14 +175,17 @@ function judgeRuns(view: View, shown: readonly number[], promise: Interleaving):
 }
 
 /**
- * True when an insert stands right before the first element of another and on the same left neighbour: typing
- * backwards.
+ * True if `insert` was placed directly before the first element of the earlier insert `maker`, and both had the same
+ * left neighbour. This happens when a user types backwards.
  */
 function isSameGap(insert: UpdateRecord, maker: UpdateRecord, right: number): boolean {
   return elementsOf(maker)[0] === right && besideOf(maker).left === besideOf(insert).left;
 }
 
-/** Looks for a cycle in "stands before", over all reads and all inserts. */
+/**
+ * Checks that one total order of the elements agrees with all reads and all insert positions. Describes a cycle in that
+ * order, or returns null.
+ */
 function judgeOrder(history: ReplicaHistory, index: UpdateIndex): string | null {
   const after = new Map<number, Set<number>>();
   const put = (left: number, right: number): void => {

@@ -1,7 +1,7 @@
 /**
- * What maps of CRDTs must show, with reset-remove: deleting a key takes away the updates that the deleter had seen,
- * inside the value too, and no others. A key is present while one of its updates is left; removes inside a value
- * neither make nor keep it.
+ * Specifications of maps of CRDTs with reset-remove semantics. Deleting a key cancels exactly those updates of the key
+ * and its value that the deleter had seen. A key is present while at least one of its updates remains. A remove inside
+ * a value neither creates the key nor keeps it alive.
  */
 import type { PlainJson } from "../history.ts";
 import { type Contents, holds, uniteInto } from "./contents.ts";
@@ -10,17 +10,20 @@ import { maximal, observedBy } from "./record.ts";
 import { compareText } from "../values.ts";
 import { groupBy, valuesOf } from "./sets.ts";
 
-/** Beyond the updates of any run, and a small integer: a larger one would make the engine box the counter of every dot. */
+/**
+ * A counter value that no update of a run reaches. It fits V8's small integers, because a larger value would make the
+ * engine store all counters as heap numbers.
+ */
 const COUNTER_UNREACHED = 0x3fffffff;
 
-/** Calls that only take away: they leave nothing that a key could live on. */
+/** The calls that only remove data. Such a call never creates a map key or keeps it present. */
 const TAKING = ["delete", "drop", "remove"];
-/** And those that write no value. */
+/** The calls that write no value to a register or flag: the removing calls, and "touch". */
 const VALUELESS = [...TAKING, "touch"];
 
 /**
- * What the value of a key shows. `updates`: all on the key; `live`: those that add something and were not taken away
- * with the key.
+ * Computes the expected value of one map key. `updates` has all updates of the key, and `live` has the non-removing
+ * updates that no delete of the key has cancelled.
  */
 type NestedValue = (updates: readonly UpdateRecord[], live: readonly UpdateRecord[]) => PlainJson;
 
@@ -44,7 +47,7 @@ function mapSpec(name: string, nested: NestedValue): CrdtSpec {
         }
         const [first] = live;
         if (found === undefined)
-          return `has lost key ${key}: none of its deletes had seen update ${first!.id.actor}/${first!.id.counter}`; // there is one
+          return `has lost key ${key}: none of its deletes had seen update ${first!.id.actor}/${first!.id.counter}`;
         const expected = JSON.stringify(nested(updates, live));
         if (JSON.stringify(found) !== expected)
           return `shows ${JSON.stringify(found)} at key ${key}, expected ${expected}`;
@@ -66,18 +69,18 @@ function mapSpec(name: string, nested: NestedValue): CrdtSpec {
   };
 }
 
-/** The update that the store did not make. */
+/** Builds the update that a declined call would have made, so that the checker can compute its effect. */
 function madeOf({ replica, actor, call, saw, observed }: DeclinedRecord): UpdateRecord {
   const seen = { saw, ...(observed === undefined ? {} : { observed }) };
   return { id: { actor, counter: COUNTER_UNREACHED }, replica, call, told: null, ...seen };
 }
 
-/** The updates of a key that keep it there. */
+/** Returns the updates that keep a map key present: the non-removing updates that no delete of the key had seen. */
 function liveOf(updates: readonly UpdateRecord[]): UpdateRecord[] {
   return leftOf(updates, observedBy(updates.filter(({ call }) => call.f === "delete")));
 }
 
-/** The updates that add something and that the takers had not seen. */
+/** Returns the non-removing updates that are not in `taken`, the set of updates that deletes have cancelled. */
 function leftOf(updates: readonly UpdateRecord[], taken: Contents): UpdateRecord[] {
   return updates.filter(({ id, call }) => !TAKING.includes(call.f) && !holds(taken, id));
 }
@@ -86,7 +89,10 @@ export const mapOfCountersSpec: CrdtSpec = mapSpec("map-of-counters", (_updates,
   live.reduce((sum, { call }) => sum + (call.f === "decrement" ? -1 : 1) * Number(call.value), 0),
 );
 
-/** A write that was deleted with its key has still superseded what it had seen. */
+/**
+ * Returns the writes in `live` that no other write has superseded. A write that was deleted with its key still
+ * supersedes the writes that it had seen.
+ */
 const current = (updates: readonly UpdateRecord[], live: readonly UpdateRecord[]): UpdateRecord[] => {
   const latest = new Set(maximal(updates.filter(({ call }) => !VALUELESS.includes(call.f))));
   return live.filter((update) => latest.has(update));
@@ -112,7 +118,7 @@ export const mapOfMapsSpec: CrdtSpec = mapSpec("map-of-maps", (updates, live) =>
   const byKey = groupBy(inside, innerKeyOf);
   const shown: PlainJson[] = [];
   for (const key of [...byKey.keys()].sort(compareText)) {
-    const own = byKey.get(key)!; // keys are its own
+    const own = byKey.get(key)!; // `key` comes from `byKey`.
     const dropped = observedBy(own.filter(({ call }) => call.f === "drop"));
     const left = live.filter((update) => own.includes(update) && !holds(dropped, update.id));
     if (left.length > 0) shown.push([key, membersOf(own, left, innerMemberOf)]);
@@ -120,7 +126,10 @@ export const mapOfMapsSpec: CrdtSpec = mapSpec("map-of-maps", (updates, live) =>
   return shown;
 });
 
-/** Members with an add that is left and that no remove of the member had seen. */
+/**
+ * Returns the sorted members of a nested observed-remove set. A member is present if `live` has an add of it that no
+ * remove of that member had seen.
+ */
 function membersOf(
   updates: readonly UpdateRecord[],
   live: readonly UpdateRecord[],

@@ -1,4 +1,7 @@
-/** What a Merkle register must show: the maximal nodes, that is those which no node held has replaced, by hash. */
+/**
+ * The specification of a Merkle register. A read returns the heads, sorted by hash: the nodes that no other node at the
+ * replica lists as a child.
+ */
 import { nameOf } from "./contents.ts";
 import type { CrdtSpec, UpdateIndex, UpdateRecord } from "./record.ts";
 import { compareText } from "../values.ts";
@@ -21,7 +24,10 @@ export const merkleSpec: CrdtSpec = {
   judgeUpdates: (index) => findUnseenChild(index),
 };
 
-/** A write replaces only what its replica had. */
+/**
+ * Checks that each write replaces only nodes that its replica held at the time. Describes the first violation, or
+ * returns null.
+ */
 function findUnseenChild(index: UpdateIndex): string | null {
   for (const update of index.all) {
     const { known, unknown } = index.within(update.saw);

@@ -16,7 +16,10 @@ export class NameMonitor {
     else this.violations.push({ message: `${giver} reused the id of ${name}, which ${before} had already issued.` });
   }
 
-  /** `user` makes an update for this request, which must have been issued, and not have been executed before. */
+  /**
+   * Records that the replica `user` made an update for the request `name`. It is a violation if that request was never
+   * issued, or was already executed.
+   */
   used(name: string, user: string): void {
     const wrong = this.#used.has(name) ? "had already been executed" : this.#givers.has(name) ? null : "nobody issued";
     this.#used.add(name);

@@ -1,19 +1,28 @@
-/** What the CRDT checkers judge: updates that replicas took, with what they had seen, and what replicas showed. */
+/**
+ * The input of the CRDT checkers: the updates that replicas made, each with the updates that it had seen, and the
+ * values that reads returned.
+ */
 import type { PlainJson } from "../history.ts";
 import { type Contents, covers, holds, nameOf, uniteInto, type UpdateId } from "./contents.ts";
 
-/** A client's call, named as in its type: add, remove, increment, insert, move, …. */
+/** A client's call on a CRDT. `f` is the name of the operation, such as add, remove, increment, insert or move. */
 export type Call = { readonly f: string; readonly key: string | null; readonly value: PlainJson };
 
 export type UpdateRecord = {
   readonly id: UpdateId;
   readonly replica: string;
   readonly call: Call;
-  /** What the replica chose and returned: the timestamp of a write, or the neighbours of an insert. */
+  /**
+   * Details that the replica chose when it made the update, such as the timestamp of a write or the neighbours of an
+   * insert.
+   */
   readonly told: PlainJson;
   /** The updates that the replica had before it applied this one. */
   readonly saw: Contents;
-  /** The updates that the client had read. This update removes only those. Default: all that the replica had. */
+  /**
+   * The updates that the client had read before its call. This update removes or overwrites only those. Defaults to
+   * `saw`, all updates that the replica had.
+   */
   readonly observed?: Contents;
 };
 
@@ -21,11 +30,14 @@ export type ReadRecord = {
   readonly replica: string;
   readonly holds: Contents;
   readonly value: PlainJson;
-  /** A digest of the whole state; null where the recorder has none. */
+  /** A digest of the replica's whole state at the read, or null if none was recorded. */
   readonly state: string | null;
-  /** Identifies the history that was trimmed. States are compared only if this is equal. */
+  /**
+   * Identifies how much history the replica had trimmed. The states of two reads are compared only if they agree on
+   * this.
+   */
   readonly trimmed: string;
-  /** Virtual time, for display only. */
+  /** The virtual time of the read in microseconds. It is used only in messages. */
   readonly timeUs: number;
 };
 
@@ -44,36 +56,51 @@ export type DeclinedRecord = {
   readonly call: Call;
   /** Why the call was refused; null for a no-op. */
   readonly error: string | null;
-  /** What the replica held when it decided. */
+  /** The updates that the replica held when it declined the call. */
   readonly saw: Contents;
-  /** The updates that the client had read, as in UpdateRecord. */
+  /** The updates that the client had read before its call, and to which the call applies. Defaults to `saw`. */
   readonly observed?: Contents;
 };
 
 /** The context in which a declined call is checked. */
 export type DeclinedView = {
-  /** What the replica held, in the order of `updates` of the history. */
+  /** The updates that the replica held when it declined the call, grouped by actor and ascending by counter. */
   readonly updates: readonly UpdateRecord[];
-  /** The updates that the call applies to. */
+  /**
+   * The updates that the call would have removed or overwritten: those that the client had read, or else all that the
+   * replica held.
+   */
   readonly spoken: readonly UpdateRecord[];
 };
 
-/** The context in which a read is checked: the replica's updates and their causal order. */
+/**
+ * The context in which a read is checked: the updates that its replica held, each with the updates that it had seen.
+ */
 export type View = {
-  /** In the order of `updates` of the history. */
+  /** The recorded updates that the replica held at the read, grouped by actor and ascending by counter. */
   readonly updates: readonly UpdateRecord[];
-  /** Empty when every update held is known. */
+  /**
+   * Calls without a response, which may explain updates that the replica held but that were not recorded. Empty if all
+   * of its updates were recorded.
+   */
   readonly unanswered: readonly Call[];
 };
 
-/** The specification of a CRDT. Its messages have no subject: "shows 3, expected 5". */
+/**
+ * The specification of a CRDT. Its checks describe a violation without naming the replica, as in "shows 3, expected 5".
+ */
 export type CrdtSpec = {
   readonly name: string;
   /** Describes why `value` is wrong for the causally closed updates in the view, or returns null. */
   judge(view: View, value: PlainJson): string | null;
-  /** The value that these updates give, where there is only one. A violation then shows how the read differs from it. */
+  /**
+   * Returns the value that a read must return, for types where that value is unique. A violation then shows the
+   * difference from the actual value.
+   */
   expected?(view: View): PlainJson;
-  /** The time of an update, by which replicas trim history. Absent for types without history. */
+  /**
+   * Returns the logical time of an update, which replicas use to trim history. Absent for types that keep no history.
+   */
   timeOf?(update: Pick<UpdateRecord, "told">): number;
   /** Checks the updates regardless of reads, for example that timestamps increase in causal order. */
   judgeUpdates?(index: UpdateIndex): string | null;
@@ -85,12 +112,15 @@ export type CrdtSpec = {
   judgeReads?(history: ReplicaHistory, index: UpdateIndex): string | null;
 };
 
-/** The updates by name, and what follows from how they saw each other. */
+/** Indexes recorded updates by id and by actor, and answers queries about their causal dependencies. */
 export class UpdateIndex {
   readonly #byName: Map<string, UpdateRecord> = new Map();
-  /** Ascending by counter. */
+  /** Each actor's updates, ascending by counter. */
   readonly #byActor: Map<string, UpdateRecord[]> = new Map();
-  /** Actors each of whose updates had seen all that the one before had: their last update speaks for all. */
+  /**
+   * The actors whose `saw` sets only grow from one update to the next. For these, checking the last update's
+   * dependencies covers the earlier updates too.
+   */
   readonly #growing: Set<string> = new Set();
 
   constructor(updates: readonly UpdateRecord[]) {
@@ -114,7 +144,10 @@ export class UpdateIndex {
     return this.#byName.get(nameOf(id));
   }
 
-  /** The updates held that are known, by actor, and how many are not. */
+  /**
+   * Returns the recorded updates that are in `contents`, grouped by actor, and the number of updates in `contents` that
+   * have no record.
+   */
   within(contents: Contents): { readonly known: UpdateRecord[]; readonly unknown: number } {
     const known: UpdateRecord[] = [];
     let held = 0;
@@ -129,7 +162,7 @@ export class UpdateIndex {
     return { known, unknown: held - known.length };
   }
 
-  /** True when the contents hold all that the known updates among them had seen. */
+  /** True if `contents` is causally closed: it includes every update that any of its recorded updates had seen. */
   isClosed(contents: Contents): boolean {
     for (const [actor, intervals] of contents) {
       const own = (this.#byActor.get(actor) ?? []).filter(({ id }) => holds(contents, id));
@@ -140,14 +173,17 @@ export class UpdateIndex {
   }
 }
 
-/** Everything that one of these updates speaks about: what they take away or replace, if they do. */
+/**
+ * Returns the union of the updates that these updates had observed, which are the updates that they remove or
+ * overwrite.
+ */
 export function observedBy(updates: Iterable<UpdateRecord>): Contents {
   const observed = new Map<string, readonly number[]>();
   for (const update of updates) uniteInto(observed, update.observed ?? update.saw);
   return observed;
 }
 
-/** The updates of a group that no other of the group speaks about. */
+/** Returns the causally maximal updates: those that no other update in the list had observed. */
 export function maximal(updates: readonly UpdateRecord[]): UpdateRecord[] {
   const observed = observedBy(updates);
   return updates.filter(({ id }) => !holds(observed, id));

@@ -1,9 +1,9 @@
 /**
- * Watches replicas step by step: at every change of what one contains, not only where a client reads.
+ * Checks replicas at every change of their state, not only when a client reads. It requires that:
  *
- * Demanded: replicas that contain the same updates of an object, and have forgotten the same history, have the same
- * state, whenever and wherever that is; within one boot what is contained and what is durable only grow; what is
- * durable is contained.
+ * - replicas with the same updates of an object, and the same trimmed history, have the same state at any time;
+ * - within one boot, the sets of contained updates and of durable updates only grow;
+ * - every durable update is also contained in the state.
  */
 import { bootNames } from "../boot-names.ts";
 import type { Violation } from "../monitor.ts";
@@ -17,11 +17,11 @@ export type ReplicaStep = {
   readonly holds: Contents;
   /** The updates that would survive a power loss now. */
   readonly durable: Contents;
-  /** Identifies the history that was trimmed. */
+  /** Identifies how much history the replica has trimmed. States are compared only if they agree on this. */
   readonly trimmed: string;
   /** A digest of the state. */
   readonly state: string;
-  /** The state itself, or a string that says why it cannot be shown. Called only to show a difference. */
+  /** Returns the replica's state, or a string that says why it cannot be shown. Called only to report a difference. */
   readonly inspect?: () => unknown;
 };
 

@@ -1,15 +1,14 @@
 /**
- * Checks what replicas of one CRDT showed, against the specification of its type.
+ * Checks the values that replicas of one CRDT returned against the specification of its type.
  *
- * - Strong eventual consistency: whoever holds the same updates shows the same, at any moment and whatever the order of
- *   arrival (Shapiro et al. 2011, "Conflict-free replicated data types").
- * - The specification: what is shown follows from the updates held and from what each had seen, so nothing is lost,
- *   nothing comes back and nothing is made up (Burckhardt et al. 2014, "Replicated data types: specification,
- *   verification, optimality"). Contents that lack something which one of their updates had seen are not judged: types
- *   may show a remove before the update it means. Replicas that have converged hold no such contents unless the update
- *   was lost.
+ * - Strong eventual consistency: replicas that hold the same updates return the same value, at any time and for any
+ *   order of arrival (Shapiro et al. 2011, "Conflict-free replicated data types").
+ * - The specification: the value follows from the updates held and from what each update had seen, so nothing is lost,
+ *   resurrected or invented (Burckhardt et al. 2014, "Replicated data types: specification, verification, optimality").
+ *   A read is skipped if its updates are not causally closed, because a type may apply a remove before the update that
+ *   it removes. The updates of converged replicas are causally closed unless an update was lost.
  *
- * Linear in reads times updates. Says nothing about what a replica should hold: see durability.ts.
+ * The time is proportional to reads times updates. durability.ts checks which updates a replica must hold.
  */
 import type { PlainJson } from "../history.ts";
 import { type Evidence, type Verdict, withMismatch } from "../verdict.ts";
@@ -56,7 +55,9 @@ function tell(read: ReadRecord, wrong: string): string[] {
   return [`${at(read)} ${wrong}.`, `It held ${sizeOfContents(read.holds)} updates: ${describeContents(read.holds)}`];
 }
 
-/** Two reads of the same contents that differ, in what they show or in their states. */
+/**
+ * Returns two reads that held the same updates but differ in their values or state digests, or null if there are none.
+ */
 function findDifference(reads: readonly ReadRecord[]): readonly [ReadRecord, ReadRecord] | null {
   const values = new Map<string, ReadRecord>();
   const states = new Map<string, ReadRecord>();
@@ -94,7 +95,10 @@ function differ(first: ReadRecord, second: ReadRecord): Evidence {
   );
 }
 
-/** Maps and trees show lists of entries, each of which begins with its key. */
+/**
+ * Converts a list of [key, ...] entries, as maps and trees return it, into a Map, so that differences are reported by
+ * key. Returns other values unchanged.
+ */
 function byKey(value: PlainJson): unknown {
   const isEntry = (item: PlainJson): boolean => Array.isArray(item) && item.length > 1 && typeof item[0] === "string";
   if (!Array.isArray(value) || !value.every(isEntry) || value.length === 0) return value;

@@ -1,8 +1,8 @@
 /**
- * What sets, flags and registers must show, by causal order: an add is gone when a remove that had seen it is held, a
- * write is gone when a write that had seen it is held. What a remove or a write had seen is what its replica held, or,
- * where a client made it of something that it had read, exactly what was read: an add that came in between survives, a
- * write that did stays next to it.
+ * Specifications of sets, flags and registers in terms of causal order. A remove cancels the adds that it had seen, and
+ * a write supersedes the writes that it had seen. An update has seen everything that its replica held, unless the
+ * client based it on an earlier read. Then it has seen exactly what that read saw, so an add or write made since that
+ * read survives.
  */
 import type { PlainJson } from "../history.ts";
 import { compareText } from "../values.ts";
@@ -12,11 +12,14 @@ import { type CrdtSpec, maximal, observedBy, type UpdateIndex, type UpdateRecord
 type Members = {
   readonly name: string;
   isPresent(adds: readonly UpdateRecord[], removes: readonly UpdateRecord[]): boolean;
-  /** A member that was removed never returns. */
+  /** True if a removed member can never be added again, as in a two-phase set. */
   readonly isRemovedForever?: boolean;
 };
 
-/** Members by key; a read shows them ascending. A member of an unanswered call is not judged. */
+/**
+ * Returns the specification of a set whose calls name the member in `key`. A read must list the members in ascending
+ * order. A member is not checked if a call on it got no response.
+ */
 function membersSpec({ name, isPresent, isRemovedForever = false }: Members): CrdtSpec {
   return {
     name,
@@ -58,7 +61,7 @@ export const twoPhaseSetSpec: CrdtSpec = membersSpec({
   isRemovedForever: true,
 });
 
-/** Observed remove: an add wins over a remove that has not seen it. */
+/** The specification of an observed-remove set: an add wins over a remove that has not seen it. */
 export const orSetSpec: CrdtSpec = membersSpec({
   name: "or-set",
   isPresent: (adds, removes) => liveAdds(adds, removes).length > 0,
@@ -71,11 +74,14 @@ function liveAdds(adds: readonly UpdateRecord[], removes: readonly UpdateRecord[
 
 function tellAdds(adds: readonly UpdateRecord[], removes: readonly UpdateRecord[]): string {
   const live = liveAdds(adds, removes);
-  const { actor, counter } = (live[0] ?? adds[0])!.id; // what is lost was added
+  const { actor, counter } = (live[0] ?? adds[0])!.id; // A lost member has at least one add.
   return `none of its removes had seen the add ${actor}/${counter}`;
 }
 
-/** Writes that stay side by side until a write has seen them; `show` makes of them what is read. */
+/**
+ * Returns the specification of a type that keeps concurrent writes until a later write has seen them. `show` computes
+ * the expected value of a read from the surviving writes.
+ */
 function writesSpec(name: string, show: (live: readonly UpdateRecord[]) => PlainJson): CrdtSpec {
   return {
     name,
@@ -96,7 +102,10 @@ export const enableWinsSpec: CrdtSpec = writesSpec("enable-wins-flag", (live) =>
 
 export const disableWinsSpec: CrdtSpec = writesSpec("disable-wins-flag", (live) => live.length > 0 && live.every(isOn));
 
-/** A multi-value register returns the concurrent values in ascending order, without duplicates. */
+/**
+ * Returns the specification of a multi-value register: a read returns the concurrent values in ascending order, without
+ * duplicates.
+ */
 export function concurrentValuesSpec(name: string): CrdtSpec {
   return writesSpec(name, valuesOf);
 }
@@ -105,7 +114,10 @@ export function valuesOf(live: readonly UpdateRecord[]): readonly string[] {
   return [...new Set(live.map(({ call }) => String(call.value)))].sort(compareText);
 }
 
-/** Last writer wins: the highest timestamp [time, actor]. A write's timestamp must exceed all that it observed. */
+/**
+ * The specification of a last-writer-wins register: the write with the highest timestamp [time, actor] wins. A write's
+ * time must exceed that of every write that it had seen.
+ */
 export const lwwSpec: CrdtSpec = {
   name: "lww-register",
   judge: (view, value) => {
@@ -130,7 +142,10 @@ export function compareStamps(a: Stamp, b: Stamp): number {
   return a[0] - b[0] || compareText(a[1], b[1]);
 }
 
-/** Time goes up along what was seen, whatever the clocks say. */
+/**
+ * Checks that each update's timestamp is greater than those of all updates that it had seen, regardless of clock skew.
+ * Describes the first violation, or returns null.
+ */
 export function judgeStamps(index: UpdateIndex): string | null {
   for (const update of index.all) {
     const found = index.within(update.saw).known.find((seen) => stampOf(seen)[0] >= stampOf(update)[0]);

@@ -1,15 +1,15 @@
 /**
- * What a movable tree must show: the moves held, done one after the other in the order of their stamps, each of which
- * that would put a node below itself left out (Kleppmann et al. 2021, "A highly-available move operation for replicated
- * trees"). So every node that was ever placed is there once, under one parent, and no cycle appears; deleted nodes hang
- * from the trash.
+ * The specification of a movable tree. A read must equal the result of applying the replica's moves in timestamp order,
+ * skipping any move that would put a node below itself (Kleppmann et al. 2021, "A highly-available move operation for
+ * replicated trees"). So every node that was ever placed appears once, under one parent, and there is no cycle. Deleted
+ * nodes are children of the trash node.
  */
 import type { PlainJson } from "../history.ts";
 import type { CrdtSpec, UpdateRecord } from "./record.ts";
 import { compareText } from "../values.ts";
 import { compareStamps, judgeStamps, type Stamp } from "./sets.ts";
 
-/** What a replica tells of a move; `parent` is the trash for a deletion. */
+/** The details that a replica records for a tree move. For a deletion, `parent` is the trash node. */
 type MoveRecord = readonly [time: number, actor: string, parent: string, meta: string];
 type TreeView = readonly (readonly [node: string, parent: string, meta: string])[];
 
@@ -62,7 +62,9 @@ function hangsBelow(parentOf: (node: string) => string | undefined, node: string
   return false;
 }
 
-/** A node that is there twice, or above itself. */
+/**
+ * Describes a node that appears twice in the tree or that leads into a cycle. Returns null if the tree is well formed.
+ */
 function findBrokenShape(shown: TreeView): string | null {
   const parents = new Map<string, string>();
   for (const [node, parent] of shown) {

@@ -1,9 +1,8 @@
 /**
- * Watches what replicas forget: one that has trimmed its history up to some time claims that this part of it is final.
+ * Checks that trimmed history is final. Once any replica has trimmed its history up to a logical time, no replica may
+ * make an update at or below that time, or hold an update from that period which the trimming replica lacked.
  *
- * Demanded from then on, in every replica: no update is made at or below that time, and none of that part is held
- * anywhere that the trimming replica did not hold. States need not differ for it: a late update may happen to change
- * nothing.
+ * Comparing states would not be enough, because a late update may happen to change nothing.
  */
 import type { Violation } from "../monitor.ts";
 import { type Contents, holds, nameOf, type UpdateId } from "./contents.ts";
@@ -13,7 +12,10 @@ type Stamped = { readonly id: UpdateId; readonly time: number };
 export class TrimMonitor {
   readonly violations: Violation[] = [];
   readonly #updates: Stamped[] = [];
-  /** Left out by a trimming, so lost for ever: with whoever forgot the time that they belong to. */
+  /**
+   * The updates that a replica lacked when it trimmed past their time, so that no replica may hold them again. Each
+   * entry also names that replica and its trim time.
+   */
   readonly #final: Map<string, { readonly update: Stamped; readonly replica: string; readonly time: number }> =
     new Map();
   #latest: { readonly replica: string; readonly time: number } = { replica: "", time: 0 };
@@ -25,7 +27,10 @@ export class TrimMonitor {
     this.violations.push({ message: `${replica} made ${nameOf(id)} at time ${time}, when ${trimmed}.` });
   }
 
-  /** The replica contains this, and has trimmed up to this time; 0: it has trimmed nothing. */
+  /**
+   * Checks a replica that holds `contents` and has trimmed its history up to logical time `time`. A time of 0 means
+   * that it has trimmed nothing.
+   */
   observe(replica: string, contents: Contents, time: number): void {
     for (const { update, ...by } of this.#final.values()) {
       if (!holds(contents, update.id)) continue;

@@ -1,17 +1,22 @@
 /**
- * What must come true after healing: no update waits forever for its acknowledgement. A client that gave it up takes
- * the silence for one of a fault, so only this tells.
+ * The liveness condition that, after healing, no update waits forever for its acknowledgement. Clients cannot detect
+ * this, because they attribute a timeout to a fault.
  */
 import type { Control } from "../../sim/control.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
 import type { Eventually, Watch } from "../../run/scenario.ts";
 
-/** Beyond what the liveness phase may take. */
+/**
+ * Time allowed for all pending updates to be acknowledged, in addition to the time that the liveness phase may take.
+ */
 const ACKNOWLEDGED_US_MAX = 10_000_000;
 
 type Waiting = { readonly host: string; readonly incarnation: number; readonly copies: number };
 
-/** `watch`, and the claim that every update of a boot that lives on is acknowledged. */
+/**
+ * Returns `watch` extended by a liveness condition: every update is eventually acknowledged, unless its host has
+ * crashed or restarted since.
+ */
 export function withAcknowledgements(watch: Watch, control: Control): Watch {
   const waiting = new Map<string, Waiting>();
   control.world.onObservation("crdt-store", (host, incarnation, data) => {

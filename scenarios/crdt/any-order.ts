@@ -1,6 +1,7 @@
 /**
- * Checks that deltas and states can be merged in any order and any number of times. A network produces only mild
- * disorder, and replicas hold back what comes early. So new receivers get a run's messages in adverse orders at its end.
+ * Checks that deltas and states can be merged in any order and any number of times. A network reorders only mildly, and
+ * replicas hold back early messages. So at the end of a run, this check delivers the run's payloads to fresh states in
+ * adversarial orders.
  */
 import type { Step } from "../../checkers/crdt/protocol/step.ts";
 import type { Monitor, Violation } from "../../checkers/monitor.ts";
@@ -14,15 +15,21 @@ import type { CrdtRecords } from "./records.ts";
 import { differences, plainState } from "./states.ts";
 import { type Message, TAP_KIND } from "./tap.ts";
 
-/** An encoded state, delta or operation. Those of one key go to the same receivers. */
+/** An encoded state, delta or operation. Payloads with the same key are merged into the same test states. */
 type Payload = { readonly key: string; readonly bytes: Uint8Array; readonly isOp?: boolean };
 type Delivery = (state: unknown) => void;
 
-/** These limits keep the check at a few per cent of a run's time. */
+/**
+ * The check keeps at most this many payloads, and takes a full state from one read in `READS_PER_STATE`. These limits
+ * keep it at a few per cent of a run's time.
+ */
 const PAYLOADS_MAX = 80;
 const READS_PER_STATE = 8;
 
-/** `appliesAnyOrder`: the manual promises any order for the operations of this type too. */
+/**
+ * Returns `watch` extended by the monitor "crdt-any-order". If `appliesAnyOrder` is true, the type is documented to
+ * accept operations in any order, so operations are reordered too.
+ */
 export function withAnyOrder(watch: Watch, control: Control, appliesAnyOrder: boolean, options: WatchOptions): Watch {
   const payloads = new Map<string, Payload>();
   const violations: Violation[] = [];
@@ -51,10 +58,12 @@ export function withAnyOrder(watch: Watch, control: Control, appliesAnyOrder: bo
         }
       },
       "crdt-store": (record) => {
-        // A trimmed state presumes that no older update is left, but a message may have one that all disks have lost.
+        // Skip trimmed states. Trimming assumes that no older update will arrive, but a recorded message may carry an
+        // update that all disks have lost.
         if (record.kind !== "read" || record.trimmed !== "" || ++reads % READS_PER_STATE !== 0) return;
         const bytes = payloads.size < PAYLOADS_MAX ? record.encoded() : null;
-        // Later states have their own receivers, because they would fill the gaps between the deltas.
+        // Only the first state is merged with the deltas. Later states form a separate group, because they would fill
+        // the gaps that the test leaves between deltas.
         if (bytes !== null) keep(`read ${reads}`, { key: reads === READS_PER_STATE ? "" : "states", bytes });
       },
     },
@@ -73,12 +82,15 @@ export function withAnyOrder(watch: Watch, control: Control, appliesAnyOrder: bo
   };
 }
 
-/** The payloads are in the order of sending, whose result is the reference. */
+/**
+ * Merges the payloads in various orders and subsets, and compares each result with that of the sending order, in which
+ * `payloads` must be given. Describes the first difference or error, or returns null.
+ */
 function findOrderFlaw({ type, show }: Service<unknown, unknown>, payloads: readonly Payload[]): string | null {
   const random = new Random(String(payloads.at(-1)?.bytes), "any-order");
   const merge = (state: unknown, other: unknown): void => {
     const found = type.validateMerge(state, other);
-    // The manual allows these two refusals of a valid state, which a replica accepts later.
+    // A type is documented to refuse a valid state temporarily with these two codes, so they are not errors here.
     if (found !== null && found.code !== "insufficient-rights" && found.code !== "clock-abuse")
       throw new CrdtError(found);
     type.merge(state, other);
@@ -97,7 +109,7 @@ function findOrderFlaw({ type, show }: Service<unknown, unknown>, payloads: read
   };
   let order = "in the order of sending";
   try {
-    // All receivers share what is decoded here, so a merge that modifies its argument shows too.
+    // Each payload is decoded once and reused for all merges, so a merge that modifies its argument is detected too.
     const all = payloads.map(({ bytes, isOp }): Delivery => {
       const decoded = isOp ? decodeOp(type, bytes) : decodeState(type, bytes);
       return (state) => (isOp ? type.apply(state, decoded) : merge(state, decoded));

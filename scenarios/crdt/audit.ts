@@ -1,6 +1,7 @@
 /**
- * Finds the first step of a run at which a replica goes wrong, and the steps that explain it. Monitors often notice only
- * a later effect, such as two digests that differ. The rules are theirs, applied to every change of a state.
+ * Finds the first step of a run at which a replica goes wrong, and the steps that explain it. Monitors often notice
+ * only a later effect, such as two digests that differ. The audit applies the monitors' rules to every change of a
+ * state.
  */
 import {
   type Contents,
@@ -24,7 +25,7 @@ import { differences, plainDecoded } from "./states.ts";
 import type { Started } from "./tap.ts";
 import { added, subjectsIn, type Updates } from "./updates.ts";
 
-/** A replica's object after one change. */
+/** A snapshot of one object at one replica, taken after a change of its state. */
 export type Version = {
   readonly host: string;
   readonly key: string;
@@ -35,31 +36,44 @@ export type Version = {
   /** The state in memory, as plain data. */
   readonly state: unknown;
   readonly before: Version | undefined;
-  /** The change, and then what the replica had received for it. */
+  /**
+   * The explanation's sentences for this version: first the change itself, then the received messages that caused it.
+   */
   readonly sentences: readonly Sentence[];
 };
 
 export type Flaw = {
   readonly text: string;
-  /** The updates that the step is about. */
+  /** The ids of the updates that the wrong step involved. */
   readonly news: readonly string[];
-  /** The state of the replica, and that of another with which it disagrees. */
+  /**
+   * The versions to explain: the state of the wrong replica and, if there is one, the state with which it disagrees.
+   */
   readonly sides: readonly (Version | undefined)[];
   readonly received?: readonly Sentence[];
-  /** The folder whose files are wrong. The other updates are then of no interest. */
+  /** Set if the flaw is in the files of this folder. The explanation then omits all updates except those in `news`. */
   readonly folder?: string;
 };
 
-/** The rules about pairs of updates take cubic time when they are checked at every step. */
+/**
+ * Above this many updates, the audit skips the specification's `judgeUpdates`. It compares pairs of updates, so running
+ * it at every step takes cubic time.
+ */
 const PAIRED_UPDATES_MAX = 64;
-/** How many updates, and how many earlier versions of each side, explain a wrong step. */
+/**
+ * The explanation of a wrong step cites at most this many updates, and at most `VERSIONS_MAX` earlier versions of each
+ * replica involved.
+ */
 const UPDATES_MAX = 6;
 const VERSIONS_MAX = 4;
 
 export class Audit {
   readonly #updates: Updates;
   readonly #versions: Map<string, Version> = new Map();
-  /** By key and updates, the first version of each trim point. */
+  /**
+   * For each object key and set of updates, the first version seen at each trim point. Later versions must have the
+   * same state.
+   */
   readonly #twins: Map<string, readonly Version[]> = new Map();
   #isOver = false;
   #hasLossyEncoding = false;
@@ -72,12 +86,16 @@ export class Audit {
     return this.#versions.get(`${host} ${key}`);
   }
 
-  /** Returns the sentences of what is wrong with it. `decoded`: what the state's encoding decodes to. */
+  /**
+   * Records and checks a new version of a replica's state. Returns sentences that describe its flaws, if any. `news`
+   * has the ids of its new updates, and `decoded` returns the state after encoding and decoding it.
+   */
   add(version: Version, news: readonly string[], decoded: () => unknown, spec: CrdtSpec): readonly Sentence[] {
     const { host, key, trimmed, state } = version;
     this.#versions.set(`${host} ${key}`, version);
     const lost = this.#isOver || this.#hasLossyEncoding ? null : encodingFlaw(state, decoded());
-    // It may have no effect for a long time, so the search continues for the step at which it has one.
+    // A lossy encoding may stay harmless for a long time. So it is reported once, and the audit continues to look for
+    // the first wrong state.
     this.#hasLossyEncoding ||= lost !== null;
     const ofEncoding = lost === null ? [] : [this.#sentenceOf({ text: lost, news, sides: [version] })];
     const ofState = this.check(() => {
@@ -94,7 +112,10 @@ export class Audit {
     return [...ofEncoding, ...ofState];
   }
 
-  /** Compares a disk with what its replica counts as synced, and with the states that replicas have had. */
+  /**
+   * Checks that a disk holds the updates that its replica counts as synced, and stores only states that replicas have
+   * had. Returns a sentence for the first flaw, if any.
+   */
   checkDisk(host: string, key: string, synced: Contents, { probe }: Started): readonly Sentence[] {
     return this.check(() => {
       const disk = DISKS.get(probe)?.() ?? null;
@@ -122,7 +143,10 @@ export class Audit {
     return this.#twins.get(`${key} ${keyOfContents(contents)}`) ?? [];
   }
 
-  /** The sentence of the flaw that `find` returns, unless an earlier step was wrong. */
+  /**
+   * Calls `find` and returns a sentence for the flaw that it finds. Returns nothing once a flaw has been reported,
+   * because only the first wrong step matters.
+   */
   check(find: () => Flaw | null): readonly Sentence[] {
     const flaw = this.#isOver ? null : find();
     this.#isOver ||= flaw !== null;
@@ -140,13 +164,16 @@ export class Audit {
       ...sides.flatMap(({ sentences }) => sentences),
       ...this.#updates.sentencesOf(involved),
       ...earlier.map(({ sentences }) => sentences[0]!),
-      // What a replica without updates receives is its next state.
+      // Omit the messages that an empty replica received, because they only repeat its next state.
       ...earlier.flatMap(({ sentences, before }) => (before?.holds.size ? sentences.slice(1) : [])),
     ];
     return this.#updates.say(text, involved, { isWrong: true, causes, about: folder === undefined ? [] : [folder] });
   }
 
-  /** First the updates that touch what the flaw names, then those of its step and their likes, then the latest. */
+  /**
+   * Returns the ids of the updates that best explain a flaw. Updates that touch something named in the flaw's text rank
+   * first, then the step's new updates and others on the same subjects, then the most recent.
+   */
   #involved({ text, news }: Flaw, sides: readonly Version[]): readonly string[] {
     const updates = this.#updates;
     const named = new Set(subjectsIn(text));
@@ -162,7 +189,10 @@ export class Audit {
       .slice(0, UPDATES_MAX);
   }
 
-  /** Treats the version and the one before it as two reads. */
+  /**
+   * Checks a version against the type's specification by treating it as a read, and returns the violation's text, if
+   * any. The previous version is included as a second read if this version adds updates.
+   */
   #broken(version: Version, spec: CrdtSpec): readonly string[] {
     const { host, key, before } = version;
     const reads = [before !== undefined && !covers(before.holds, version.holds) ? before : undefined, version]
@@ -186,14 +216,20 @@ function encodingFlaw(state: unknown, decoded: unknown): string | null {
   return lost === "" ? null : `has a state that changes when it is encoded and decoded: ${lost}`;
 }
 
-/** A nested value may keep a deferred remove that has been settled, which no encoding has. */
+/**
+ * Returns a copy of a plain state without its deferred removes and empty maps. In memory, a nested value may keep a
+ * deferred remove that is already resolved, which the encoding omits.
+ */
 function withoutDeferred(state: unknown): unknown {
   if (!(state instanceof Map)) return state;
   const fields = [...state].map(([name, each]) => [name, withoutDeferred(each)] as const);
   return new Map(fields.filter(([name, each]) => name !== "deferred" && !(each instanceof Map && each.size === 0)));
 }
 
-/** The earlier versions that brought one of these updates, or changed the state without any; the latest first. */
+/**
+ * Returns the versions before `last` that added one of the named updates, or that changed the state without adding any
+ * update. The newest is first.
+ */
 function versionsWith(last: Version, names: readonly string[]): readonly Version[] {
   const versions: Version[] = [];
   for (let at = last.before; at !== undefined; at = at.before) {

@@ -1,6 +1,6 @@
 /**
- * Groups of CRDT stores as a scenario: what crdt-counters, crdt-sets, … share. docs/guide/crdts.md says what they
- * demand.
+ * Builds a scenario that runs a group of CRDT stores under faults. It is shared by crdt-counters, crdt-sets and the
+ * other store scenarios. docs/guide/crdts.md lists the properties that they check.
  */
 import { CORE_STORMS } from "../../run/definition/storm-settings.ts";
 import type { Sentences } from "../../run/definition/sentences.ts";
@@ -43,38 +43,53 @@ import { runSecondReplica } from "./second-replica.ts";
 const REPLICA_PORT = 7100;
 const STORE_PORT = 7101;
 const CLIENT_PORT = 7102;
-/** More than the chaos phase has room for. */
+/**
+ * Operations planned for each client process. This is more than fit into the chaos phase, so that no client runs out of
+ * work.
+ */
 const OPERATIONS_PER_PROCESS = 120;
 /**
- * Of the calls that speak about a read, and how many times the longest pause they may wait: others' updates must come
- * in between.
+ * Probability that a call based on an earlier read is delayed, by up to `PATIENCE_TIMES` times the maximum think time.
+ * The delay lets other clients' updates land between the read and the call.
  */
 const PATIENT_PER_MILLION = 400_000;
 const PATIENCE_TIMES = 4;
-/** Of the calls that speak about a read: at any store, which may know less than the one that was read. */
+/**
+ * Probability that a call based on an earlier read goes to a random store, which may have fewer updates than the store
+ * that was read.
+ */
 const ELSEWHERE_PER_MILLION = 300_000;
 
-/** A call of the workload; `key` and `value` as the kind of store wants them. */
+/** A call of the workload: the operation `f`, and `key` and `value` in the form that the store's CRDT type expects. */
 export type PlannedCall = { readonly f: string; readonly key?: string; readonly value?: StoreRequest["value"] };
 
-/** `S` declares the settings of the family that `call` may read, besides those that every scenario has. */
+/**
+ * Describes one CRDT type under test: its store, its specification and its workload. `S` declares the scenario's own
+ * settings that `call` may read, in addition to the common ones.
+ */
 export type CrdtType<S extends SettingsSpec = NoSettings> = {
   readonly kind: StoreKind;
   readonly spec: CrdtSpec;
-  /** Draws a call; `serial` is new each time, for values that must be. */
+  /**
+   * Generates a random call. `serial` is different for every call of a run, so it can be used to make unique values.
+   */
   readonly call: (random: Random, serial: number, context: ScenarioContext<S>) => PlannedCall;
   /**
-   * The calls, by name, that may speak about what their process has read: they take away or place by what was there
-   * then.
+   * The names of the calls that may be based on the client's last read. Such a call removes, or inserts next to, what
+   * that read returned.
    */
   readonly ofReads?: readonly string[];
   /**
-   * Puts such a call in the words of what was read, where the type has no contexts; by itself it carries the context.
+   * Rewrites a call's argument to name the elements that an earlier read returned (`shown`). It is for types without
+   * causal contexts. If absent, the call carries the read's context instead.
    */
   resolve?(value: PlainJson, shown: PlainJson): PlainJson;
-  /** A call that every replica can take at any time: what must succeed after healing. */
+  /**
+   * Returns a call that any replica accepts in any state. It is used for the operations that must succeed after
+   * healing.
+   */
   always(serial: number): PlannedCall;
-  /** How often it is drawn among the types of its family; default 1. */
+  /** The relative probability that a run picks this type among those of its scenario. Default: 1. */
   readonly weight?: number;
 };
 
@@ -83,10 +98,16 @@ export type CrdtFamily<S extends SettingsSpec> = {
   readonly title: string;
   readonly types: { readonly [type: string]: CrdtType<S> };
   readonly settings?: S;
-  /** For types that keep a history: how it is trimmed; null where it is kept whole in this run. */
+  /**
+   * Returns the options for trimming history, or null if this run keeps all history. Absent for types without a
+   * history.
+   */
   readonly trimming?: (settings: Settings<S>) => StoreOptions["trimming"];
   readonly kinds?: readonly FaultKind[];
-  /** Whether `apply` takes operations in any order, also for a type without `isDeltaOp`. */
+  /**
+   * True if the types' `apply` accepts operations in any order, even without `isDeltaOp`. The scenario then also tests
+   * reordered operations.
+   */
   readonly appliesAnyOrder?: boolean;
   readonly covers?: Scenario["covers"];
 };
@@ -180,12 +201,18 @@ function replicationOf(
   return { ...single, mode: "keyed", roundBytesMax: Math.max(KEYED_ROUND_BYTES_MIN, settings.roundBytesMax) };
 }
 
-/** Each process has a replica of its own that it usually asks, so that there are always concurrent updates. */
+/**
+ * Returns the replica that a client process normally uses. Spreading the processes over the replicas ensures concurrent
+ * updates.
+ */
 function nodeOf(process: number, nodes: readonly string[]): string {
   return nodes[process % nodes.length]!;
 }
 
-/** Each client sees its own update at once, and what all have written once the replicas agree. */
+/**
+ * Plans one client's operations after healing: an update, a read of the same replica, a wait until the replicas agree,
+ * and a second read.
+ */
 function livenessOf(process: number, context: CrdtContext, type: CrdtType<SettingsSpec>): PlannedOperation[] {
   const at = nodeOf(process, survivorsOf(context));
   return [
@@ -223,7 +250,10 @@ function planned(random: Random, context: CrdtContext, type: CrdtType<SettingsSp
   });
 }
 
-/** Some of the calls that can speak about what their process has read do, and some of those wait, or go elsewhere. */
+/**
+ * Randomly marks an eligible operation as based on its client's last read, and may then also delay it or send it to
+ * another replica. Otherwise returns it unchanged.
+ */
 function maybeOfRead(
   operation: PlannedOperation,
   random: Random,

@@ -1,9 +1,9 @@
 /**
- * The board of `crdt-document`, its random edits, and what must hold after any of them.
+ * The board (a document of cards and notes) that `crdt-document` edits, its random edits, and its invariants.
  *
- * Ordinary edits can be undone. Lasting ones cannot, and each records a fact in the same update: a text has one more
- * stamp, a card is pinned, or it is archived. No edit deletes a stamp or a pinned card, or restores an archived one. So
- * the facts say what no move, merge or undo may change.
+ * Ordinary edits can be undone. Permanent edits cannot, and each records a fact in the same update: a text has one more
+ * stamp character, a card is pinned, or a card is archived. No edit deletes a stamp or a pinned card, or restores an
+ * archived card. So the facts list what no move, merge or undo may change.
  */
 import type { HostRandom } from "../../sim/host.ts";
 import * as crdt from "../../systems/crdt/index.ts";
@@ -43,7 +43,10 @@ const STAMP = "#";
 const KEYS = ["a", "__proto__", "\ud83d"];
 const TEXTS = ["a", "- a\n", "😀", "\ude00"];
 
-/** Chooses one area, so that the edits of one step often meet. */
+/**
+ * Returns a random undoable edit. The edit is tied to one part of the board, so that repeated calls of it within an
+ * undo step often touch the same data.
+ */
 export function drawOrdinaryEdit(random: HostRandom): Edit {
   const key = random.pick(KEYS);
   const position = random.below(3);
@@ -83,7 +86,10 @@ export function editLastingly(board: Editors, random: HostRandom): void {
   }
 }
 
-/** Returns how the board contradicts its facts, or null. */
+/**
+ * Describes how the board contradicts its recorded facts (stamp counts, pinned cards and archived cards), or has
+ * inconsistent card ids. Returns null if it is consistent.
+ */
 export function contradictionIn(
   board: Board,
   { title, cards, notes, facts }: ReturnType<Board["read"]>,
@@ -119,7 +125,10 @@ function editText(text: crdt.ListEditor<string>, random: HostRandom): void {
   else text.insert(position, random.pick(TEXTS));
 }
 
-/** It prefers the first cards, so that nodes often edit the same one concurrently. */
+/**
+ * Makes a random edit to the card at `position` or to a new card. The caller picks a small position, so that nodes
+ * often edit the same card concurrently.
+ */
 function editCards(board: Editors, random: HostRandom, position: number): void {
   const { cards } = board;
   const action = random.below(10);
@@ -135,7 +144,7 @@ function editCards(board: Editors, random: HostRandom, position: number): void {
 
 function insertCard({ cards }: Editors, random: HostRandom): string {
   const id = cards.insert(random.between(0, cards.length));
-  // The first write of a register can be undone only together with its card.
+  // Set the colour now, because a register's first write can be undone only in the step that creates its card.
   cards.get(id).colour.set(0);
   return id;
 }

@@ -1,11 +1,15 @@
-/** What a user interface knows of the board from patches alone: its value, the ids of its cards, and some cursors. */
+/**
+ * A model of a user interface that follows the board through patches alone. It tracks the board's value, the ids of its
+ * cards and some cursors, so that they can be compared with the document.
+ */
 import type { CursorSide, Patch, SplicePatch } from "../../systems/crdt/index.ts";
 import type { Board } from "./board-edits.ts";
 import { applyPatch, difference, isSame } from "./plain-copy.ts";
 
 /**
- * While its character is there, `low` and `high` are that character's position, or -1 or the length at an end. After
- * that they bound the cursor, because patches do not say on which side of a deleted character an insert is.
+ * The expected position of a text cursor. While the cursor's character exists (`isLive`), `low` and `high` are that
+ * character's index, or -1 or the length at an end of the text. After it is deleted they only bound the cursor, because
+ * patches do not say on which side of a deleted character an insert lies.
  */
 type Cursor = { readonly bytes: Uint8Array; readonly offset: number; isLive: boolean; low: number; high: number };
 
@@ -29,7 +33,10 @@ export class BoardView {
     });
   }
 
-  /** Returns a new cursor in the title. It must not be called by a listener, for which patches may be queued. */
+  /**
+   * Creates and tracks a cursor in the title, and returns its encoding. Do not call this from a listener, because
+   * patches may still be queued then.
+   */
   addCursor(position: number, side: CursorSide): Uint8Array {
     const bytes = this.#board.fields.title.cursorAt(position, side);
     const offset = side === "after" ? 1 : 0;
@@ -37,7 +44,10 @@ export class BoardView {
     return bytes;
   }
 
-  /** Returns how the copy differs from the board's value, or null. */
+  /**
+   * Describes how the copy built from patches differs from `value`, the board's actual value. Returns null if they are
+   * equal.
+   */
   wrongValue(value: object): string | null {
     const actual = [this.#ids, this.#copy];
     const expected = [this.#board.fields.cards.ids(), value];
@@ -45,7 +55,10 @@ export class BoardView {
     return `the patches gave ${difference(actual, expected)}`;
   }
 
-  /** Returns which cursor is not where the patches have taken it, or null. */
+  /**
+   * Describes a cursor whose position in the document differs from the position implied by the patches. Returns null if
+   * all cursors agree.
+   */
   wrongCursor(): string | null {
     for (const { bytes, offset, isLive, low, high } of this.#cursors) {
       const position = this.#board.fields.title.positionOf(bytes);

@@ -1,4 +1,7 @@
-/** Each node of `crdt-document` also has a board, with nested types, an observer, cursors and an undo history. */
+/**
+ * A simulated user of the board, the second document on each node of `crdt-document`. It exercises nested types, an
+ * observer, cursors and an undo history.
+ */
 import type { Host, HostRandom } from "../../sim/host.ts";
 import * as crdt from "../../systems/crdt/index.ts";
 import { Journal } from "../../systems/kit/journal.ts";
@@ -23,7 +26,10 @@ export class BoardUser {
   readonly #board: Board;
   readonly #view: BoardView;
   readonly #history: crdt.UndoHistory;
-  /** While it is true, only this user's own steps change the board. */
+  /**
+   * True during the undo and redo check of `#retrace`. The misbehaving observer makes no edits then, so that only the
+   * user's own steps change the board.
+   */
   #isRetracing = false;
   #isUnchecked = true;
   #stored: Promise<void> = Promise.resolve();
@@ -52,7 +58,10 @@ export class BoardUser {
     channels.keepAsking(nodes);
   }
 
-  /** Equal on nodes that have converged. It includes the positions of all nodes' cursors. */
+  /**
+   * Returns a string that is equal on nodes that have converged. It covers the board's value, its card ids and the
+   * positions of all nodes' cursors.
+   */
   summary(): string {
     const { title, cards, facts } = this.#board.fields;
     const cursors = facts.read().filter(({ kind }) => kind === "cursor");
@@ -60,7 +69,10 @@ export class BoardUser {
     return JSON.stringify([cards.ids(), positions, this.#board.read()]);
   }
 
-  /** Does a few things that a user does, and resolves when they are on disk. */
+  /**
+   * Performs one to four random user actions, such as edits, undo or redo. Resolves when the resulting changes are on
+   * disk.
+   */
   act(random: HostRandom): Promise<void> {
     const history = this.#history;
     this.#checkReloaded();
@@ -85,7 +97,9 @@ export class BoardUser {
     this.#call(() => this.#board.update(editAll, { origin: USER }));
   }
 
-  /** An update that throws must leave no trace in the board, its patches or its history. */
+  /**
+   * Runs an update that edits and then throws. It must leave no trace in the board, its patches or its undo history.
+   */
   #fail(random: HostRandom): void {
     this.#isUnchecked = true;
     this.#update((all) => {
@@ -100,7 +114,10 @@ export class BoardUser {
     this.#call(() => facts.push([{ kind: "cursor", of: btoa(String.fromCharCode(...bytes)) }]));
   }
 
-  /** Makes two steps. Undo and redo must then revisit each value, whatever other nodes had written before. */
+  /**
+   * Makes two undo steps, then checks that undoing and redoing them reproduces each intermediate value, regardless of
+   * what other nodes wrote before.
+   */
   #retrace(random: HostRandom): void {
     const edit = drawOrdinaryEdit(random);
     const values = [this.#board.read()];
@@ -110,7 +127,7 @@ export class BoardUser {
       for (let count = random.between(1, 2); count > 0; count--) this.#update(edit, random);
       values.push(this.#board.read());
     }
-    // Undo may pass over a step that has changed nothing.
+    // Skip the check if a step changed nothing, because undo may skip such a step.
     const path = isSame(values[0], values[1]) || isSame(values[1], values[2]) ? [] : [1, 0, 1, 2];
     for (const [i, at] of path.entries()) {
       const method = i < 2 ? "undo" : "redo";
@@ -126,7 +143,10 @@ export class BoardUser {
     this.#isRetracing = false;
   }
 
-  /** A later move or merge can repair what depended on the order of arrival, long before the nodes converge. */
+  /**
+   * Checks that the board equals a copy loaded from its own save. This catches state that depends on arrival order,
+   * which a later move or merge could repair before the nodes are compared.
+   */
   #checkReloaded(): void {
     const loaded = crdt.CrdtDocument.load(BOARD, this.#board.save(), { random: { uint32: () => 0 } });
     const [actual, expected] = [this.#board, loaded].map((each) => [each.fields.cards.ids(), each.read()]);
@@ -135,13 +155,16 @@ export class BoardUser {
   }
 
   #misbehave(random: HostRandom): void {
-    // Every node sees an edit, so a higher rate would never let the edits end.
+    // Each edit triggers the observers of every node, so at a higher rate the edits would never die out.
     if (!this.#isRetracing && random.chance(20_000)) this.#board.update((all) => editLastingly(all, random));
     if (!this.#isRetracing && random.chance(20_000)) this.#history.undo();
     if (random.chance(100_000)) throw new Error(ON_PURPOSE);
   }
 
-  /** Makes a change, and checks the board once all listeners have run. */
+  /**
+   * Runs `change`, ignoring errors thrown on purpose. If the board may have changed, checks its patches, cursors and
+   * facts after all listeners have run.
+   */
   #call(change: () => unknown): void {
     try {
       change();

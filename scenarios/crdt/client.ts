@@ -1,6 +1,6 @@
 /**
- * A process of the workload: asks stores, and remembers what it has read last, so that later calls can speak about
- * that.
+ * A client process of the workload. It sends calls to the stores, and remembers its last read so that later calls can
+ * be based on that read.
  */
 import type { PlainJson } from "../../checkers/history.ts";
 import type { StoreAnswer, StoreClient } from "../../systems/crdt-store/client.ts";
@@ -18,9 +18,9 @@ export class StoreProcess {
   readonly #client: StoreClient;
   /** How many other replicas must have an update before it is acknowledged. */
   readonly #copies: number;
-  /** For types without contexts: puts a call in the words of what was read. */
+  /** For types without causal contexts, rewrites a call's argument to name the elements that the last read returned. */
   readonly #resolve: Resolve | undefined;
-  /** The last read that was answered, of whatever store. */
+  /** The last successful read, from any store. Null before the first one. */
   #read: Read | null = null;
 
   constructor(client: StoreClient, copies: number, resolve: Resolve | undefined) {
@@ -57,7 +57,10 @@ export class StoreProcess {
     };
   }
 
-  /** The call about what was read, and what the history must know of it. */
+  /**
+   * Bases a call on an earlier read, by rewriting its argument or attaching the read's context. Returns the new call,
+   * and in `told` the extra fields that the history records for it.
+   */
   #ofRead(
     call: StoreCall,
     { held, shown, clock }: Read,
@@ -71,12 +74,15 @@ export class StoreProcess {
   }
 }
 
-/** What came as JSON. */
+/** Casts a value to PlainJson, which is safe because the stores' messages are JSON. */
 function plain(value: StoreCall["value"]): PlainJson {
   return value as PlainJson;
 }
 
-/** A read that nobody answered did nothing; an update may have. */
+/**
+ * Converts a store's response into the operation's outcome. `silence` is the outcome of a timeout: "fail" for a read,
+ * and "info" for an update, which may have taken effect.
+ */
 function outcomeOf(
   answer: StoreAnswer,
   silence: "fail" | "info",

@@ -1,4 +1,4 @@
-/** Counters and extremum registers on replicas under faults. */
+/** The scenario `crdt-counters`, which tests replicated counters and max and min registers under faults. */
 import { counterSpec, extremumSpec } from "../../checkers/crdt/counters.ts";
 import { COUNTER_KINDS } from "../../systems/crdt-store/counters.ts";
 import { type CrdtType, crdtScenario } from "./base.ts";
@@ -21,7 +21,10 @@ const puts: Pick<CrdtType, "call" | "always"> = {
 };
 
 const BOUNDED_CALLS = ["increment", "increment", "decrement", "decrement", "decrement", "transfer"];
-/** Replicas live on each other's rights, so a delta may arrive before the transfer that pays for it. */
+/**
+ * A call mix with few increments and many transfers. Replicas then depend on each other's decrement rights, so a delta
+ * may arrive before the transfer that granted its rights.
+ */
 const SCARCE_CALLS = ["increment", "decrement", "transfer", "transfer", "transfer", "transfer"];
 
 export const crdtCounters: Scenario = crdtScenario({

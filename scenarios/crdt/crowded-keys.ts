@@ -1,6 +1,7 @@
 /**
- * Keys that share one bucket of the Merkle tree, which random keys almost never do. Together, and the longest alone,
- * they exceed a round's budget, so their bucket is compared, and their objects are pushed, in parts.
+ * Keys that all hash to one bucket of the Merkle tree, which random keys almost never do. Together they exceed a
+ * round's byte budget, and so does the longest key alone. Replicas must therefore compare the bucket, and push its
+ * objects, in several messages.
  */
 export const CROWDED_KEYS: readonly string[] = [
   [1, 0],

@@ -1,6 +1,6 @@
 /**
- * Watches whether the disks of stores hold what the stores say they do, besides what is watched of the stores
- * themselves.
+ * Adds the monitor "crdt-disks" to a run. It checks that the disks of the stores really hold the updates that the
+ * stores claim to be durable.
  */
 import { type Contents, FOLDER, nameOf, uniteInto, type UpdateId } from "../../checkers/crdt/contents.ts";
 import { type DiskImage, DiskMonitor, type DiskState } from "../../checkers/crdt/disk-monitor.ts";
@@ -22,10 +22,15 @@ type Image = DiskImage & { readonly paths: readonly string[]; readonly stored: r
 type LastRead = { readonly version: number; readonly image: Image; readonly reader: DurableImageReader };
 type Taken = { readonly id: UpdateId; readonly copies: number; readonly claim: Contents };
 
-/** For explanations: by the probe of a replica, what its disk holds durably. Null for a disk that was damaged. */
+/**
+ * Maps a replica's probe to a function that returns the durable content of its disk, or null if the disk was damaged.
+ * Explanations of failures use this.
+ */
 export const DISKS: WeakMap<object, () => Image | null> = new WeakMap();
 
-/** `watch`, and the monitor of the disks. */
+/**
+ * Returns `watch` extended by the monitor "crdt-disks", which compares the stores' durability claims with their disks.
+ */
 export function withDiskMonitor(watch: Watch, control: Control, context: CrdtContext, options: WatchOptions): Watch {
   if (!options.hasMonitors) return watch;
   const disks = new DiskWatch(control, context);
@@ -39,7 +44,7 @@ export function withDiskMonitor(watch: Watch, control: Control, context: CrdtCon
         if ("step" in record) disks.sent(host, record.step.sent);
         else DISKS.set(record.probe, () => disks.diskOf(host));
       },
-      // Every step costs an encoding of the whole state.
+      // Check every state change only in closely watched runs, because each check encodes the whole state.
       ...(context.settings.isWatchedClosely ? steps : {}),
     },
   };
@@ -51,12 +56,15 @@ class DiskWatch {
   readonly monitor: DiskMonitor = new DiskMonitor();
   readonly #control: Control;
   readonly #nodes: readonly string[];
-  /** Updates that were taken and not acknowledged yet. */
+  /** The updates that a store has made but not yet acknowledged, by id. */
   readonly #taken: Map<string, Taken> = new Map();
   readonly #images: Map<string, LastRead> = new Map();
   readonly #names: ActorNames = new ActorNames();
   readonly #states: WeakMap<DurableState, DiskState> = new WeakMap();
-  /** Only then is `step` called, which checks the states of an image. */
+  /**
+   * True in runs that check every state change. Only those runs call `step`, so only they need the full states stored
+   * on a disk.
+   */
   readonly #isClose: boolean;
 
   constructor(control: Control, { nodes, settings }: CrdtContext) {
@@ -70,7 +78,8 @@ class DiskWatch {
     const id = { actor: record.id.actor, counter: record.id.sequence };
     const name = nameOf(id);
     if (record.kind === "update") {
-      // A journal keeps the order: what was held before the update is durable with it.
+      // The journal preserves order, so acknowledging this update also claims that all updates held before it are
+      // durable.
       const claim = new Map(contentsOf(record.held));
       uniteInto(claim, new Map([[id.actor, [1, id.counter]]]));
       this.#taken.set(name, { id, copies: record.copies, claim });
@@ -86,7 +95,10 @@ class DiskWatch {
     this.monitor.copied(host, id, taken.copies, others);
   }
 
-  /** A keyed replica has no public count of what is durable, so its acknowledgements are compared with its disk. */
+  /**
+   * Checks the acknowledgements that a keyed replica sends against its disk. Other replicas are checked against their
+   * durable version vector, which a keyed replica does not expose.
+   */
   sent(host: string, sent: readonly Sent[]): void {
     for (const { to, message } of sent as readonly Sent<Message>[]) {
       if (message.type !== "have" || !("acks" in message)) continue;
@@ -108,8 +120,8 @@ class DiskWatch {
   }
 
   /**
-   * Null for a disk that was harmed, or that has lied and not been found out: what it lacks is not a fault of its
-   * replica.
+   * Returns the durable content of a host's disk. Returns null if the disk was damaged or has falsely reported writes
+   * as durable, because the replica is then not to blame for missing data.
    */
   diskOf(host: string): Image | null {
     const { disk } = this.#control.host(host);
@@ -118,7 +130,7 @@ class DiskWatch {
     const known = this.#images.get(host);
     if (known?.version === version) return known.image;
     const reader = known?.reader ?? new DurableImageReader();
-    // Other systems on the machine have journals with the same file names.
+    // Read only the CRDT folder, because other systems on the host have journals with the same file names.
     const files = disk.durableView().filter(({ path }) => path.startsWith(FOLDER));
     const { seen, states } = reader.read(files);
     const holds = new Map<string, readonly number[]>();

@@ -1,6 +1,7 @@
 /**
- * Listeners that do all that a document allows: they throw, edit, receive, and replace each other. Each rebuilds the
- * document from its events, and must have all of it whenever a call has returned.
+ * Document listeners that do everything a listener may do: throw, edit, receive changes, and replace other listeners.
+ * Each listener rebuilds a copy of the document from its events, and the copy must be complete whenever a call on the
+ * document has returned.
  */
 import type { Host, HostRandom } from "../../sim/host.ts";
 import { type DocumentEvent, equalBytes } from "../../systems/crdt/index.ts";
@@ -35,7 +36,10 @@ export class AwkwardListeners {
     this.#follow(() => this.#misbehave());
   }
 
-  /** Adds a listener that checks what each event says about itself, and keeps it for the check of orders. */
+  /**
+   * Adds a listener that checks the `fields` and `isLocal` of each event, and publishes the event for the monitor
+   * "crdt-any-order".
+   */
   addObserver(): void {
     let before = this.#document.read();
     let past = namesIn(this.#document);
@@ -55,7 +59,9 @@ export class AwkwardListeners {
     });
   }
 
-  /** Makes a change, which must throw exactly the errors of the listeners, and notify all of them. */
+  /**
+   * Runs `change`, and checks that it notified every listener and threw exactly as many errors as the listeners threw.
+   */
   during(change: () => void): void {
     let actual = 0;
     this.#throws = 0;
@@ -63,7 +69,7 @@ export class AwkwardListeners {
       change();
     } catch (error) {
       if (!(error instanceof AggregateError)) {
-        // A rollback may leave another state with the same version.
+        // Compare every listener's copy, because a faulty rollback could change the state without changing the version.
         this.#compare([...this.#followers]);
         throw error;
       }
@@ -83,7 +89,10 @@ export class AwkwardListeners {
     }
   }
 
-  /** A follower is a copy of the document that gets only one listener's events. Returns what cancels the listener. */
+  /**
+   * Subscribes a listener that applies each event to its own copy of the document (the follower), and then calls
+   * `then`. Returns a function that unsubscribes it.
+   */
   #follow(then: (event: DocumentEvent, follower: Receiver) => void): () => void {
     const follower = this.#create();
     follower.receive(this.#document.save());
@@ -101,7 +110,7 @@ export class AwkwardListeners {
 
   #misbehave(): void {
     const random = this.#random;
-    // Every listener of every node sees an edit, so a higher rate would never let the edits end.
+    // Each edit triggers every listener on every node, so at a higher rate the edits would never die out.
     if (random.chance(20_000)) this.#edit();
     if (random.chance(20_000)) this.#document.receive(this.#document.save());
     if (random.chance(50_000)) {

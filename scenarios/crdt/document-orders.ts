@@ -1,9 +1,15 @@
-/** Checks that a document takes changes in any order and any number of times, by giving a run's events to new ones. */
+/**
+ * Checks that a document accepts changes in any order and any number of times, by replaying a run's events into new
+ * documents.
+ */
 import type { Monitor, Violation } from "../../checkers/monitor.ts";
 import { Random } from "../../sim/random.ts";
 import { isEqual } from "../equal.ts";
 
-/** `news`: the names of the updates that the event added to `past`. */
+/**
+ * A recorded event of a document. `past` has the names of the updates that the document had before the event, and
+ * `news` the names of those that the event added.
+ */
 export type Change = {
   readonly bytes: Uint8Array;
   readonly isLocal: boolean;
@@ -22,7 +28,10 @@ export type Receiver = {
 
 type Create = (logBytesMax?: number) => Receiver;
 
-/** How many of the following updates a receiver gets while one is withheld. The cost is otherwise quadratic. */
+/**
+ * While one update is withheld from a test document, it receives later updates only until this many depend on the
+ * withheld one. Without a limit the check would take quadratic time.
+ */
 const FOLLOWING_MAX = 12;
 
 export function namesIn(document: Receiver): string[] {
@@ -34,7 +43,8 @@ export function documentOrders(create: Create): Monitor<{ "document.event": () =
   const violations: Violation[] = [];
   const written = new Set<string>();
   const keep = (event: Change): void => {
-    // A crash in the middle of a call can keep an update on disk whose event is lost.
+    // Skip an event that depends on an update whose own event was never recorded. A crash during a call can leave such
+    // an update on disk.
     if (![...event.past, ...(event.isLocal ? [] : event.news)].every((name) => written.has(name))) return;
     for (const name of event.news) written.add(name);
     events.push(event);
@@ -46,7 +56,7 @@ export function documentOrders(create: Create): Monitor<{ "document.event": () =
 function checkOrders(events: readonly Change[], create: Create): Violation[] {
   const random = new Random(String(events.at(-1)?.bytes), "any-order");
   const updates = events.filter(({ isLocal }) => isLocal);
-  // Without a log, its saves are much cheaper to load.
+  // The reference document keeps no log of updates, which makes its saves much cheaper to load.
   const reference = create(0);
   let order = "";
   try {
@@ -61,7 +71,7 @@ function checkOrders(events: readonly Change[], create: Create): Violation[] {
           throw new Error(waits(each) ? `accepted ${each.news}, whose writer had it` : `held back ${each.news}`);
       reference.receive(bytes);
     }
-    // The events of other nodes have several updates, or whole saves.
+    // Mix in a sample of all events, because an event for received changes may carry several updates or a whole save.
     const mixed = [...updates, ...events.filter(() => random.chance(150_000))];
     for (const [name, all] of Object.entries({ reverse: updates.toReversed(), random: random.shuffle(mixed) })) {
       order = `in ${name} order`;
@@ -77,7 +87,8 @@ function checkOrders(events: readonly Change[], create: Create): Violation[] {
           if (shown.has(news[0]!) && lacking) throw new Error(`shows ${news} without ${lacking}, which its writer had`);
           if (!shown.has(news[0]!) && !lacking && arrived.has(news[0]!)) throw new Error(`still holds back ${news}`);
         }
-        // The order of arrival also shapes the log from which a document serves its peers.
+        // Occasionally check `changesSince` too, because arrival order also affects the log from which a document
+        // serves its peers.
         if (!random.chance(100_000)) continue;
         peer.receive(receiver.changesSince(peer.version()));
         if (!isEqual(peer.read(), receiver.read())) throw new Error("left its peer different after changesSince");

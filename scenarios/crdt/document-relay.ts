@@ -1,4 +1,7 @@
-/** How the nodes of `crdt-document` exchange a document: each pushes its events, and asks its peers in turn. */
+/**
+ * Synchronizes a document between the nodes of `crdt-document`. Each node pushes its events, and also polls its peers
+ * in turn for missing changes.
+ */
 import type { Codec, Host } from "../../sim/host.ts";
 import { DecodeError } from "../../systems/crdt/index.ts";
 import { openLarge } from "../../systems/kit/large-datagrams.ts";
@@ -7,7 +10,10 @@ type Document = { version(): Uint8Array; changesSince(version: Uint8Array): Uint
 type Send = (to: string, bytes: Uint8Array) => void;
 export type Relay = { readonly send: Send; keepAsking(nodes: readonly string[]): void };
 
-/** It takes this port for changes, and the next one for versions. */
+/**
+ * Opens two channels for synchronizing a document: `port` carries changes, and `port + 1` carries versions, to which
+ * the node replies with the missing changes.
+ */
 export function relay(host: Host, port: number, document: Document, receive: (bytes: Uint8Array) => void): Relay {
   const send = openChannel(host, port, "changes", receive);
   const ask = openChannel(host, port + 1, "version", (bytes, from) => send(from, document.changesSince(bytes)));
@@ -18,7 +24,10 @@ export function relay(host: Host, port: number, document: Document, receive: (by
   return { send, keepAsking };
 }
 
-/** Damaged bytes reach the document, which must refuse them by their checksum. */
+/**
+ * Opens a channel for raw bytes, and returns its send function. Corrupted messages are passed on to the document, which
+ * must reject them by its own checksum.
+ */
 function openChannel(host: Host, port: number, type: string, take: (bytes: Uint8Array, from: string) => void): Send {
   const codec: Codec<Uint8Array> = { typeOf: () => type, encode: (bytes) => bytes, decode: (bytes) => bytes };
   const onMessage = (bytes: Uint8Array, from: { host: string }): void => {

@@ -1,4 +1,7 @@
-/** Each node edits a document, journals its events and relays them. One field lists the updates, to check the rest. */
+/**
+ * The scenario `crdt-document`. Each node edits a document, writes its events to a journal and relays them. One field
+ * of the document lists all updates, so the other fields can be checked against that list.
+ */
 import { CORE_STORMS } from "../../run/definition/storm-settings.ts";
 import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import { running } from "../../run/outsiders.ts";
@@ -17,7 +20,10 @@ import { listed } from "./index.ts";
 
 const PORT = 7100;
 const TEXTS = ["", "a", "__proto__", "\ud83d", "\ude00\0", "é😀", "long".repeat(50)];
-/** `after` is an update that its writer had seen. A client may repeat an `id`, but a `name` is unique. */
+/**
+ * An entry in the document's list of updates. `after` is the id of an update that the writer had seen, or null. A
+ * client may repeat an `id`, but `name` is unique.
+ */
 type Update = { id: number; text: string; after: number | null; name: string };
 type Settings = { readonly logBytesMax: number; readonly hasAwkwardListeners: boolean; readonly choiceSeed: number };
 type Records = { "document.view": () => string; "document.stored": number };
@@ -28,13 +34,16 @@ const TYPE = crdt.crdtRecord({
   open: crdt.orSet(crdt.integerCodec),
 });
 
-/** These documents never write, so they need no name of their own. */
+/**
+ * Creates a document that only receives changes. It never writes, so it needs no unique actor name and gets a constant
+ * random source.
+ */
 const createReceiver = (logBytesMax = 65_536): crdt.CrdtDocument<typeof TYPE.fields> =>
   new crdt.CrdtDocument(TYPE, { logBytesMax, random: { uint32: () => 0 } });
 
 export const crdtDocument: Scenario = scenario({
   ...listed("crdt-document"),
-  // These edits are invalid on purpose, and must be refused.
+  // The "edit-badly" operations are invalid on purpose, so it is expected that none of them succeeds.
   acceptedGaps: ["operations: edit-badly", "errors: edit-badly"],
   settings: {
     storm: CORE_STORMS,
@@ -88,7 +97,8 @@ export const crdtDocument: Scenario = scenario({
 
 async function start(host: Host, nodes: readonly string[], settings: Settings): Promise<Client> {
   const boot = `${host.name}#${host.boot.incarnation}`;
-  // A rerun with other timing draws `host.random` again, and would then test other edits and listeners.
+  // Edits and listeners draw from their own seeded streams. With `host.random`, a rerun under different timing would
+  // test different edits.
   const streamOf = (name: string): HostRandom => new Random(String(settings.choiceSeed), `${boot}/${name}`);
   const isAwkward = settings.hasAwkwardListeners;
   const document = new crdt.CrdtDocument(TYPE, { random: streamOf("actor"), logBytesMax: settings.logBytesMax });
@@ -141,7 +151,9 @@ async function start(host: Host, nodes: readonly string[], settings: Settings): 
   };
 }
 
-/** A call that must throw inside an update, and leave the earlier edits of that update as they are. */
+/**
+ * Makes an invalid call from inside a running update. The call must throw, and leave the update's earlier edits intact.
+ */
 function failInside(
   host: Host,
   random: HostRandom,

@@ -1,4 +1,4 @@
-/** The sentences about what replicas send, receive and refuse. */
+/** Produces the sentences of a failure's explanation about the messages that replicas send, receive and refuse. */
 import { type Contents, covers, describeContents, namesOf } from "../../checkers/crdt/contents.ts";
 import type { Input, Status, Step } from "../../checkers/crdt/protocol/step.ts";
 import type { Sentence } from "../../run/definition/sentences.ts";
@@ -12,19 +12,28 @@ import type { Message } from "./tap.ts";
 import type { Updates } from "./updates.ts";
 import { messageText, updatesIn } from "./words.ts";
 
-/** What a message carries for one object or operation, as its receiver decodes it. */
+/**
+ * One delta, operation or state in a received message: the updates that it contains, and a sentence that shows its
+ * decoded content.
+ */
 export type Payload = { readonly updates: Contents; readonly sentence: Sentence };
 
 export class Exchanges {
   readonly #updates: Updates;
   readonly #audit: Audit;
-  /** The whole states in transfer, as far as they were sent. */
+  /** The bytes sent so far of each full-state transfer, by sender, boot and transfer number. */
   readonly #transfers: Map<string, number[]> = new Map();
-  /** The hosts that may hold back an operation that a fault made undecodable. They refuse it when it is due. */
+  /**
+   * The hosts that may be holding back an operation that a fault made undecodable. Such a host may legitimately refuse
+   * it later, when its dependencies have arrived.
+   */
   readonly #holdingSpoiled: Set<string> = new Set();
-  /** Of the message that is being handled, once the replica has merged any of it. */
+  /**
+   * The decoded payloads of the message that is being handled. Null until they are first needed, normally when the
+   * replica merges one.
+   */
   #payloads: readonly Payload[] | null = null;
-  /** The replica has marked the message that it is handling as stale. */
+  /** True if the replica has marked the message that it is handling as stale, that is, from or for an earlier boot. */
   isStale = false;
 
   constructor(updates: Updates, audit: Audit) {
@@ -32,14 +41,20 @@ export class Exchanges {
     this.#audit = audit;
   }
 
-  /** The payloads of the message that is being handled. `isNew`: no sentence of them was returned yet. */
+  /**
+   * Returns the decoded payloads of the message that is being handled. `isNew` is true on the first call for that
+   * message, so the caller can print them once.
+   */
   payloadsOf(input: Input<Message>, store: Backend): { readonly all: readonly Payload[]; readonly isNew: boolean } {
     const isNew = this.#payloads === null;
     this.#payloads ??= this.#decoded(input, store);
     return { all: this.#payloads, isNew };
   }
 
-  /** A message or a round of replication, with what the replica sent because of it. */
+  /**
+   * Returns the sentences for one replication step: the received message or the start of a round, and what the replica
+   * sent in response.
+   */
   sentences(step: Step<Message>, host: string, store: Backend): readonly Sentence[] {
     const deeds = [...this.#sends(step, host), ...queueTexts(step.before, step.after)];
     if (step.kind === "round")
@@ -53,7 +68,8 @@ export class Exchanges {
     const isMerged = this.#payloads !== null;
     const isRefused = step.after.refusedCount > step.before.refusedCount;
     if (isSpoiled && step.after.heldBackCount > 0) this.#holdingSpoiled.add(host);
-    // Correct replicas never contradict each other, so the sender or the receiver is wrong.
+    // Correct replicas never send conflicting updates, so refusing an undamaged message shows a bug in the sender or
+    // the receiver.
     const isWrong = isRefused && !isSpoiled && !this.#holdingSpoiled.has(host);
     if (step.after.heldBackCount === 0) this.#holdingSpoiled.delete(host);
     const held = contentsOf(store.held());
@@ -83,7 +99,8 @@ export class Exchanges {
     const all = [...input, ...step.sent.map(({ to, message }) => ({ peer: to, sender: host, message }))];
     const names = all.flatMap(({ message, sender }) => updatesIn(message, sender).flatMap(namesOf));
     const about = [...(step.kind === "round" ? ["rounds"] : []), ...all.map(({ peer }) => peer)];
-    // The sentence of a merge has said all that there is to say of its message.
+    // A step is routine if it only exchanges digests, or only delivers updates, which the merge's own sentence already
+    // describes.
     const isRoutine =
       all.every(({ message }) => message.type === "digest") || (names.length > 0 && clauses.length === 1);
     return this.#updates.step(host, clauses.join("; "), names, { about, causes }, isRoutine);
@@ -106,7 +123,7 @@ export class Exchanges {
   #decoded({ from, message }: Input<Message>, { service: { type } }: Backend): readonly Payload[] {
     const payload = (what: string, updates: Contents, decode: () => unknown): Payload => {
       const text = `gets from ${from} ${what} ${describeContents(updates)}: ${shown(plainDecoded(decode))}`;
-      // It is shown only as a cause.
+      // The sentence is tied to no update, so an explanation shows it only as the cause of another sentence.
       return { updates, sentence: this.#updates.say(text, [], { about: ["payload"] }) };
     };
     const carried = updatesIn(message, from);

@@ -11,16 +11,19 @@ import type { CrdtFamily } from "./base.ts";
 import type { CrdtContext, CrdtSettings } from "./settings.ts";
 
 /**
- * What a replica's durable state survives: everything but a sector that stays unreadable (disk-latent), which keeps a
- * boot from reading its files. Harm may come to any number of disks: the obligations know which. For types that read
- * the wall clock.
+ * The fault kinds for CRDT types that read the wall clock. They are all kinds except "disk-latent", because a
+ * permanently unreadable sector keeps a replica from starting. Any number of disks may be damaged, since the checks
+ * track which ones were.
  */
 export const KINDS_WITH_WALL_CLOCK: readonly FaultKind[] = FAULT_KINDS.filter((kind) => kind !== "disk-latent");
 
-/** Most types never read the wall clock. */
+/** The default fault kinds. They omit wall-clock faults, because most types never read that clock. */
 const KINDS: readonly FaultKind[] = KINDS_WITH_WALL_CLOCK.filter((kind) => !WALL_CLOCK_KINDS.includes(kind));
 
-/** Each way of replication has its own messages and marks. A trigger on those of another would never fire. */
+/**
+ * The trigger points for faults in each replication mode. Each mode has its own messages and marks, so a trigger from
+ * another mode would never fire.
+ */
 const POINTS = {
   deltas: { disk: CORE_DISK_POINTS, message: ["delta", "digest", "ack", "want", "part"], mark: ["crdt.delta-gap"] },
   operations: { disk: CORE_DISK_POINTS, message: ["operations", "have"], mark: ["crdt.held-back"] },
@@ -30,9 +33,11 @@ const POINTS = {
 export function faultsOf(family: CrdtFamily<SettingsSpec>): FaultsDefinition<CrdtSettings> {
   return {
     kinds: family.kinds ?? KINDS,
-    // Any number of disks may be harmed, unless trimming rests on some that are not.
+    // Every disk may be damaged, except with trimming, which is safe only while at most `catchUpPeers` replicas lose
+    // data.
     lastingHarmMax: (settings) => family.trimming?.(settings)?.catchUpPeers ?? settings.nodes,
-    // A replica whose disk has forgotten something writes under a new actor name and takes everything from its peers.
+    // Silent data loss needs no quarantine, because a restarted replica writes under a new actor name and fetches
+    // missing updates from its peers.
     selfQuarantined: UNDETECTABLE_KINDS,
     killsClients: true,
     storms: true,
@@ -43,7 +48,10 @@ export function faultsOf(family: CrdtFamily<SettingsSpec>): FaultsDefinition<Crd
   };
 }
 
-/** A replica recovers by rewriting its files and catching up. Transfers are whole states and comparisons of trees. */
+/**
+ * Returns the fault chains for a run. They target recovery, in which a replica rewrites its files and catches up, and
+ * transfers, which are full states or Merkle tree comparisons.
+ */
 function episodesOf({ isKeyed }: StoreKind, settings: CrdtContext["settings"]): FaultChains {
   const { mode, healing } = settings;
   const transfers = isKeyed ? ["nodes", "bucket", "want", "objects"] : ["part", "want"];

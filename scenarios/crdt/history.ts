@@ -1,29 +1,29 @@
-/** From what clients were told, and from what stores observed of themselves, to the records of the CRDT checkers. */
+/** Converts the clients' history, and the stores' own observations, into the records that the CRDT checkers verify. */
 import { type Contents, parseContents } from "../../checkers/crdt/contents.ts";
 import type { Call, DeclinedRecord, ReadRecord, ReplicaHistory, UpdateRecord } from "../../checkers/crdt/record.ts";
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
 import type { Clock, UpdateCounts } from "../../systems/crdt/index.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
 
-/** The value of a planned operation: which store is asked, and the argument of the call. */
+/** The value of a planned operation: the store to call (`at`), and the call's argument. */
 export type StoreRequest = {
   readonly at: string;
   readonly value?: PlainJson;
   /**
-   * The call speaks about what its process has read last, here or at another store; before the first read about the
-   * present.
+   * If set, the call is based on its client's last read, from any store. If the client has not read yet, the call
+   * applies to the store's current state.
    */
   readonly isOfRead?: true;
 };
 
-/** The result of an answered operation. */
+/** The result that the history records for a successful operation on a store. */
 export type StoreAnswer = {
   readonly id?: readonly [string, number] | null;
   readonly told?: PlainJson;
   readonly held: PlainJson;
-  /** What the client had read that the call speaks about. */
+  /** The updates that the client's earlier read had seen, if the call carried that read's causal context. */
   readonly observed?: PlainJson;
-  /** The argument of the call in the words of what was read. */
+  /** The call's argument as it was sent, if it was rewritten to name elements from an earlier read. */
   readonly asked?: PlainJson;
   readonly shown?: PlainJson;
   readonly state?: string;
@@ -40,7 +40,10 @@ export function callOf({ f, key, value }: Pick<HistoryEvent, "f" | "key" | "valu
   return { f, key: key ?? null, value: (value as StoreRequest).value ?? null };
 }
 
-/** What clients know. Calls without an answer may be among the updates that reads hold. */
+/**
+ * Builds the checkers' input from the clients' history alone. Update calls without a response are listed separately,
+ * because reads may still include their effects.
+ */
 export function historyOfClients(events: readonly HistoryEvent[]): ReplicaHistory {
   const updates: UpdateRecord[] = [];
   const reads: ReadRecord[] = [];
@@ -88,7 +91,10 @@ function askedOf(
   return { replica, call: { f, key, value: value as PlainJson }, saw: contentsOf(held), ...read };
 }
 
-/** Of one object of a store by key: its actors are its own there. */
+/**
+ * Converts a version vector into a set of updates. For an object of a keyed store, `key` is prefixed to each actor's
+ * name, because every object counts its updates separately.
+ */
 export function contentsOf(held: Clock, key = ""): Contents {
   const contents = new Map<string, readonly number[]>();
   held.forEach((actor, counter) => void contents.set(nameWithin(key, actor), [1, counter]));

@@ -1,4 +1,4 @@
-/** Ordered lists and texts on replicas under faults. */
+/** The scenario `crdt-lists`, which tests replicated lists and texts under faults. */
 import { type Interleaving, listSpec } from "../../checkers/crdt/lists.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Random } from "../../sim/random.ts";
@@ -20,7 +20,10 @@ const SETTINGS = {
 
 type ListContext = ScenarioContext<typeof SETTINGS>;
 
-/** Elements of one insert at most; number `serial * RUN_MAX + i` names each. */
+/**
+ * Maximum number of elements in one insert. Element `i` of the call with number `serial` has the unique value `serial *
+ * RUN_MAX + i`.
+ */
 const RUN_MAX = 3;
 
 function call(random: Random, serial: number, { settings, clients }: ListContext): PlannedCall {
@@ -28,7 +31,7 @@ function call(random: Random, serial: number, { settings, clients }: ListContext
   if (random.chance(settings.deletePerMille * 1000))
     return { f: "delete", value: { place, count: random.between(1, 4) } };
   const elements = elementsOf(serial);
-  // Serials go round the processes: that of the one before by the same process.
+  // Serial numbers are assigned to the clients round-robin, so this is the serial of the same client's previous call.
   const before = serial - clients.length;
   const isTyping = before >= 0 && random.chance(settings.typingPerMille * 1000);
   if (!isTyping) return { f: "insert", value: { elements, place } };
@@ -37,12 +40,15 @@ function call(random: Random, serial: number, { settings, clients }: ListContext
     : { f: "insert", value: { elements, place, behind: elementsOf(before).at(-1)! } };
 }
 
-/** At least one. */
+/** Returns the unique elements that the call with this serial number inserts: between one and `RUN_MAX` of them. */
 function elementsOf(serial: number): number[] {
   return Array.from({ length: 1 + (serial % RUN_MAX) }, (_, i) => serial * RUN_MAX + i);
 }
 
-/** In the words of what was read: behind the element at the place then, and the elements that stood there then. */
+/**
+ * Rewrites a list call so that it names elements from an earlier read instead of only a position. An insert goes behind
+ * the element that preceded its position in that read, and a delete names the elements that were there.
+ */
 function resolve(value: PlainJson, read: PlainJson): PlainJson {
   const shown = read as readonly number[];
   const { place, elements, count } = value as { place: number; elements?: number[]; count?: number };
@@ -54,8 +60,8 @@ function resolve(value: PlainJson, read: PlainJson): PlainJson {
 }
 
 /**
- * After healing a call without an answer is made again, so it must not name a new element: that would be inserted
- * twice.
+ * The call that must succeed after healing. It is a delete, because a call without a response is retried then, and a
+ * retried insert would add its element twice.
  */
 const always = (): PlannedCall => ({ f: "delete", value: { place: 0, count: 1 } });
 

@@ -1,4 +1,4 @@
-/** Maps of CRDTs on replicas under faults. */
+/** The scenario `crdt-maps`, which tests replicated maps of CRDTs, and stores with one object per key, under faults. */
 import { counterSpec } from "../../checkers/crdt/counters.ts";
 import { keyedSpec } from "../../checkers/crdt/keyed.ts";
 import {
@@ -29,7 +29,10 @@ const SETTINGS = {
 
 const MEMBERS = 3;
 
-/** Deletes of a key, now and then a touch, and otherwise updates of its value. */
+/**
+ * Returns a generator of calls on random keys of a map. A call deletes the key, occasionally touches it, and otherwise
+ * updates its value with `update`.
+ */
 function onKeys(
   update: (random: Random, serial: number) => Omit<PlannedCall, "key">,
 ): CrdtType<typeof SETTINGS>["call"] {
@@ -40,7 +43,7 @@ function onKeys(
   };
 }
 
-/** Objects by key have no deletes. */
+/** Returns a generator of calls that update a random object of a keyed store. Such a store cannot delete objects. */
 function onObjects(
   update: (random: Random, serial: number) => Omit<PlannedCall, "key">,
 ): CrdtType<typeof SETTINGS>["call"] {
@@ -55,7 +58,8 @@ const member = (random: Random): string => `m${random.below(MEMBERS)}`;
 export const crdtMaps: Scenario = crdtScenario({
   ...listed("crdt-maps"),
   settings: SETTINGS,
-  // Objects by key are replicated in a third mode, whatever the setting `mode` is.
+  // The keyed types use a third replication mode regardless of the setting `mode`, so each kind of data loss must also
+  // be covered with one of them.
   covers: lossesInModes(LOSSES, [{ type: ["keyed-lww", "keyed-sets", "keyed-counters"] }]),
   kinds: KINDS_WITH_WALL_CLOCK,
   types: {

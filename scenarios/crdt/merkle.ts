@@ -1,4 +1,4 @@
-/** The Merkle register on replicas under faults. */
+/** The scenario `crdt-merkle`, which tests the replicated Merkle register under faults. */
 import { merkleSpec } from "../../checkers/crdt/merkle.ts";
 import { MERKLE_KINDS } from "../../systems/crdt-store/tree.ts";
 import { crdtScenario } from "./base.ts";

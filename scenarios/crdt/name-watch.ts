@@ -1,4 +1,7 @@
-/** Watches that no update or request takes the name of an earlier one, and that each update has a request of its own. */
+/**
+ * Adds the monitor "crdt-names". It checks that no id of an update or request is reused, and that each update comes
+ * from a distinct request.
+ */
 import { nameOf } from "../../checkers/crdt/contents.ts";
 import { NameMonitor } from "../../checkers/crdt/name-monitor.ts";
 import type { Moment, Monitor } from "../../checkers/monitor.ts";

@@ -1,9 +1,12 @@
-/** A copy of a document's value that receives only patches. It shares no code with the library's patches. */
+/**
+ * Maintains a plain copy of a document's value by applying patches. It shares no code with the library, so it can check
+ * the library's patches.
+ */
 import { compareText, type Patch } from "../../systems/crdt/index.ts";
 
 type Container = { [key: string | number]: unknown };
 
-/** Changes the copy in place. Throws RangeError for a patch that does not fit it. */
+/** Applies a patch to `copy` in place. Throws RangeError if the patch's path or range does not exist in the copy. */
 export function applyPatch(copy: object, patch: Patch): void {
   const demand = (isMet: boolean): void => {
     if (!isMet) throw new RangeError(`the patch ${JSON.stringify(patch)} does not fit ${JSON.stringify(copy)}`);
@@ -15,7 +18,7 @@ export function applyPatch(copy: object, patch: Patch): void {
   }
   const key = patch.path.at(-1)!;
   if ("value" in patch) {
-    // An assignment to the key "__proto__" would change the prototype.
+    // Use `defineProperty`, because an assignment to the key "__proto__" would change the prototype.
     Object.defineProperty(parent, key, { value: patch.value, enumerable: true, writable: true, configurable: true });
     return;
   }
@@ -32,7 +35,10 @@ export function applyPatch(copy: object, patch: Patch): void {
   } else delete parent[key];
 }
 
-/** JSON with sorted keys, because a copy gets its keys in the order of the patches. */
+/**
+ * Returns JSON with sorted keys. Key order must not matter, because a copy built from patches gets its keys in the
+ * order of the patches.
+ */
 export function canonical(value: unknown): string {
   if (typeof value !== "object" || value === null) return String(JSON.stringify(value));
   if (Array.isArray(value)) return `[${value.map(canonical).join()}]`;
@@ -40,7 +46,7 @@ export function canonical(value: unknown): string {
   return `{${keys.map((key) => `${JSON.stringify(key)}:${canonical((value as Container)[key])}`).join()}}`;
 }
 
-/** Shows two values around their first difference. */
+/** Formats an excerpt of both values around their first difference, for an error message. */
 export function difference(found: unknown, wanted: unknown): string {
   const actual = canonical(found);
   const expected = canonical(wanted);
@@ -50,7 +56,10 @@ export function difference(found: unknown, wanted: unknown): string {
   return `…${near(actual)}…, expected …${near(expected)}…`;
 }
 
-/** Like a comparison of their canonical texts, but it skips the frozen values that both share. */
+/**
+ * True if two plain values are deeply equal, ignoring key order. It is faster than comparing canonical JSON, because it
+ * skips objects that both values share.
+ */
 export function isSame(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (Array.isArray(a)) return Array.isArray(b) && a.length === b.length && a.every((it, i) => isSame(it, b[i]));

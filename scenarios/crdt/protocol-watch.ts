@@ -1,4 +1,7 @@
-/** Feeds the protocol monitor, and demands that replicas converge after healing before anybody writes again. */
+/**
+ * Connects the protocol monitor to a run, and requires the replicas to converge after healing, before any client writes
+ * again.
+ */
 import type { ProtocolOptions } from "../../checkers/crdt/protocol/boot.ts";
 import { CodecMonitor, type FramedCodec } from "../../checkers/crdt/protocol/codec.ts";
 import { type BootMonitor, ProtocolMonitor } from "../../checkers/crdt/protocol/monitor.ts";
@@ -23,10 +26,13 @@ import { TAP_KIND } from "./tap.ts";
 
 const CONVERGED_US_MAX = 5_000_000;
 const WAITS = [DELTA_RETRY_ROUNDS, OP_RETRY_ROUNDS, PUSH_RETRY_ROUNDS, RELAY_ROUNDS, IDLE_ROUNDS_MAX];
-/** The bounds follow the system's constants within limits, so that no value makes them tight or switches them off. */
+/**
+ * The longest deliberate wait of a replica, in rounds, on which the progress deadlines are based. It is clamped, so
+ * that changing the replicas' constants can neither make the deadlines too tight nor disable them.
+ */
 const WAIT_ROUNDS_MAX = Math.min(32, Math.max(8, ...WAITS));
 
-/** How the replicas of a run are configured and watched. */
+/** The replication settings of a run that the protocol monitor needs. `isWatchedClosely` turns on the slower checks. */
 export type Replication = Omit<ProtocolOptions, "waitRoundsMax"> & { readonly isWatchedClosely: boolean };
 
 export function withProtocolMonitor(
@@ -88,7 +94,10 @@ function codecMonitor(isAltering: boolean): Monitor<CrdtRecords> {
   return { name: "crdt-codec", violations: monitor.violations, listens };
 }
 
-/** The survivors run, agree, and have nothing left to store, send or deliver. */
+/**
+ * Returns the liveness condition "crdt-converged": all surviving replicas are running, have the same updates, and have
+ * nothing left to store, send or deliver.
+ */
 export function converged(control: Control, context: ScenarioContext): Eventually {
   const { nodes } = context;
   const probes = new Map<string, Probe>();

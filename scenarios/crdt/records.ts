@@ -1,6 +1,6 @@
 /**
- * What stores, their replicas and their clients observe, by kind. The monitors of checkers/crdt are told of it in the
- * terms of contents.
+ * The observations that CRDT stores, their replicas and their clients publish, by kind. The scenario converts them into
+ * the sets of updates that the monitors in checkers/crdt use.
  */
 import type { REPLICA_KIND, ReplicaRecord, UPDATE_KIND, UpdateRecord } from "../../systems/crdt/index.ts";
 import type { REQUEST_KIND } from "../../systems/crdt-store/client.ts";
@@ -12,6 +12,6 @@ export type CrdtRecords = {
   readonly [REPLICA_KIND]: ReplicaRecord;
   readonly [UPDATE_KIND]: UpdateRecord;
   readonly [TAP_KIND]: TapRecord;
-  /** The name of a request that a client makes. */
+  /** The id of a request that a client sends. */
   readonly [REQUEST_KIND]: string;
 };

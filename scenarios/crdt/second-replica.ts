@@ -1,4 +1,7 @@
-/** A careless application next to a store. The store's monitors notice if it harms the store's files. */
+/**
+ * A second application that runs on a store's host and misuses its own replica. The store's monitors detect it if this
+ * damages the store's files.
+ */
 import type { Host } from "../../sim/host.ts";
 import { KeyedReplica, orSet, Replica, textCodec } from "../../systems/crdt/index.ts";
 
@@ -7,7 +10,10 @@ const TAGS = orSet(textCodec);
 type Tags = ReturnType<typeof TAGS.create>;
 type Prepare = (state: Tags, actor: string) => ReturnType<typeof TAGS.add> | null;
 
-/** The replica's `prepare` callbacks make updates themselves, and throw. */
+/**
+ * Runs a second replica and checks how it handles misuse: a folder that is in use, a value of the wrong type, and
+ * `prepare` callbacks that make nested updates or throw.
+ */
 export async function runSecondReplica(host: Host, { isKeyed }: { readonly isKeyed: boolean }): Promise<void> {
   const refuses = async (what: string, call: Promise<unknown>): Promise<void> =>
     host.always((await call.catch(() => null)) === null, "crdt-refuses", () => `accepted ${what}`);
@@ -46,8 +52,9 @@ export async function runSecondReplica(host: Host, { isKeyed }: { readonly isKey
 }
 
 /**
- * Monitors would take this replica's observations for the store's. Records do not name their folder either, so they
- * are inverted: they then fail their checksums where a misdirected write puts them.
+ * Returns a host that isolates the second replica from the store. Its observations are dropped, because monitors would
+ * attribute them to the store. Its file bytes are inverted, because records do not name their folder, and a misdirected
+ * write into the store's journal must fail the checksum.
  */
 function apart(host: Host): Host {
   const invert = (bytes: Uint8Array): Uint8Array => bytes.map((byte) => ~byte);

@@ -1,4 +1,7 @@
-/** The observations of CRDT replicas in explanations: each update, and what every replica makes of it. */
+/**
+ * Turns the observations of CRDT replicas into the sentences of a failure's explanation: each update, and how every
+ * replica handles it.
+ */
 import { type Contents, covers, describeContents, nameOf, namesOf } from "../../checkers/crdt/contents.ts";
 import { judgeDeclined } from "../../checkers/crdt/declined.ts";
 import type { Step } from "../../checkers/crdt/protocol/step.ts";
@@ -17,7 +20,10 @@ import { added, subjectsIn, Updates } from "./updates.ts";
 import { callText, seenText } from "./words.ts";
 
 const VALUE_MAX = 90;
-/** Of a longer state, a step shows only what has changed. */
+/**
+ * Maximum length in characters of a state that a step prints in full. For a longer state, the step prints only what
+ * changed.
+ */
 const STATE_MAX = 200;
 
 export function crdtSentences(): Sentences<CrdtRecords> & Sentences {
@@ -52,7 +58,7 @@ class Replicas {
   readonly #audit: Audit;
   readonly exchanges: Exchanges;
   readonly #stores: Map<string, Started> = new Map();
-  /** By host and key, the updates that count as synced. */
+  /** The updates that each replica counts as durable, by host and object key. */
   readonly #synced: Map<string, Contents> = new Map();
 
   constructor(updates: Updates) {
@@ -105,7 +111,8 @@ class Replicas {
     const values = {
       [`updates${ofKey(key)}`]: abridged(`${describeContents(seen)} (synced: ${describeContents(synced)})`),
     };
-    // A replica loads its disk before it can be asked, but all stores have the same type.
+    // A booting replica loads its disk before its store is registered. Any other store can substitute then, because all
+    // have the same type.
     const store = this.#stores.get(host) ?? [...this.#stores.values()][0];
     this.#updates.hasBegun ||= record.incarnation > 1;
     if (store === undefined || (cause === "start" && record.incarnation === 1)) return null;
@@ -116,7 +123,10 @@ class Replicas {
     return wrong.length > 0 || news.size === 0 ? wrong : this.#updates.step(host, text, namesOf(news), { values });
   }
 
-  /** The sentences of a new state: what the replica had received, what it made of that, and what is wrong with it. */
+  /**
+   * Returns the sentences for a change of a replica's state: the payloads that it received, the change itself, and any
+   * flaw that the audit finds.
+   */
   #version(
     record: ReplicaRecord,
     { probe, subject, input }: Started,

@@ -1,4 +1,4 @@
-/** Sets, flags and registers on replicas under faults. */
+/** The scenario `crdt-sets`, which tests replicated sets, flags and registers under faults. */
 import {
   concurrentValuesSpec,
   disableWinsSpec,
@@ -45,7 +45,8 @@ export const crdtSets: Scenario = crdtScenario({
   ...listed("crdt-sets"),
   kinds: KINDS_WITH_WALL_CLOCK,
   settings: SETTINGS,
-  // All scenarios of stores share the code of these modes.
+  // Cover each kind of data loss in both replication modes. This scenario does it for all store scenarios, because they
+  // share the replication code.
   covers: lossesInModes(LOSSES, [{ mode: ["deltas"] }, { mode: ["operations"] }]),
   types: {
     "or-set": { kind: SET_KINDS["or-set"]!, spec: orSetSpec, ...members, ofReads: ["remove"], weight: 4 },
@@ -53,7 +54,8 @@ export const crdtSets: Scenario = crdtScenario({
       kind: SET_KINDS["2p-set"]!,
       spec: twoPhaseSetSpec,
       ...members,
-      // What was removed never returns, so there must be many.
+      // A two-phase set cannot re-add a removed member, so each add uses a new member and each remove picks a recent
+      // one.
       call: (random, serial) => {
         const member = Math.max(0, serial - random.below(30));
         return random.chance(300_000) ? { f: "remove", key: `m${member}` } : { f: "add", key: `m${serial}` };

@@ -1,10 +1,13 @@
-/** The settings that all scenarios of replicated data types have; each family adds its own. */
+/** The settings that all CRDT store scenarios share. Each scenario adds its own. */
 import type { ScenarioContext } from "../../run/scenario.ts";
 import { type Feature, HEALING_ALL, outsiders } from "../features.ts";
 import { lossFeatures } from "../last-losses.ts";
 import { PACE_SETTING } from "../pace.ts";
 
-/** Small limits drawn at random make rare paths common: dropped deltas, whole states, snapshots. */
+/**
+ * The common settings of the CRDT store scenarios. Their size limits are small and random, which makes rare paths
+ * common: dropped deltas, full-state transfers and snapshots.
+ */
 const OWN_SETTINGS = {
   nodes: { kind: "choice", of: [2, 3, 3, 3, 4, 5, 6], about: "replicas" },
   clients: { kind: "integer", min: 3, max: 5, about: "client processes" },
@@ -131,7 +134,10 @@ export type CrdtSettings = typeof OWN_SETTINGS & {
 
 export type CrdtContext = ScenarioContext<CrdtSettings>;
 
-/** `types`: the names of the types of a family. Repeat a name to make it likelier. */
+/**
+ * Returns the common settings of a CRDT store scenario. `types` lists the CRDT types from which a run picks one. Repeat
+ * a name to make it likelier.
+ */
 export function crdtSettings(types: readonly string[]): CrdtSettings {
   return {
     ...OWN_SETTINGS,

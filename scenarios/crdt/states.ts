@@ -1,4 +1,7 @@
-/** The internal state of a CRDT, or an operation on it, as plain data for differences and explanations. */
+/**
+ * Converts the internal state of a CRDT, or an operation on it, into plain data that can be compared and shown in
+ * explanations.
+ */
 import { describeContents } from "../../checkers/crdt/contents.ts";
 import { showCompactly } from "../../checkers/differences.ts";
 import { Clock } from "../../systems/crdt/causal/clock.ts";
@@ -13,10 +16,13 @@ import { FIRST_UNIT } from "../../systems/crdt-store/lists.ts";
 
 type Run = Pick<OriginRun<unknown>, "actor" | "counter" | "length" | "content" | "isLive">;
 
-/** Fields that only hold the next level. */
+/** Names of fields that only wrap another object. Their contents are inlined into the parent to shorten the output. */
 const WRAPPERS = ["store", "entries"];
 
-/** The result of `decode`. A bug may have made a state that its own decoder rejects, and then a string says why. */
+/**
+ * Calls `decode` and returns the state as plain data. If decoding throws, as it may for the state of a buggy replica,
+ * returns a string with the error.
+ */
 export function plainDecoded(decode: (() => unknown) | undefined): unknown {
   try {
     return plainState(decode?.());
@@ -25,7 +31,10 @@ export function plainDecoded(decode: (() => unknown) | undefined): unknown {
   }
 }
 
-/** Equal states give equal results, however they were built. Empty collections are left out, and so is a copy of `key`. */
+/**
+ * Converts a CRDT state into plain data, such that equal states give equal results however they were built. Omits empty
+ * collections, and fields that repeat `key`, the map key under which `value` is stored.
+ */
 export function plainState(value: unknown, key?: string): unknown {
   if (typeof value === "string") return value.charCodeAt(0) >= FIRST_UNIT ? elementsOf(value) : abridged(value);
   if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return value;
@@ -39,7 +48,7 @@ export function plainState(value: unknown, key?: string): unknown {
   if (value instanceof IdentifierList) return plainState(identifierList(value));
   if (Array.isArray(value)) return value.map((each) => plainState(each));
   if (value instanceof Set) return new Set([...value].map((each) => plainState(each)));
-  // The wrapper of a state that is decoded again and again.
+  // Unwrap the holder that `decodingService` puts around a state.
   if ("changeCount" in value && "state" in value) return plainState(value.state);
   const entries = value instanceof Map ? [...value] : Object.entries(value);
   if (entries.length === 2 && "actor" in value && "counter" in value) return `${value.actor}:${value.counter}`;
@@ -58,18 +67,24 @@ function moveText({ op, hasEffect, before }: MoveTree<string>["log"][number]): s
   return `${op.child} under ${op.parent} as ${op.meta} at time ${op.time} of ${op.actor}${effect}`;
 }
 
-/** Hashes and long keys keep their ends. */
+/** Shortens each word of 25 or more characters, such as a hash or a long key, to its first 4 and last 7 characters. */
 export function abridged(text: string): string {
   return text.replace(/\w{25,}/g, (word) => `${word.slice(0, 4)}…${word.slice(-7)}`);
 }
 
-/** A value on one line. The keys and members of the workloads need no quotes. */
+/**
+ * Formats a value on one line of at most `lengthMax` characters. Quotes are dropped, because the workloads' keys and
+ * members do not need them.
+ */
 export function shown(value: unknown, lengthMax: number = Number.POSITIVE_INFINITY): string {
   const text = abridged(showCompactly(value, Number.POSITIVE_INFINITY)).replace(/\\?"/g, "");
   return text.length > lengthMax ? `${text.slice(0, lengthMax - 1)}…` : text;
 }
 
-/** The fields in which two plain states differ. Unlike those of a violation, they are not cut. */
+/**
+ * Describes every field in which two plain states differ, or returns "" if they are equal. Unlike the differences in a
+ * violation, the text is not truncated.
+ */
 export function differences(a: unknown, b: unknown, sides: readonly [string, string], path = "the state"): string {
   if (shown(a) === shown(b)) return "";
   if (a instanceof Map && b instanceof Map)
@@ -115,7 +130,10 @@ function identifierList(list: IdentifierList<unknown>): object {
   return { runs, seen: list.seen };
 }
 
-/** "3 4 (id n2#1:1-2, left start, right end)". Runs that were split in memory are joined again. */
+/**
+ * Formats each run of list elements, as in "3 4 (id n2#1:1-2, left start, right end)". Adjacent runs that were split in
+ * memory are joined again.
+ */
 function runTexts<R extends Run>(
   runs: Iterable<R>,
   actors: readonly string[],
@@ -138,7 +156,10 @@ function runTexts<R extends Run>(
   });
 }
 
-/** The stores of texts keep each element as one character. */
+/**
+ * Converts a text back into its element numbers, since a text store encodes each element as one character. Returns
+ * other content unchanged.
+ */
 function elementsOf(content: unknown): unknown {
   return typeof content === "string" ? content.split("").map((unit) => unit.charCodeAt(0) - FIRST_UNIT) : content;
 }

@@ -1,25 +1,37 @@
-/** With `healing: core`, a minority of the replicas stays down. Clients then turn to the others, which must agree. */
+/**
+ * Support for runs with `healing: core`, in which a minority of the replicas stays down after healing. Clients then use
+ * only the surviving replicas, which must converge.
+ */
 import type { PlannedOperation, ScenarioContext, Watch } from "../../run/scenario.ts";
 import { chaosEndUs } from "../../run/timeline.ts";
 import type { Control } from "../../sim/control.ts";
 
-/** The operations after healing are planned with the run's context alone. */
+/**
+ * Maps each run's context to its `Control`. The functions that plan operations after healing receive only the context,
+ * but must know which hosts are down.
+ */
 const controls: WeakMap<ScenarioContext, Control> = new WeakMap();
 
-/** `peersMin` is the number of peers for which an update may wait, so that fewer survivors could not go on. */
+/**
+ * Returns `watch` with the condition for keeping replicas down after healing: more than `peersMin` must survive.
+ * `peersMin` is the number of peers for which an update may have to wait.
+ */
 export function withSurvivors(watch: Watch, control: Control, context: ScenarioContext, peersMin: number): Watch {
   controls.set(context, control);
   return { ...watch, replicas: context.nodes, canRecover: (core) => core.length > peersMin };
 }
 
-/** All nodes until healing, because a fault holds its host down only for a while. */
+/**
+ * Returns the nodes that are not kept down after healing. Before healing it returns all nodes, because a fault then
+ * keeps a host down only temporarily.
+ */
 export function survivorsOf(context: ScenarioContext): string[] {
   const control = controls.get(context);
   const isHealed = control !== undefined && control.nowUs >= chaosEndUs(context.settings);
   return context.nodes.filter((node) => !(isHealed && control.host(node).isHeldDown));
 }
 
-/** The operation that succeeds once the survivors have the same updates. */
+/** Plans an "agree" operation, which succeeds once all surviving replicas have the same updates. */
 export function agreement(process: number, context: ScenarioContext): PlannedOperation {
   const survivors = survivorsOf(context);
   const value = survivors.length === context.nodes.length ? { at: "all" } : { at: "survivors", value: survivors };

@@ -1,6 +1,6 @@
 /**
- * Stands between a replica and its host, and observes every round and every message with what the replica did about
- * it. With `isBuggified` it also plays a faulty peer: updates that cannot be decoded, and messages from a stranger.
+ * Wraps a replica's host to observe every replication round and message, together with the replica's reaction. With
+ * `isBuggified`, it also injects faulty input: undecodable updates, and messages from a host that is not a peer.
  */
 import type { Effects, Header, Input, Probe, Sent, Step } from "../../checkers/crdt/protocol/step.ts";
 import type { CrdtSpec } from "../../checkers/crdt/record.ts";
@@ -13,14 +13,20 @@ import type { Backend } from "../../systems/crdt-store/backend.ts";
 
 export const TAP_KIND = "crdt-tap";
 
-/** What a store keeps. With `decodePeriod`, it continues from its decoded encoding after this many changes. */
+/**
+ * The CRDT that a store holds: its type's name and specification. If `decodePeriod` is set, the store encodes and
+ * decodes its state after every that many changes.
+ */
 export type Subject = { readonly type: string; readonly spec: CrdtSpec; readonly decodePeriod: number | undefined };
 
 export type Started = {
   readonly probe: Backend;
   readonly codec: Codec<Header>;
   readonly subject: () => Subject;
-  /** The last message that the replica has begun to handle. Its step is observed only afterwards. */
+  /**
+   * Returns the last message that the replica has begun to handle, or null. Observers need this during the handler,
+   * because the step is published only afterwards.
+   */
   readonly input: () => Input<Message> | null;
 };
 
@@ -30,11 +36,11 @@ export type Message = ReplicaMessage | OpMessage | KeyedMessage;
 
 type Cause = { readonly kind: "round" } | ({ readonly kind: "message" | "handled" } & Input);
 
-/** The types of messages whose handlers wait for the disk. */
+/** The types of messages that carry updates, so that their handlers wait for a disk write. */
 const WRITTEN = ["delta", "operations", "objects", "part"];
 
 export class Tap {
-  /** The host to run the store on. */
+  /** The wrapped host. The store must run on it for its replica to be observed. */
   readonly host: Host;
   readonly #channel: Channel<TapRecord>;
   #codec: Codec<Header> | null = null;
@@ -42,22 +48,22 @@ export class Tap {
   #input: Input<Message> | null = null;
   #sent: Sent[] = [];
 
-  /** `port`: that of the replica. */
+  /** Observes the replica that opens `port` on `host`. Other sockets are left alone. */
   constructor(host: Host, port: number) {
     this.#channel = host.channel(TAP_KIND);
     const open = <M>(options: DatagramOptions<M>): DatagramSocket<M> =>
       options.port === port ? (this.#open(host, options as never) as never) : host.net.open(options);
-    // A replica's only timer is that of its rounds.
+    // Treat every timer callback as a replication round, because a replica has no other timer.
     const after: Host["timers"]["after"] = (delayUs, round) =>
       host.timers.after(delayUs, () => this.#step({ kind: "round" }, round));
     this.host = { ...host, net: { ...host.net, open }, timers: { ...host.timers, after } };
   }
 
-  /** The replica has started. */
+  /** Called when the replica has started. Publishes its probe, and begins to observe its steps. */
   follow(probe: Backend, subject: Subject): void {
     if (!this.#channel.hasSubscribers) return;
     this.#probe = probe;
-    const codec = this.#codec!; // it has opened its socket
+    const codec = this.#codec!; // The replica opened its socket when it started, which set the codec.
     this.#channel.publish({ probe, codec, subject: () => subject, input: () => this.#input });
   }
 
@@ -90,12 +96,15 @@ export class Tap {
     };
   }
 
-  /** Runs `act`, and observes `cause` with its effects. */
+  /**
+   * Runs `act`, and publishes a step with `cause`, the replica's status before and after, and the messages that it
+   * sent.
+   */
   #step<T>(cause: Cause, act: () => T): T {
     if (this.#probe === null) return act();
     const before = this.#probe.status();
     const result = act();
-    // The cause is completed in place: copying it at every step is slow.
+    // Turn `cause` into the step in place, because copying it at every step is slow.
     const step = cause as Cause & { -readonly [Field in keyof Effects]: Effects[Field] };
     step.before = before;
     step.after = cause.kind === "handled" ? before : this.#probe.status();
@@ -112,7 +121,7 @@ function sizesOf(message: Message): number[] {
   return message.type === "objects" ? message.records.map((record) => encodeRecord(record).length) : [];
 }
 
-/** Appends a byte to every update, which no decoder accepts. */
+/** Returns a copy of the message with one extra byte after each encoded update, so that decoding the update fails. */
 function spoiled(message: Message): Message {
   const spoil = <T extends { readonly bytes: Uint8Array }>(it: T): T => ({
     ...it,

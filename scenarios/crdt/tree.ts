@@ -1,4 +1,4 @@
-/** The movable tree on replicas under faults. */
+/** The scenario `crdt-tree`, which tests the replicated movable tree under faults. */
 import { moveTreeSpec } from "../../checkers/crdt/tree.ts";
 import { TREE_KINDS } from "../../systems/crdt-store/tree.ts";
 import { crdtScenario } from "./base.ts";

@@ -1,4 +1,4 @@
-/** Watches that what a store has forgotten of its history was final. */
+/** Checks that no update appears at or below a logical time up to which a store has trimmed its history. */
 import type { CrdtSpec } from "../../checkers/crdt/record.ts";
 import { TrimMonitor } from "../../checkers/crdt/trim-monitor.ts";
 import type { PlainJson } from "../../checkers/history.ts";
@@ -11,7 +11,10 @@ import { contentsOf, contentsOfCounts } from "./history.ts";
 import type { CrdtRecords } from "./records.ts";
 import type { CrdtContext } from "./settings.ts";
 
-/** `watch`, and the monitor of trimming, for a type that trims by the times of its updates. */
+/**
+ * Returns `watch` extended by the monitor "crdt-trimming". Returns it unchanged if the type has no logical times by
+ * which to trim, or if monitors are off.
+ */
 export function withTrimMonitor(
   watch: Watch,
   spec: CrdtSpec,
@@ -36,7 +39,7 @@ export function withTrimMonitor(
         const { actor, sequence } = record.id;
         monitor.made(host, { actor, counter: sequence }, timeOf({ told: (record.told ?? null) as PlainJson }));
       },
-      // Every step costs an encoding of the whole state.
+      // Check every state change only in closely watched runs, because each check encodes the whole state.
       ...(context.settings.isWatchedClosely ? steps : {}),
     },
   };

@@ -1,17 +1,20 @@
-/** The updates of a run so far, and sentences about them. */
+/** Records the updates of a run, and builds the sentences about them for a failure's explanation. */
 import { type Contents, describeContents, nameOf, namesOf } from "../../checkers/crdt/contents.ts";
 import type { UpdateRecord } from "../../checkers/crdt/record.ts";
 import type { Sentence } from "../../run/definition/sentences.ts";
 import { abridged } from "./states.ts";
 import { callText, seenText } from "./words.ts";
 
-/** `words`: what it does. `subjects`: the keys, members, elements and nodes in those. */
+/**
+ * The description of one update. `words` says what it does, and `subjects` lists the keys, members, elements and tree
+ * nodes that those words mention.
+ */
 type Update = { readonly words: string; readonly subjects: readonly string[]; readonly sentence: Sentence };
 
-/** `names`: the updates that it is about. */
+/** The sentence for a recent step of a host. `names` has the ids of the updates that the step involved. */
 type Recent = { readonly sentence: Sentence; readonly names: readonly string[]; readonly isRoutine: boolean };
 
-/** How many of its updates a sentence spells out. */
+/** Maximum number of updates whose calls one sentence describes in words. With more, it lists only their ids. */
 const SPELLED_MAX = 2;
 const RECENT_MAX = 10;
 const NOTATION =
@@ -21,11 +24,14 @@ const NOTATION =
 export class Updates {
   readonly records: UpdateRecord[] = [];
   readonly #byName: Map<string, Update> = new Map();
-  /** By host, the latest first. */
+  /** The recent steps of each host, newest first. */
   readonly #recent: Map<string, readonly Recent[]> = new Map();
-  /** The name of the CRDT. */
+  /** The name of the CRDT type under test, for the explanation's legend. */
   type = "";
-  /** Before the first update or restart, replicas only greet each other. */
+  /**
+   * True once the first update or restart has happened. Earlier steps are only start-up traffic, so they are not kept
+   * as causes.
+   */
   hasBegun = false;
 
   add(record: UpdateRecord, remark: string): Sentence {
@@ -41,8 +47,9 @@ export class Updates {
   }
 
   /**
-   * A sentence whose causes are `more.causes`, what the host did last, and the updates in that. Of its routine steps only
-   * the latest count, and of repeated ones the first.
+   * Builds the sentence for a step of `host`. Its causes are `more.causes`, the host's recent steps, and the updates
+   * involved in them. The list of recent steps keeps only the latest routine step, and only the first of several
+   * identical ones.
    */
   step(
     host: string,
@@ -62,7 +69,10 @@ export class Updates {
     return sentence;
   }
 
-  /** A sentence about the updates with these names, and further objects. */
+  /**
+   * Builds a sentence that is tagged with the given update ids, their subjects and `more.about`, so that an explanation
+   * can find it by any of them.
+   */
   say(text: string, names: readonly string[], more: Partial<Sentence> = {}): Sentence {
     const subjects = names.flatMap((name) => this.subjectsOf(name));
     return {
@@ -81,19 +91,25 @@ export class Updates {
     return this.#byName.get(name)?.subjects ?? [];
   }
 
-  /** "n1#1/2 (add m2)" */
+  /** Formats a set of updates, followed by their calls if there are few, as in "n1#1/2 (add m2)". */
   spelled(contents: Contents): string {
     const words = namesOf(contents).map((name) => this.#byName.get(name)?.words ?? "which no replica made");
     return `${describeContents(contents)}${words.length > SPELLED_MAX ? "" : ` (${words.reverse().join("; ")})`}`;
   }
 }
 
-/** Whatever has a digit, except times, amounts and labels: keys, members, elements, nodes and the names of updates. */
+/**
+ * Extracts the keys, members, elements, tree nodes and update ids from a text. They are the words that contain a digit,
+ * except times, amounts and labels.
+ */
 export function subjectsIn(text: string): readonly string[] {
   return text.replace(/ (at time|by|decrement|label) \S+/g, "").match(/[\w#|/]*\d[\w#|/]*/g) ?? [];
 }
 
-/** The updates of `now` that follow those of `before`. */
+/**
+ * Returns the updates that are in `now` but not in `before`. In both sets, each actor's updates must be one interval
+ * that starts at 1.
+ */
 export function added(now: Contents, before: Contents = new Map()): Contents {
   const ranges = [...now].map(([actor, [, last]]) => [actor, [(before.get(actor)?.[1] ?? 0) + 1, last!]] as const);
   return new Map(ranges.filter(([, [first, last]]) => first <= last));

@@ -1,4 +1,7 @@
-/** Marks waste that the counts of messages would hide in their noise, so that a comparison of costs finds it. */
+/**
+ * Records a mark for each delta, operation or object that a replica receives although it already has it. A comparison
+ * of costs can then detect redundant traffic that is too small to show in the message counts.
+ */
 import { countOf, covers } from "../../checkers/crdt/protocol/counts.ts";
 import { type Message, type Status, seenOf } from "../../checkers/crdt/protocol/step.ts";
 import { listenTo } from "../../run/monitors.ts";
@@ -7,7 +10,7 @@ import type { CrdtRecords } from "./records.ts";
 import { TAP_KIND } from "./tap.ts";
 
 export function markWaste(control: Control): void {
-  // Unlike those of a host, these marks are no points at which faults aim.
+  // Record the marks on the world instead of a host, so that they do not become trigger points for faults.
   const { properties } = control.world;
   listenTo<CrdtRecords>(control, {
     [TAP_KIND]: (record) => {
@@ -19,7 +22,10 @@ export function markWaste(control: Control): void {
   });
 }
 
-/** How many of the deltas, operations or objects in a message its receiver had already. */
+/**
+ * Returns how many of the deltas, operations or objects in a message its receiver already had. A delta counts if its
+ * first update was known.
+ */
 function countKnown(message: Message, sender: string, status: Status): number {
   if (message.type === "delta") return Number(message.from <= countOf(seenOf(status), `${sender}#${message.boot}`));
   if (message.type === "operations")

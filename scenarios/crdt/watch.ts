@@ -1,4 +1,7 @@
-/** Watches a group of stores from inside: everything that each held, took, promised and showed. */
+/**
+ * Monitors a group of CRDT stores through their internal observations: the updates that each store held, made and
+ * acknowledged, and the values that it returned.
+ */
 import { keyOfContents, sizeOfContents, type UpdateId } from "../../checkers/crdt/contents.ts";
 import { DurabilityMonitor } from "../../checkers/crdt/durability.ts";
 import { findBrokenLaw, type Lattice } from "../../checkers/crdt/lattice.ts";
@@ -31,11 +34,14 @@ import { survivorsOf } from "./survivors.ts";
 import { markWaste } from "./waste.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 
-/** What plans may name: the store that holds the least, and the one that took the most updates. */
+/**
+ * The fault targets that plans may name. "laggard" is the live store that holds the fewest updates, and "writer" is the
+ * one that has made the most.
+ */
 export const STORE_TARGETS = ["laggard", "writer"] as const;
 
 const STATE_LENGTH_MAX = 300;
-/** Every this many reads the state is kept, and the laws of joins are tried on the last few. */
+/** The state is sampled once in this many reads. The join laws are checked on the last `STATES_MAX` samples. */
 const STATES_EVERY = 8;
 const STATES_MAX = 3;
 
@@ -55,22 +61,22 @@ class StoreWatch {
   readonly #options: WatchOptions;
   readonly #durability: DurabilityMonitor = new DurabilityMonitor();
   readonly #steps: ReplicaMonitor = new ReplicaMonitor();
-  /** Some states that reads met, spread over the run: the last few of them, one in this many. */
+  /** The most recent encoded states sampled from reads, on which the join laws are checked at the end of the run. */
   readonly #states: Uint8Array[] = [];
   #lattice: Lattice | null = null;
   readonly #updates: UpdateRecord[] = [];
   readonly #reads: ReadRecord[] = [];
   readonly #declined: DeclinedRecord[] = [];
-  /** Reads since the last update. */
+  /** The latest read of each replica. It is cleared whenever any replica makes an update. */
   readonly #last: Map<string, ReadRecord> = new Map();
-  /** How much harm each disk had suffered at the boot before. */
+  /** For each replica, the number of times that its disk had suffered lasting damage as of its previous boot. */
   readonly #harm: Map<string, number> = new Map();
-  /** Those whose disk was harmed before their last boot was complete. */
+  /** The replicas whose latest boot found new disk damage. Their next boot is also excused for lost updates. */
   readonly #wereHarmed: Set<string> = new Set();
   readonly #sizes: Map<string, number>;
   readonly #taken: Map<string, number>;
   readonly #monitors: MonitorWatch["monitors"];
-  /** Boots after the first of each. */
+  /** The total number of restarts of all replicas. */
   #reboots = 0;
 
   constructor(spec: CrdtSpec, control: Control, context: CrdtContext, options: WatchOptions) {
@@ -107,7 +113,10 @@ class StoreWatch {
     };
   }
 
-  /** Follows the stores for all that is judged at the end, too. */
+  /**
+   * Returns the monitor "crdt-durability". Its listener also records the updates, reads and declined calls for the
+   * checks at the end of the run.
+   */
   #durabilityMonitor(): Monitor<CrdtRecords> {
     return {
       name: "crdt-durability",
@@ -122,7 +131,7 @@ class StoreWatch {
     return {
       name: "crdt-steps",
       violations: this.#steps.violations,
-      // Every step costs an encoding of the whole state: a share of the runs is enough.
+      // Only closely watched runs check every state change, because each check encodes the whole state.
       listens: this.#isClose ? { [REPLICA_KIND]: (record) => this.#step(record) } : {},
       judged: () => this.#updates.length,
     };
@@ -138,7 +147,8 @@ class StoreWatch {
     if (record.kind === "boot") {
       const harm = this.#control.host(replica).disk.lastingHarm.length;
       const isHarmedAnew = harm > (this.#harm.get(replica) ?? 0);
-      // Harm may have struck what this very boot has written: then it shows at the next one.
+      // New damage may have hit the files that this boot has just written, in which case the loss shows only at the
+      // next boot.
       const isHarmed = isHarmedAnew || this.#wereHarmed.has(replica);
       if (isHarmedAnew) this.#wereHarmed.add(replica);
       else this.#wereHarmed.delete(replica);
@@ -207,8 +217,8 @@ class StoreWatch {
   }
 
   /**
-   * Judged on reads of all replicas after the last update and of the same contents; a run without them has failed for
-   * another reason.
+   * Checks at the end of the run that no durable update was lost. It needs a read of every survivor after the last
+   * update, all with the same updates. A run without such reads has already failed another check.
    */
   #judgeEnd(): void {
     const { violations } = this.#durability;
@@ -218,11 +228,15 @@ class StoreWatch {
     const hasEnded = survivors.every((node) => this.#last.has(node)) && keys.size === 1;
     if (violations.length > 0 || !hasEnded) return;
     for (const node of this.#context.nodes) if (!survivors.includes(node)) this.#durability.lose(node);
-    const lost = this.#durability.judgeEnd(first!.replica, first!.holds); // ended: there is a first
+    // `first` exists, because `hasEnded` implies that there is at least one read.
+    const lost = this.#durability.judgeEnd(first!.replica, first!.holds);
     if (lost !== null) violations.push({ message: lost });
   }
 
-  /** The live replica with the smallest (sign -1) or largest number. */
+  /**
+   * Returns a list with the live replica that has the smallest (sign -1) or largest (sign 1) number. The list is empty
+   * if all replicas are down.
+   */
   #extreme(numbers: ReadonlyMap<string, number>, sign: 1 | -1): string[] {
     const live = [...numbers].filter(([node]) => this.#control.stateOf(node) !== "down");
     live.sort((a, b) => sign * (b[1] - a[1]) || (a[0] < b[0] ? -1 : 1));

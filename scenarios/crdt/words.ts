@@ -1,4 +1,4 @@
-/** The calls of clients, and the messages between replicas, in words. */
+/** Formats the calls of clients, and the messages between replicas, as text for explanations. */
 import { type Contents, describeContents, uniteInto } from "../../checkers/crdt/contents.ts";
 import type { Call, DeclinedRecord } from "../../checkers/crdt/record.ts";
 import type { PlainJson } from "../../checkers/history.ts";
@@ -8,14 +8,20 @@ import { contentsOf } from "./history.ts";
 import type { Message } from "./tap.ts";
 
 const LISTED_MAX = 4;
-/** Enough to see whether two digests are equal. */
+/** How many hex digits of a hash are printed. This is enough to see whether two digests are equal. */
 const HASH_DIGITS = 6;
 
-/** What a call on a list asks for, and what its replica makes of it. */
+/**
+ * The fields of a list call, merged with the details that its replica chose: the neighbours of an insert, or the
+ * deleted elements (`gone`).
+ */
 type ListFields = Partial<Record<"left" | "right" | "count" | "place", number | null>> &
   Partial<Record<"elements" | "gone", readonly number[]>>;
 
-/** "insert 6 7 between 9 and 0". `told`: what the replica chose for the call; null if it made no update. */
+/**
+ * Describes a call in words, as in "insert 6 7 between 9 and 0". `told` has the details that the replica chose for the
+ * update, or is null if there are none.
+ */
 export function callText({ f, key, value }: Call, told: PlainJson): string {
   const [first, second] = [value].flat();
   const stamp = Array.isArray(told) ? ` at time ${told[0]}` : "";
@@ -45,7 +51,10 @@ export function seenText({ saw, observed }: Pick<DeclinedRecord, "saw" | "observ
   return `having seen ${describeContents(saw)}${read}`;
 }
 
-/** The updates that a message of this sender carries. A piece of a state names none. */
+/**
+ * Returns the set of updates in each delta, operation or object of a message. Returns an empty list for other messages,
+ * including a piece of a state transfer.
+ */
 export function updatesIn(message: Message, sender: string): readonly Contents[] {
   if (message.type === "delta") return [new Map([[actorName(sender, message.boot), [message.from, message.through]]])];
   if (message.type === "objects") return message.records.map(({ key, seen }) => contentsOf(seen, key));
@@ -53,7 +62,10 @@ export function updatesIn(message: Message, sender: string): readonly Contents[]
   return message.entries.map(({ actor, sequence }) => new Map([[actor, [sequence, sequence]]]));
 }
 
-/** `"delta" (n1#1/2, acknowledging n2#1/1)`. It keeps the type, by which violations name a message. */
+/**
+ * Describes a message, as in `"delta" (n1#1/2, acknowledging n2#1/1)`. The text starts with the message's type, because
+ * violations refer to messages by type.
+ */
 export function messageText(message: Message, sender: string, receiver: string): string {
   const { type, boot, of } = message;
   const receiving = actorName(receiver, of);
@@ -97,7 +109,7 @@ function detailsOf(message: Message, sender: string, receiving: string): readonl
       const carried = updatesIn(message, sender);
       const all = new Map<string, readonly number[]>();
       for (const each of carried) uniteInto(all, each);
-      // Few operations are listed in their order.
+      // List up to `LISTED_MAX` items in their order in the message. Summarize more as one set of updates.
       return (carried.length > LISTED_MAX ? [all] : carried).map(describeContents);
     }
   }

@@ -1,7 +1,10 @@
-/** Each object of a store by key has actors of its own, named `<key>|<actor>`. */
+/** Names the actors of a keyed store as `<key>|<actor>`, because each of its objects counts updates separately. */
 import type { Actor } from "../crdt/index.ts";
 
-/** Builds each name once: keys may be long, and every map has to hash a new string. */
+/**
+ * Caches the `<key>|<actor>` names. Keys may be long, and a newly built string would have to be hashed again for every
+ * map lookup.
+ */
 export class ActorNames {
   readonly #byKey: Map<string, Map<Actor, Actor>> = new Map();
 

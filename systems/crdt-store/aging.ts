@@ -1,11 +1,17 @@
-/** A service whose dots start old: all its states have seen, and removed, the first updates of one actor. */
+/**
+ * Wraps a CRDT service so that its dots start at a high counter, to test large numbers. Every state behaves as if it
+ * had already seen and removed the first updates of one actor.
+ */
 import type { Causal } from "../crdt/index.ts";
 import type { Service } from "./kind.ts";
 
-/** Only one actor is old, because each adds its bytes to every delta. */
+/** The only actor whose counter starts high. Each further such actor would add bytes to every delta. */
 const OLD_ACTOR = "n1#1";
 
-/** Leaves a type without a causal context as it is. */
+/**
+ * Returns a service whose states have already seen `count` updates of `OLD_ACTOR`. Returns `service` unchanged if
+ * `count` is 0 or the type has no causal context.
+ */
 export function agedService<S, O>(service: Service<S, O>, count: number): Service<S, O> {
   const { type } = service;
   if (count === 0 || !("store" in type)) return service;

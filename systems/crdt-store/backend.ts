@@ -1,4 +1,7 @@
-/** What a store stands on: a replica of one object, or one of an object for each key. */
+/**
+ * The backend of a CRDT store: a common interface over a replica of a single object and a replica with one object per
+ * key.
+ */
 import {
   type Actor,
   Clock,
@@ -27,28 +30,40 @@ export type ReplicationOptions = {
   readonly roundUs: number;
   readonly roundBytesMax: number;
   readonly journalBytesMax: number;
-  /** Deltas, or operations by causal broadcast; objects by key are always compared by digests. */
+  /**
+   * Whether replicas exchange deltas, or operations by causal broadcast. Keyed stores ignore this, and always compare
+   * Merkle digests.
+   */
   readonly mode: "deltas" | "operations";
-  /** Deltas or operations that are kept for peers that do not answer. */
+  /** Maximum number of deltas or operations that a replica buffers for unresponsive peers. */
   readonly logCountMax: number;
-  /** Operations that may wait for what came before them. */
+  /** Maximum number of received operations that a replica holds back until their causal dependencies arrive. */
   readonly holdBackCountMax: number;
-  /** Null: keep all history. */
+  /** How replicas trim their history. Null means that they keep all of it. */
   readonly trimming: TrimmingOptions | null;
 };
 
-/** An update that was made, before anything is promised. `held`: what was held before it, of its object. */
+/**
+ * An update that the store has made but not yet acknowledged. `held` is the version vector of its object before the
+ * update, and `told` has the details to return to the client.
+ */
 export type PreparedUpdate = { readonly id: UpdateId; readonly told: PlainData; readonly held: Clock };
 
-/** A call that made no update: by whom, and what was held, of its object. */
+/**
+ * A call that made no update. `held` is the version vector of its object at that time, and `error` is the refusal's
+ * code, or null for a no-op.
+ */
 export type Refusal = { readonly actor: Actor; readonly held: Clock; readonly error: string | null };
 
-/** What becomes of a call is told at once, within `update`. */
+/**
+ * Callbacks by which `Backend.update` reports whether a call made an update or was declined. They are called as soon as
+ * that is decided, before the update is durable.
+ */
 export type Outcomes = { made(made: PreparedUpdate): void; declined(declined: Refusal): void };
 
-/** The public counters of a replica. */
+/** A snapshot of a replica's version vectors and queue sizes, for monitors. */
 export type ReplicaStatus = {
-  /** The updates of each object; the key of a single one is "". */
+  /** The version vector of each object, by key. A replica of a single object uses the key "". */
   readonly objects: ReadonlyMap<string, Clock>;
   readonly durable: Clock | null;
   readonly trimmedAt: number;
@@ -59,38 +74,50 @@ export type ReplicaStatus = {
 
 export type Backend = {
   status(): ReplicaStatus;
-  /** For explanations, which must not change a state. The key of a single object is "". */
+  /**
+   * The store's CRDT service. It and `stateOf` are exposed for explanations, which must not modify the state. A single
+   * object has the key "".
+   */
   readonly service: Service<unknown, unknown>;
   stateOf(key: string): unknown;
-  /** Whether it has an object for each key. */
+  /** True if the store has one object per key, and false if it has a single object. */
   readonly isKeyed: boolean;
-  /** For each actor how many of its updates are held. Objects have actors of their own: "<key>|<actor>". */
+  /**
+   * Returns the number of each actor's updates that the store holds. In a keyed store, actors are named
+   * "<key>|<actor>".
+   */
   held(): Clock;
   /**
-   * Resolves to its id once the update is durable here and at `copies` peers; to null when there was nothing to do. Throws
-   * CrdtError to refuse.
+   * Executes a call. Resolves to the update's id once it is durable locally and on `copies` peers, or to null if the
+   * call was a no-op. Rejects with CrdtError if the call is refused.
    */
   update(call: StoreCall, copies: number, outcomes: Outcomes): Promise<UpdateId | null>;
   show(): PlainData;
-  /** What a call hands back that speaks about what is shown now; null where the type has no contexts. */
+  /**
+   * Returns the causal context of the current value, which a client can attach to a later call. Returns null if the
+   * type has no contexts.
+   */
   context(): PlainData | null;
-  /** Equal for equal states. */
+  /** Returns a hash of the encoded state, so equal states have equal digests. */
   digest(): string;
-  /** The encoded state; null where there are many. */
+  /** Returns the encoded state, or null for a keyed store, which has one state per key. */
   encoded(): Uint8Array | null;
-  /** The encoded join of two encoded states. */
+  /** Merges two encoded states, and returns the encoded result. */
   join(a: Uint8Array, b: Uint8Array): Uint8Array;
-  /** Names the history that was forgotten. */
+  /** Returns the logical time up to which history was trimmed, as a string, or "" if nothing was trimmed. */
   trimmed(): string;
 };
 
-/** The smallest budget that a replica of objects takes. */
+/** The smallest `roundBytesMax` that a `KeyedReplica` accepts. */
 export const KEYED_ROUND_BYTES_MIN = 1000;
 
-/** The record of the store has the call, so that of the replica needs no details. */
+/**
+ * A constant description of an update for the replica's observations. Details are unnecessary, because the store's own
+ * observation includes the call.
+ */
 const describe = (): PlainData => "update";
 
-/** One object. */
+/** Starts a backend that replicates a single object, by deltas or by operations. */
 export async function singleBackend<S, O>(
   host: Host,
   service: Service<S, O>,
@@ -123,7 +150,8 @@ export async function singleBackend<S, O>(
         return decide({ actor, held, sequence: held.get(actor) + 1 }, outcomes, () => {
           const context = call.context === undefined ? null : contextOf(service, call.context.clock);
           const prepared = service.prepare(state, actor, call, context);
-          // What the replica would refuse is not made.
+          // Validate the operation now, so that one which the replica would reject is reported as declined and not as
+          // made.
           if (prepared !== null) demandFit(type, state, prepared.op, options.mode === "operations");
           return prepared;
         });
@@ -140,8 +168,8 @@ export async function singleBackend<S, O>(
 }
 
 /**
- * An object for each key of a call; its value becomes the key and the value of the call on the object. Shows [key,
- * shown] by key.
+ * Starts a backend with one object per key. A call's key selects the object, and its value serves as both the key and
+ * the value of the call on that object. A read returns [key, value] pairs.
  */
 export async function keyedBackend<S, O>(
   host: Host,
@@ -188,7 +216,7 @@ export async function keyedBackend<S, O>(
     update: async (call, copies, outcomes) => {
       const key = call.key ?? "";
       const inner = { f: call.f, key: String(call.value), value: call.value };
-      // A key that was not there at the read: nothing of it was seen.
+      // If the key did not exist at the client's read, its context is the empty clock.
       const clockOf = (clocks: PlainData): PlainData => (clocks as { readonly [key: string]: PlainData })[key] ?? {};
       const prepare = (state: S, actor: Actor): O | null => {
         const seen = replica.seenOf(key);
@@ -206,7 +234,8 @@ export async function keyedBackend<S, O>(
     show: () => replica.keys().map((key) => [key, service.show(stateOf(key))]),
     context: () => {
       if (service.read === undefined) return null;
-      return Object.fromEntries(replica.keys().map((key) => [key, plainContext(service, stateOf(key))!])); // it has contexts
+      // `plainContext` cannot return null here, because `service.read` exists.
+      return Object.fromEntries(replica.keys().map((key) => [key, plainContext(service, stateOf(key))!]));
     },
     digest: () => {
       const digests = replica.keys().map((key) => `${key}=${digestOf(encodeState(type, stateOf(key)))}`);
@@ -218,7 +247,10 @@ export async function keyedBackend<S, O>(
   };
 }
 
-/** The operation of a call, or null for none; tells which it is, and throws what `prepare` throws. */
+/**
+ * Calls `prepare`, and reports to `outcomes` whether the call made an update or was declined. Returns the operation, or
+ * null for a no-op. Errors of `prepare` are rethrown.
+ */
 function decide<O>(
   { actor, held, sequence }: { readonly actor: Actor; readonly held: Clock; readonly sequence: number },
   outcomes: Outcomes,
@@ -240,7 +272,10 @@ function plainContext<S, O>({ read }: Service<S, O>, state: S): PlainData | null
   return read === undefined ? null : countsOf(read(state).removes);
 }
 
-/** A context as it comes back from a client. Throws CrdtError "foreign-context" where the type gives none out. */
+/**
+ * Rebuilds a read context from the clock that a client sent back. Throws CrdtError "foreign-context" if the type's
+ * reads have no context.
+ */
 function contextOf<S, O>({ type, read }: Service<S, O>, clock: PlainData): ReadContext<null> {
   if (read === undefined) throw new CrdtError(violation("foreign-context", `reads of ${type.name} have no context.`));
   const dots = Object.entries(clock as { readonly [actor: string]: number });
@@ -254,7 +289,9 @@ function join<S, O>(type: CrdtType<S, O>, a: Uint8Array, b: Uint8Array): Uint8Ar
   return encodeState(type, state);
 }
 
-/** The clocks of all objects. It reads them all, and returns `last` itself if none differs. */
+/**
+ * Returns the version vector of every object, by key. Returns the previous result, `last`, if none of them has changed.
+ */
 function clocksOf<S, O>(replica: KeyedReplica<S, O>, last: ReplicaStatus["objects"]): ReplicaStatus["objects"] {
   const keys = replica.keys();
   const isSame = (key: string): boolean => last.has(key) && hasSameDots(last.get(key)!, replica.seenOf(key));
@@ -264,14 +301,17 @@ function clocksOf<S, O>(replica: KeyedReplica<S, O>, last: ReplicaStatus["object
   return clocks;
 }
 
-/** Not `Clock.equals`, whose bugs must not hide a change from monitors. */
+/**
+ * True if two clocks have the identical entry objects. It avoids `Clock.equals`, so that a bug there cannot hide a
+ * change from the monitors.
+ */
 function hasSameDots({ entries }: Clock, { entries: others }: Clock): boolean {
   if (entries.length !== others.length) return false;
   for (let i = 0; i < entries.length; i++) if (entries[i] !== others[i]) return false;
   return true;
 }
 
-/** FNV-1a over the bytes, in two lanes: 16 hex digits. */
+/** Returns a 64-bit hash as 16 hex digits: a 32-bit FNV-1a hash, followed by a second 32-bit multiplicative hash. */
 function digestOf(bytes: Uint8Array): string {
   let a = 0x811c9dc5;
   let b = 0x9747b28c;

@@ -1,12 +1,13 @@
 /**
- * A client of a group of stores: one request at a time, to the store that the caller names, and never done twice.
+ * A client of a group of CRDT stores. It sends each request to the store that the caller names, and ensures that an
+ * update is executed at most once.
  *
- * A request names the boot of the store that it means. When another boot says that it is not meant, the network may
- * have delivered a second copy of the request, and the first to the boot before: so an update is then not asked for
- * again, while a read is.
+ * Each request names the boot of the store for which it is meant. If another boot receives it, that boot replies
+ * "moved". The network may have duplicated the request and delivered one copy to the earlier boot, so the client then
+ * retries a read, but not an update.
  *
- * An answer names the command whose result it gives. That of another command is a fault of the store: the client claims
- * ANSWER_PROPERTY.
+ * Each reply names the command whose result it carries. A reply with the result of another command is a bug in the
+ * store, and violates ANSWER_PROPERTY.
  */
 import type { DatagramSocket, Host, PlainData } from "../../sim/host.ts";
 import { compareText } from "../crdt/index.ts";
@@ -18,25 +19,23 @@ export type StoreClientOptions = {
   readonly stores: readonly string[];
   readonly storePort: number;
   readonly clientPort: number;
-  /** A request is given up after this. */
+  /** How long the client waits for the reply to a request before it gives up. */
   readonly timeoutUs: number;
 };
 
 export type StoreAnswer =
   | { readonly kind: "answer"; readonly reply: StoreReply }
-  /** Certainly not done, and never will be. */
+  /** The request did not take effect, and never will. */
   | { readonly kind: "refused"; readonly error: string }
-  /** Nobody answered: an update may have been done. */
+  /** The request timed out. If it was an update, it may have taken effect. */
   | { readonly kind: "silence" }
-  /**
-   * The store has booted since the client heard of it last: an update may have been done by the boot that was meant.
-   */
+  /** The store has restarted since its last reply to this client. The earlier boot may have executed the update. */
   | { readonly kind: "moved" };
 
-/** Violated when a client is given the result of a command that it did not ask for. */
+/** The property that is violated when a client receives the result of a request other than the one that it sent. */
 export const ANSWER_PROPERTY = "crdt-answer-of-own-command";
 
-/** Observed with the name of each request as it is sent. */
+/** The kind of observation that the client publishes, with the request's id, each time it sends a request. */
 export const REQUEST_KIND = "crdt-request";
 
 type RequestBody = Omit<StoreRequest, "request" | "boot" | "client">;
@@ -45,10 +44,10 @@ export class StoreClient {
   readonly #host: Host;
   readonly #options: StoreClientOptions;
   readonly #socket: DatagramSocket<StoreMessage>;
-  /** The boot that each store was in when last heard of. */
+  /** The boot number in each store's most recent reply. */
   readonly #boots: Map<string, number> = new Map();
   readonly #waiting: Map<number, (reply: StoreReply | null) => void> = new Map();
-  /** The name of this boot of the client. */
+  /** The client's id, "host#boot", which differs for each of its boots. */
   readonly #name: string;
   #request = 0;
 
@@ -71,7 +70,10 @@ export class StoreClient {
     return this.#ask(store, { type: "read" });
   }
 
-  /** True once these stores hold the same at one time of asking, within the timeout. */
+  /**
+   * Polls the stores every `pauseUs`. Resolves to true once they all report the same updates in one poll, or to false
+   * after the timeout.
+   */
   async agree(pauseUs: number, stores: readonly string[] = this.#options.stores): Promise<boolean> {
     const endUs = this.#host.clock.monotonicUs() + this.#options.timeoutUs;
     while (this.#host.clock.monotonicUs() < endUs) {
@@ -84,7 +86,7 @@ export class StoreClient {
   }
 
   #take(reply: StoreReply): void {
-    // An answer to a boot before this one: its requests had the same numbers.
+    // Ignore a reply to an earlier boot of this client, which used the same request numbers.
     if (reply.client !== this.#name) return;
     const settle = this.#waiting.get(reply.request);
     if (settle === undefined) return;

@@ -1,4 +1,4 @@
-/** Stores of counters and of registers that keep an extreme. Calls: increment, decrement, transfer; put. */
+/** The stores of counters (calls: increment, decrement, transfer) and of max and min registers (call: put). */
 import {
   type Actor,
   type BoundedCounter,
@@ -61,7 +61,7 @@ function pnCounterService(): Service<PnCounter, PnCounterOp> {
   };
 }
 
-/** Counters by key. */
+/** The store that holds one PN counter per key. */
 export const KEYED_COUNTER_KINDS: { readonly [type: string]: StoreKind } = {
   "keyed-counters": keyedKind(pnCounterService),
 };
@@ -74,7 +74,8 @@ function prepareBounded(
   const amount = Number(value);
   if (f === "increment") return { op: boundedCounterIncrement(state, actor, amount) };
   if (f === "decrement") return { op: boundedCounterDecrement(state, actor, amount) };
-  // To whoever has the least: only the actors of present boots can use them, but it is unknown which those are.
+  // Transfer to the known actor with the fewest rights. Actors of ended boots cannot use rights, but the store does not
+  // know which boots have ended.
   const poorest = [...state.granted.keys()]
     .filter((other) => other !== actor)
     .sort((a, b) => rightsOf(state, a) - rightsOf(state, b) || compareText(a, b))[0];

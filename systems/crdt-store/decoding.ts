@@ -1,14 +1,18 @@
 /**
- * A service whose states continue from their decoded encoding, as in an application that keeps them in a database.
- * A replica only merges what it decodes, which hides a decoder that rebuilds wrong counters or indexes.
+ * Wraps a CRDT service so that its state is periodically encoded and decoded, as in an application that keeps the state
+ * in a database. A replica normally only merges decoded states, which would hide a decoder that rebuilds counters or
+ * indexes wrongly.
  */
 import { type CrdtType, decodeState, encodeState } from "../crdt/index.ts";
 import type { Service } from "./kind.ts";
 
-/** Each state counts its own changes, so that a monitor that joins states does not affect the replica. */
+/**
+ * A state with the number of changes made to it. The count is per state, so that a monitor's merges of other states do
+ * not affect when the replica's state is decoded.
+ */
 type Holder<S> = { state: S; changeCount: number };
 
-/** After every `period` changes, a state is replaced by its decoded encoding. */
+/** Returns a service that replaces a state by the result of encoding and decoding it, after every `period` changes. */
 export function decodingService<S, O>(service: Service<S, O>, period: number): Service<Holder<S>, O> {
   const { read } = service;
   return {

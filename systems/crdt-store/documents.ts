@@ -1,4 +1,7 @@
-/** A store of documents by key. A document is a CRDT map of sets, registers, flags and counters, as in membership. */
+/**
+ * A replicated store of documents by key. Each document is a CRDT map of sets, registers, flags and counters, the same
+ * type that systems/membership uses.
+ */
 import type { Host } from "../../sim/host.ts";
 import { type CrdtType, copyState, encodeState } from "../crdt/crdt.ts";
 import { KeyedReplica } from "../crdt/index.ts";
@@ -6,22 +9,28 @@ import { applyUpdates, type KvState, kvMap, plainValue } from "../membership/kv/
 import type { KvUpdate, KvValue } from "../membership/membership.ts";
 
 export type Documents = {
-  /** The keys of the documents that have a field, sorted. */
+  /** Returns the sorted keys of all documents that have at least one field. */
   keys(): readonly string[];
-  /** Null for a document without fields. */
+  /** Returns a document's value, or null if the document does not exist or has no fields. */
   get(key: string): KvValue | null;
   /**
    * Applies the updates as one change, and resolves once it is durable here and on `copies` peers. Resolves to false,
    * and changes nothing, if the document would grow beyond DOCUMENT_BYTES_MAX.
    */
   update(key: string, updates: readonly KvUpdate[], copies: number): Promise<boolean>;
-  /** `digest` is equal on replicas with equal updates. `pending` counts documents that a peer has yet to confirm. */
+  /**
+   * Returns the replication status. `digest` is equal on replicas with the same updates, `pending` counts the documents
+   * that a peer has yet to confirm, and `refused` counts invalid updates from peers.
+   */
   status(): { readonly digest: string; readonly pending: number; readonly refused: number };
 };
 
 export const DOCUMENT_BYTES_MAX: number = 1 << 20;
 
-/** An operation is the document after a change, so that several updates share one journal record. */
+/**
+ * The CRDT type of a document. Its operation is the whole document after a change, so that several updates share one
+ * journal record.
+ */
 const DOCUMENT: CrdtType<KvState, KvState> = {
   name: kvMap.name,
   signature: kvMap.signature,
@@ -51,7 +60,8 @@ export async function startDocuments(host: Host, peers: readonly string[], port:
       const prepare = (state: KvState, actor: string): KvState | null => {
         const next = copyState(kvMap, state);
         applyUpdates(next, actor, updates);
-        // Concurrent updates can merge to a larger document, which must still be able to shrink.
+        // Concurrent updates can merge into a document above the size limit, so a change that shrinks the document is
+        // always allowed.
         const bytes = encodeState(kvMap, next).length;
         return bytes <= DOCUMENT_BYTES_MAX || bytes < encodeState(kvMap, state).length ? next : null;
       };
@@ -61,7 +71,7 @@ export async function startDocuments(host: Host, peers: readonly string[], port:
   };
 }
 
-/** The updates that remove every field of a document. */
+/** Returns the updates that remove every field of a document. */
 export function dropsOf({ sets, registers, flags, counters }: KvValue): KvUpdate[] {
   const fields = [
     ["set", sets],

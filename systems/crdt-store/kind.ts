@@ -1,4 +1,4 @@
-/** What a store keeps: one CRDT, how calls of clients become its updates, and how it is shown. */
+/** Defines a kind of CRDT store: its CRDT type, how clients' calls become updates, and what a read returns. */
 import type { Actor, CrdtType, ReadContext } from "../crdt/index.ts";
 import type { Host, PlainData } from "../../sim/host.ts";
 import { keyedBackend, singleBackend } from "./backend.ts";
@@ -6,51 +6,65 @@ import { decodingService } from "./decoding.ts";
 import { serveStore, type StoreOptions } from "./server.ts";
 import { agedService } from "./aging.ts";
 
-/** What a client has read, handed back with a later call that speaks about exactly that. */
+/**
+ * The causal context of a client's read. The client attaches it to a later call, which then affects only what that read
+ * saw.
+ */
 export type StoreContext = {
-  /** What the store held at the read: for each actor how many of its updates. */
+  /** The number of each actor's updates that the store held at the read. */
   readonly held: PlainData;
-  /** What the type makes of it: a counter for each actor; of objects by key, such a clock for each key. */
+  /** The CRDT's own clock at the read, with a counter for each actor. A keyed store has one such clock per key. */
   readonly clock: PlainData;
 };
 
-/** What a client asks for, in the words of the type: add, remove, increment, insert, move, … */
+/**
+ * A client's call on a store. `f` is the name of the CRDT operation, such as add, remove, increment, insert or move.
+ */
 export type StoreCall = {
   readonly f: string;
   readonly key: string | null;
   readonly value: PlainData;
-  /** Absent: the call speaks about what the store holds when the call comes. */
+  /**
+   * The context of the read on which the call is based. If absent, the call applies to the store's state when it
+   * arrives.
+   */
   readonly context?: StoreContext;
 };
 
 export type PreparedOperation<O> = {
   readonly op: O;
-  /** What the client is told next to that it was done. */
+  /** Details of the update to return to the client, such as its timestamp or the neighbours of an insert. */
   readonly told?: PlainData;
 };
 
 export type Service<S, O> = {
   readonly type: CrdtType<S, O>;
   /**
-   * The update for a call; null when there is nothing to do. Throws CrdtError to refuse the call. `context` is that of
-   * the call, as `read` gave it out earlier, here or at another replica; null: the present state is meant.
+   * Returns the operation for a call, or null if the call is a no-op. Throws CrdtError to refuse the call. `context`
+   * comes from an earlier `read` on any replica. If it is null, the call applies to the current state.
    */
   prepare(state: S, actor: Actor, call: StoreCall, context: ReadContext<unknown> | null): PreparedOperation<O> | null;
-  /** The causal context of a read; absent where calls have no use for one, and are refused with one. */
+  /**
+   * Returns the causal context of a read. Absent if the type does not use contexts, in which case a call that carries
+   * one is refused.
+   */
   read?(state: S): ReadContext<unknown>;
-  /** What a read shows. Equal states show the same. */
+  /** Returns the value that a read of the state returns. Equal states give equal values. */
   show(state: S): PlainData;
 };
 
-/** A kind of store: `start` serves one on a host. */
+/** A kind of CRDT store. `start` runs a store of this kind on a host. */
 export type StoreKind = { readonly isKeyed: boolean; start(host: Host, options: StoreOptions): Promise<void> };
 
-/** A store of one object. `make` is called at each boot: a type may read the clock of its host. */
+/**
+ * Defines a kind of store that holds a single object. `make` is called at each boot, because a CRDT type may need its
+ * host's clock.
+ */
 export function storeKind<S, O>(make: (host: Host, clockStart: number) => Service<S, O>): StoreKind {
   return kindOf(make, false);
 }
 
-/** A store of an object for each key. */
+/** Defines a kind of store that holds one object per key. */
 export function keyedKind<S, O>(make: (host: Host, clockStart: number) => Service<S, O>): StoreKind {
   return kindOf(make, true);
 }

@@ -1,7 +1,6 @@
 /**
- * Stores of lists and texts whose elements are all different numbers; a text has the UTF-16 unit FIRST_UNIT + number
- * for each. Calls: insert at a share of the length, behind an element or in front of one; delete from a share of the
- * length on, or named elements.
+ * Stores of lists and texts whose elements are distinct numbers. A text represents the number n as the UTF-16 code unit
+ * FIRST_UNIT + n. An insert or delete gives its position either as a fraction of the length, or by naming elements.
  */
 import {
   fugueList,
@@ -17,13 +16,19 @@ import {
 import type { PlainData } from "../../sim/host.ts";
 import { type StoreCall, type StoreKind, storeKind } from "./kind.ts";
 
-/** CJK ideographs: plain letters, none of them a surrogate up to 35,000 further. */
+/**
+ * The UTF-16 code unit that represents element 0 in a text. It is the first CJK ideograph, and none of the next 35,000
+ * code units is a surrogate.
+ */
 export const FIRST_UNIT = 0x4e00;
 const PER_MILLE = 1000;
 
 export type ListInsertion = {
   readonly elements: readonly number[];
-  /** A share of the length in thousandths, where no anchor is given or it is not in the list. */
+  /**
+   * The insert position, in thousandths of the list's length. It is used only if neither `behind` nor `before` names an
+   * element that is in the list.
+   */
   readonly place: number;
   readonly behind?: number;
   readonly before?: number;
@@ -32,13 +37,13 @@ export type ListDeletion = {
   readonly place: number;
   readonly count: number;
   /**
-   * In their order: deleted is the first of them that is still there, and those of them that follow it directly.
-   * Instead of place and count.
+   * The elements to delete, in list order. If given, they override `place` and `count`. The store deletes the first of
+   * them that is still present, and the named ones that follow it without a gap.
    */
   readonly elements?: readonly number[];
 };
 
-/** Content as numbers and back. */
+/** Converts between element numbers and the content of a list type, which is an array or a string. */
 type Coding<C> = { pack(elements: readonly number[]): C; unpack(content: C): readonly number[] };
 
 const numbers: Coding<number[]> = { pack: (elements) => [...elements], unpack: (content) => content };
@@ -63,7 +68,7 @@ function listKind<S, O, C>(make: () => Editable<S, O, C>, coding: Coding<C>): St
           const position = positionOf(insertion, shown);
           const op = list.insert(state, actor, position, coding.pack(insertion.elements));
           const told: PlainData = { left: shown[position - 1] ?? null, right: shown[position] ?? null };
-          const { stamp } = op as { readonly stamp?: number }; // only RGA has a clock
+          const { stamp } = op as { readonly stamp?: number }; // Only RGA operations have a Lamport timestamp.
           return { op: stamp ? { ...op, stamp: Math.max(stamp, clockStart) } : op, told };
         }
         return prepareDelete(list, state, shown, call);

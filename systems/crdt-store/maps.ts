@@ -1,6 +1,7 @@
 /**
- * Stores of maps whose values are CRDTs. Calls on a key: delete; and those of its value: add and remove of a member,
- * put, increment and decrement, enable and disable; in the map of maps [inner key, member], and drop of an inner key.
+ * Stores of maps whose values are CRDTs. Each call names a key, and either deletes or touches that key or updates its
+ * value: add or remove a member, put, increment or decrement, enable or disable. In the map of maps, the argument is
+ * [inner key, member], and "drop" deletes an inner key.
  */
 import {
   type CrdtMap,
@@ -22,7 +23,7 @@ import {
 import type { PlainData } from "../../sim/host.ts";
 import { type PreparedOperation, type Service, type StoreCall, type StoreKind, storeKind } from "./kind.ts";
 
-/** Calls that only take away. */
+/** The calls that only remove data. They are no-ops if the client's read had seen no updates. */
 const TAKING = ["delete", "drop", "remove"];
 
 const keyOf = ({ key }: StoreCall): string => key ?? "";
@@ -31,15 +32,15 @@ type Update<T> = {
   readonly state: CrdtMap<string, T>;
   readonly actor: string;
   readonly call: StoreCall;
-  /** Undefined when the key is absent. */
+  /** The key's current value, or undefined if the key is absent. */
   readonly value: T | undefined;
-  /** What the call speaks about; null: the present state. */
+  /** The context of the read on which the call is based. Null means that the call applies to the current state. */
   readonly context: ReadContext<unknown> | null;
 };
 
 type NestedKind<T, O> = {
   readonly map: MapType<string, T, O>;
-  /** The operation on the value that a call means; null for nothing to do. */
+  /** Returns the map operation for a call on a key's value, or null if the call is a no-op. */
   prepare(update: Update<T>): MapOp<string, O> | null;
   show(value: T): PlainData;
 };
@@ -58,11 +59,14 @@ function service<T, O>({ map, prepare, show }: NestedKind<T, O>): Service<CrdtMa
       return done(prepare({ state, actor, call, value: map.get(state.store, key), context }));
     },
     read: map.read,
-    show: ({ store }) => map.keys(store).map((key) => [key, show(map.get(store, key)!)]), // keys are present
+    show: ({ store }) => map.keys(store).map((key) => [key, show(map.get(store, key)!)]),
   };
 }
 
-/** Values that are written whole: registers and flags. */
+/**
+ * Returns a `prepare` function for a map of registers or flags, in which each call overwrites the key's value with
+ * `writtenBy(call)`.
+ */
 function written<V>(
   map: MapType<string, MvStore<V>, MvOp<V>>,
   writtenBy: (call: StoreCall) => V,
@@ -140,7 +144,7 @@ function maps(): Service<CrdtMap<string, InnerStore>, MapOp<string, MapOp<string
       const op = members === undefined ? null : set.remove(members, member);
       return op === null ? null : update(inner.update(value, innerKey, () => op));
     },
-    show: (value) => inner.keys(value).map((key) => [key, set.values(inner.get(value, key)!)]), // keys are present
+    show: (value) => inner.keys(value).map((key) => [key, set.values(inner.get(value, key)!)]),
   });
 }
 

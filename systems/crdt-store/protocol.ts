@@ -1,4 +1,4 @@
-/** What clients and stores say to each other. */
+/** The messages between CRDT stores and their clients. */
 import type { Codec, PlainData } from "../../sim/host.ts";
 import { jsonCodec } from "../kit/json-codec.ts";
 import type { StoreCall } from "./kind.ts";
@@ -6,48 +6,62 @@ import type { StoreCall } from "./kind.ts";
 export type StoreRequest = {
   readonly type: "update" | "read" | "held";
   readonly request: number;
-  /** The boot of the client: `<host>#<incarnation>`. Its requests count up. */
+  /** Identifies the client's boot, as `<host>#<incarnation>`. Request numbers increase within one boot. */
   readonly client: string;
   /**
-   * The boot of the store that the client means; another one answers "moved" and does nothing. So a request that the
-   * network delivers again after a crash is not done twice.
+   * The boot of the store for which the request is meant. Any other boot replies "moved" and does nothing, so a request
+   * that the network redelivers after a crash is not executed twice.
    */
   readonly boot: number;
-  /** Of an update. */
+  /** The call to execute. Present only in an "update" request. */
   readonly call?: StoreCall;
-  /** Of an update: how many other replicas must have it durably before it is acknowledged. */
+  /**
+   * For an "update" request, the number of other replicas that must have the update on disk before it is acknowledged.
+   */
   readonly copies?: number;
 };
 
 export type StoreReply = {
   readonly type: "done" | "nothing" | "refused" | "moved";
   readonly request: number;
-  /** The boot of the client that the answer is meant for. */
+  /** The client boot, `<host>#<incarnation>`, for which the reply is meant. */
   readonly client: string;
   readonly boot: number;
   /**
-   * The name of the command whose result this is, taken from the command and not from whoever asks: see
-   * `nameOfCommand`.
+   * The id of the request whose result this reply carries (see `nameOfCommand`). It is taken from the executed request
+   * and not from the addressee, so the client can detect a misrouted result.
    */
   readonly command: string;
-  /** done: [actor, counter] of an update; nothing: null. */
+  /**
+   * The id [actor, counter] of the update in a "done" reply. Null in a "nothing" reply, which means that the call was a
+   * no-op.
+   */
   readonly id?: readonly [string, number] | null;
   readonly told?: PlainData;
-  /** What was held: before an update, or by what a read shows. */
+  /**
+   * The store's version vector: for an update, as it was just before the update, and for a read, at the time of the
+   * read.
+   */
   readonly held?: PlainData;
-  /** Of a read. */
+  /** The value that a read returns. Absent in other replies. */
   readonly value?: PlainData;
-  /** Of a read: a digest of the whole state. */
+  /** In the reply to a read, a digest of the store's whole state. */
   readonly state?: string;
-  /** Of a read, where the type has contexts: what a later call hands back. */
+  /**
+   * In the reply to a read, the causal context that the client can attach to a later call. Absent if the type has no
+   * contexts.
+   */
   readonly context?: PlainData;
-  /** Of a read: names the history that the state has forgotten. */
+  /**
+   * In the reply to a read, the logical time up to which the store has trimmed its history, or "" if it has trimmed
+   * nothing.
+   */
   readonly trimmed?: string;
-  /** refused: why. */
+  /** In a "refused" reply, the error code that says why. */
   readonly error?: string;
 };
 
-/** Names a request among those of all boots of all clients. */
+/** Returns an id for a request that is unique across all clients and their boots. */
 export function nameOfCommand({ client, request }: Pick<StoreRequest, "client" | "request">): string {
   return `${client}/${request}`;
 }

@@ -1,9 +1,10 @@
 /**
- * A store: one replica of one CRDT, served to clients. Updates and reads are local; replicas tell each other in the
+ * A CRDT store: one replica, served to clients. Updates and reads are local, and replicas synchronize in the
  * background.
  *
- * Every answer names the update that was made and says what the replica held. A request is done at most once: it names
- * the boot that it means, and within a boot each client's requests count up.
+ * A reply reports the id of the update that was made, and which updates the replica held. A request is executed at most
+ * once, because it names the store's boot, and within a boot the store accepts only increasing request numbers from
+ * each client.
  */
 import { decodeState } from "../crdt/crdt.ts";
 import { type Clock, CrdtError, type UpdateId } from "../crdt/index.ts";
@@ -16,15 +17,18 @@ import { nameOfCommand, storeCodec, type StoreMessage, type StoreReply, type Sto
 
 export type StoreOptions = ReplicationOptions & {
   readonly clientPort: number;
-  /** A state continues from its decoded encoding after this many changes. Absent: never. */
+  /** If set, the store replaces its state by the result of encoding and decoding it, after every this many changes. */
   readonly decodePeriod?: number;
-  /** Logical clocks start at this value, as after a long life. Default: 0. */
+  /** The initial value of the logical clocks, to simulate a long-lived system. Default: 0. */
   readonly clockStart?: number;
-  /** Called when the replica runs, before any client is served. */
+  /** Called once the replica has started, before the store serves any client. */
   readonly onStart?: (backend: Backend) => void;
 };
 
-/** Observed as "crdt-store": every step that says what is held, what was promised and what was shown. */
+/**
+ * A record that a store publishes as the observation "crdt-store", for each boot, update, declined call,
+ * acknowledgement and read.
+ */
 export type StoreRecord =
   | {
       readonly kind: "boot";
@@ -35,17 +39,20 @@ export type StoreRecord =
   | {
       readonly kind: "update";
       readonly id: UpdateId;
-      /** The request that asked for it. */
+      /** The id of the client request that caused the update. */
       readonly command: string;
       readonly call: StoreCall;
       readonly told: unknown;
-      /** What the context of the call had seen: the update takes away nothing else. Null: all that was held. */
+      /**
+       * The updates that the call's read context had seen. The update removes only those. Null if the call had no
+       * context, so that it applies to all updates in `held`.
+       */
       readonly observed: unknown;
-      /** Before the update. */
+      /** The version vector of the object just before the update. */
       readonly held: Clock;
       readonly copies: number;
     }
-  /** No update was made: there was nothing to do, or the call was refused. */
+  /** A call that made no update, because it was a no-op or was refused. */
   | {
       readonly kind: "declined";
       readonly actor: string;
@@ -54,7 +61,7 @@ export type StoreRecord =
       readonly held: Clock;
       readonly error: string | null;
     }
-  /** Durable here and at as many other replicas as the call asked for. */
+  /** The store has acknowledged an update, which is now durable locally and on as many peers as the call required. */
   | { readonly kind: "acknowledged"; readonly id: UpdateId }
   | {
       readonly kind: "read";
@@ -62,13 +69,13 @@ export type StoreRecord =
       readonly value: unknown;
       readonly state: string;
       readonly trimmed: string;
-      /** The whole state, for who asks at once. */
+      /** Returns the encoded state. It reads the current state, so a listener must call it immediately. */
       readonly encoded: Backend["encoded"];
     };
 
 type Answer = (reply: Omit<StoreReply, "request" | "boot" | "client">) => void;
 
-/** Serves what a backend holds to clients. */
+/** Opens the client port, and serves updates and reads from `backend`. */
 export function serveStore(host: Host, backend: Backend, { clientPort, onStart }: StoreOptions): void {
   onStart?.(backend);
   const decode = (state: Uint8Array): unknown => decodeState(backend.service.type, state);
@@ -80,7 +87,10 @@ class Store {
   readonly #host: Host;
   readonly #backend: Backend;
   readonly #socket: DatagramSocket<StoreMessage>;
-  /** The last update request of each boot of a client: what comes again is dropped. */
+  /**
+   * The number of the last update request from each client boot. An update request whose number is not higher is
+   * dropped as a duplicate.
+   */
   readonly #started: Map<string, number> = new Map();
 
   constructor(host: Host, backend: Backend, clientPort: number) {
@@ -129,7 +139,7 @@ class Store {
       return answer({ type: "refused", command, error: error.code });
     }
     if (id === null) return answer({ type: "nothing", command, id: null });
-    const { told, held } = made as unknown as PreparedUpdate; // it has an id, so the update was made
+    const { told, held } = made as unknown as PreparedUpdate; // `id` is not null, so `outcomes.made` was called.
     observe(this.#host, () => ({ kind: "acknowledged", id }));
     answer({ type: "done", id: [id.actor, id.sequence], command, told, held: countsOf(held) });
   }

@@ -1,6 +1,6 @@
 /**
- * Stores of sets, flags and registers. Calls: add and remove of a key; enable, disable; put. With a context a remove
- * takes away, and a write replaces, what was read then and nothing newer.
+ * Stores of sets (calls: add, remove), flags (enable, disable) and registers (put). If a call carries a read's context,
+ * it removes or overwrites only what that read saw.
  */
 import {
   compareText,
@@ -24,8 +24,9 @@ import type { Host } from "../../sim/host.ts";
 import { keyedKind, type Service, type StoreCall, type StoreKind, storeKind } from "./kind.ts";
 
 /**
- * Registers whose clocks disagree by up to this decide by the greatest time. Below the error of a clock, replicas would
- * refuse each other's states until true time has caught up, and not converge before.
+ * How far ahead of the local clock a timestamp of a last-writer-wins register may be: one hour. It must exceed the
+ * worst clock error. Otherwise replicas would refuse each other's states, and not converge until their clocks had
+ * caught up.
  */
 const AHEAD_US_MAX = 3_600_000_000;
 
@@ -116,7 +117,7 @@ function lwwService(host: Host): Service<LwwRegister<string>, LwwOp<string>> {
   };
 }
 
-/** A map of last-writer-wins registers, and one of sets: objects by key. */
+/** The keyed stores that hold one last-writer-wins register, or one observed-remove set, per key. */
 export const KEYED_SET_KINDS: { readonly [type: string]: StoreKind } = {
   "keyed-lww": keyedKind(lwwService),
   "keyed-sets": keyedKind(orSetService),

@@ -1,4 +1,4 @@
-/** Stores of a movable tree and of a Merkle register. Calls: move and remove of a node; put. */
+/** The stores of a movable tree (calls: move, remove) and of a Merkle register (call: put). */
 import { compareText, merkleRegister, moveTree, textCodec } from "../crdt/index.ts";
 import { type StoreKind, storeKind } from "./kind.ts";
 
@@ -16,7 +16,10 @@ export const TREE_KINDS: { readonly [type: string]: StoreKind } = {
         const op = { ...move, time: Math.max(move.time, clockStart) };
         return { op, told: [op.time, op.actor, op.parent, op.meta] };
       },
-      /** Every node that was ever placed: [node, parent, meta], by node. It reads the index of children too. */
+      /**
+       * Returns [node, parent, meta] for every node that was ever placed, sorted by node. It finds the nodes through
+       * `childrenOf`, so that reads also test the index of children.
+       */
       show: (state) =>
         [...new Set([...state.places.values()].map(({ parent }) => parent))]
           .flatMap((parent) => tree.childrenOf(state, parent))
@@ -31,7 +34,10 @@ export const MERKLE_KINDS: { readonly [type: string]: StoreKind } = {
     const register = merkleRegister(textCodec);
     return {
       type: register,
-      /** Over all heads, or with [value, share] over the first of them, that share of a thousand. */
+      /**
+       * The call's value is [text, share]. The write replaces the first `share` thousandths of the current heads,
+       * rounded up, so 1000 replaces all of them.
+       */
       prepare: (state, _actor, { value }) => {
         const [text, share] = value as readonly [string, number];
         const heads = register.read(state).map(({ hash }) => hash);

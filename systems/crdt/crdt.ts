@@ -1,23 +1,25 @@
 /**
- * What every type of the family offers, and the versioned encoding around it.
+ * The interface that every CRDT type implements, and the versioned encoding of states and operations.
  *
- * A type is a record of functions over a mutable state. One state can be changed along three roads, which always agree:
- *   - operations: a mutator prepares an operation, `apply` brings it in (idempotent; deliver in causal order);
- *   - states: `merge` joins another whole state (commutative, associative, idempotent; any order);
- *   - deltas: `deltaOf` makes of an operation the smallest state that carries it, to be joined with `merge` in any order.
- * Shapiro et al. 2011, "Conflict-free replicated data types"; Almeida, Shoker, Baquero 2018, "Delta state replicated
- * data types".
+ * A type is a record of functions over a mutable state. A state can be replicated in three ways, which give the same
+ * result:
+ * - operations: a mutator prepares an operation, and `apply` applies it (idempotent; deliver in causal order);
+ * - states: `merge` joins another whole state (commutative, associative and idempotent; any order);
+ * - deltas: `deltaOf` turns an operation into the smallest state that carries it, to be merged in any order.
  *
- * `validateOp` and `validateMerge` return null, or why the input should not be let in; apply and merge themselves never
- * throw on a well-formed input. Operations and other states are never changed and nothing of them is shared afterwards.
+ * See Shapiro et al. 2011, "Conflict-free replicated data types", and Almeida, Shoker, Baquero 2018, "Delta state
+ * replicated data types".
+ *
+ * `validateOp` and `validateMerge` return null, or the reason to reject the input. `apply` and `merge` never throw on
+ * well-formed input. They do not modify the operation or the other state, and keep no mutable part of it.
  */
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { decodedIfFit } from "./fitness.ts";
 import { CrdtError, type Violation } from "./violation.ts";
 
-/** What all types have in common. `S` is the state, which is changed in place, and `O` an operation. */
+/** The interface of every CRDT type. `S` is the state, which is changed in place, and `O` is an operation. */
 export type CrdtType<S, O> = {
-  /** The name of the type in messages. */
+  /** The type's name, as it appears in error messages. */
   readonly name: string;
   /** Bytes that identify this type, its value codecs and its nested types in the header of an encoding. */
   readonly signature: readonly number[];
@@ -43,13 +45,13 @@ export type CrdtType<S, O> = {
   readonly isDeltaOp?: true;
   /** Encodes a state, without the header that `encodeState` adds. */
   writeState(writer: ByteWriter, state: S): void;
-  /** Decodes what `writeState` wrote. */
+  /** Decodes a state that `writeState` encoded. */
   readState(reader: ByteReader): S;
   /** Encodes an operation, without the header that `encodeOp` adds. */
   writeOp(writer: ByteWriter, op: O): void;
-  /** Decodes what `writeOp` wrote. */
+  /** Decodes an operation that `writeOp` encoded. */
   readOp(reader: ByteReader): O;
-  /** Present only for types with history that can be discarded once all replicas have it. */
+  /** Functions to discard history that all replicas have. Absent if the type keeps no such history. */
   readonly trimming?: Trimming<S>;
 };
 
@@ -104,7 +106,10 @@ const MAGIC = 0xc7;
 const VERSION = 1;
 const KIND_STATE = 1;
 const KIND_OP = 2;
-/** What a writer of a state begins with: states of more than a few entries would grow it again and again. */
+/**
+ * The initial size in bytes of the buffer for encoding a state. A smaller buffer would have to grow repeatedly for all
+ * but tiny states.
+ */
 const STATE_LENGTH_FIRST = 1024;
 
 function writeHeader(writer: ByteWriter, kind: number, signature: readonly number[]): void {
@@ -166,7 +171,7 @@ export function decodeOp<S, O>(type: CrdtType<S, O>, bytes: Uint8Array): O {
   return op;
 }
 
-/** True if both states are equal. */
+/** True if the two states are equal, which means that their canonical encodings are identical. */
 export function equalStates<S, O>(type: CrdtType<S, O>, a: S, b: S): boolean {
   return equalBytes(encodeState(type, a), encodeState(type, b));
 }
@@ -187,7 +192,10 @@ export function addToDelta<S, O>(type: CrdtType<S, O>, delta: S, state: S, op: O
   else type.merge(delta, type.deltaOf(state, op));
 }
 
-/** Applies an operation, or throws CrdtError and leaves the state as it was. Null changes nothing. */
+/**
+ * Validates and applies an operation. Throws CrdtError if it is invalid, and leaves the state unchanged. A null
+ * operation is a no-op.
+ */
 export function applyValidated<S, O>(type: CrdtType<S, O>, state: S, op: O | null): void {
   if (op === null) return;
   const found = type.validateOp(state, op);

@@ -1,10 +1,11 @@
 /**
- * The law that a decoded state behaves like its original under further operations.
+ * Checks the law that a decoded state behaves like its original under further operations.
  *
- * Equal bytes do not show that: a decoder also rebuilds what is not written (counters, indexes, cached positions), and a
- * merge reads little of it. So each replica is kept twice. One state is never decoded, and the other is replaced by its
- * decoded encoding now and then. Both get the same edits, operations, deltas, states and trims, also out of causal
- * order, so that what waits inside a state is decoded too.
+ * Equal encodings do not prove this, because a decoder also rebuilds data that is not encoded (counters, indexes and
+ * cached positions), and a merge reads little of that data. So each replica keeps two states. One is never decoded, and
+ * the other is occasionally replaced by the result of encoding and decoding it. Both get the same edits, operations,
+ * deltas, states and trims. Delivery is sometimes out of causal order, so that operations buffered inside a state are
+ * decoded too.
  */
 import type { Actor } from "./causal/clock.ts";
 import { copyState, decodeState, encodeOp, encodeState, equalBytes, equalStates } from "./crdt.ts";
@@ -17,24 +18,36 @@ type World<S, O> = {
   readonly replicas: readonly Replica<S>[];
   readonly updates: Update<S, O>[];
   readonly draw: Draw;
-  /** The first replica makes all edits, and the second gets them newest first, so that many of them wait at once. */
+  /**
+   * If true, the first replica makes all edits and the second receives them newest first, so that many operations wait
+   * for their dependencies at once.
+   */
   readonly isBackward: boolean;
 };
 
-/** Returns how the decoded state differed during the step, or null. */
+/**
+ * One action of the check on a replica. Returns a description of how its decoded state behaved differently from the
+ * original, or null.
+ */
 type Step = <S, O>(world: World<S, O>, replica: Replica<S>) => string | null;
 
-/** Two replicas, so that a short script often reaches a trim, which needs updates at all of them. */
+/**
+ * The actors of the check. With only two replicas, a short script often reaches a trim, which requires every replica to
+ * have updates.
+ */
 const ACTORS: readonly Actor[] = ["a", "b"];
-/** One replica may take this name when it decodes its state, as after a restart. */
+/** A new actor name that one replica may adopt when it decodes its state, to simulate a restart. */
 const RESTARTED: Actor = "c";
 const STEPS: readonly Step[] = [edit, edit, edit, edit, decode, decode, receive, receive, merge, trim];
 
-/** Takes as many steps as the script has numbers. Returns null, or a description of the first difference. */
+/**
+ * Checks that decoded states behave like their originals, in one step per number of `script`. Returns a description of
+ * the first difference, or null.
+ */
 export function checkDecoded<S, O>(subject: LawSubject<S, O>, script: readonly number[]): string | null {
   const { type } = subject;
   let at = 0;
-  // A step takes several numbers, so the script is read several times, with other values each time.
+  // Each step needs several draws, so the script is reused cyclically, with an offset that grows on each pass.
   const draw: Draw = (bound) => (Math.abs(script[at % script.length]!) + Math.floor(at++ / script.length)) % bound;
   const replicas = ACTORS.map(
     (actor): Replica<S> => ({ actor, original: type.create(), decoded: type.create(), has: new Set() }),
@@ -65,8 +78,9 @@ function decode<S, O>({ subject: { type }, replicas, draw }: World<S, O>, replic
 }
 
 /**
- * The two states may prepare different operations, because a state may keep hints that are not encoded, as an
- * identifier list does of its writer. The operations must have the same visible effect.
+ * Prepares an edit on both the original and the decoded state, and applies the decoded state's operation to both. The
+ * two operations may differ, because a state may keep hints that are not encoded, as an identifier list does about its
+ * writer. They must have the same visible effect.
  */
 function edit<S, O>({ subject, updates, draw }: World<S, O>, replica: Replica<S>): string | null {
   const { type } = subject;
@@ -88,7 +102,8 @@ function edit<S, O>({ subject, updates, draw }: World<S, O>, replica: Replica<S>
   const again = propose(original);
   const rejection = op === null ? null : type.validateOp(original, op);
   if (rejection !== null) return `prepares an operation that its original rejects: ${rejection.message}`;
-  // Proposals that read a clock or a counter differ even on one state, and cannot be compared.
+  // Compare the effects only if `propose` is repeatable. One that reads a clock or a counter gives different operations
+  // even on the same state.
   if (!equalBytes(bytesOf(expected), bytesOf(op)) && equalBytes(bytesOf(expected), bytesOf(again))) {
     const wanted = shownAfter(expected);
     const found = shownAfter(op);
@@ -102,7 +117,9 @@ function edit<S, O>({ subject, updates, draw }: World<S, O>, replica: Replica<S>
   return applyToBoth(subject, replica, op);
 }
 
-/** Brings in any update that is missing, or else a duplicate, as an operation or as a delta. */
+/**
+ * Delivers an update that the replica lacks, or else a duplicate, to both of its states, as an operation or as a delta.
+ */
 function receive<S, O>({ subject, updates, draw, isBackward }: World<S, O>, replica: Replica<S>): string | null {
   if (updates.length === 0) return null;
   const missing = updates.filter(({ index }) => !replica.has.has(index));
@@ -117,12 +134,15 @@ function receive<S, O>({ subject, updates, draw, isBackward }: World<S, O>, repl
 function merge<S, O>(world: World<S, O>, replica: Replica<S>): string | null {
   const { subject, replicas, isBackward } = world;
   if (isBackward) return receive(world, replica);
-  const other = replicas.find((candidate) => candidate !== replica)!; // there are two
+  const other = replicas.find((candidate) => candidate !== replica)!; // There are always two replicas.
   for (const index of other.has) replica.has.add(index);
   return mergeIntoBoth(subject, replica, other);
 }
 
-/** Trims at a stable time: below every update that the replica lacks, and every update that is still to be made. */
+/**
+ * Trims both states of the replica at a stable time, which is below the time of every update that it lacks and of every
+ * future update.
+ */
 function trim<S, O>({ subject, replicas, updates, draw }: World<S, O>, replica: Replica<S>): null {
   const { trimming } = subject.type;
   if (trimming === undefined) return null;

@@ -1,16 +1,20 @@
-/** Whether a writer's own operation is fit to be applied and sent. */
+/** Checks that a writer's own operation can be encoded, decoded and applied, before it is applied locally or sent. */
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { discardPromise } from "../kit/demands.ts";
 import { refuse } from "./arguments.ts";
 import type { CrdtType } from "./crdt.ts";
 import { CrdtError, violation } from "./violation.ts";
 
-/** Throws as `demandFit` describes, and otherwise returns the operation as a peer would decode it. */
+/**
+ * Returns the operation as a peer would decode it. Throws CrdtError if it cannot be encoded and decoded, or contradicts
+ * the state. With `isCausal`, also throws if it depends on updates that the state lacks.
+ */
 export function decodedIfFit<S, O>(type: CrdtType<S, O>, state: S, op: O, isCausal: boolean): O {
   if (discardPromise(op)) refuse(op, "an operation: prepare must return one synchronously");
   let decoded: O;
   try {
-    // The header of `encodeOp` has the type's whole signature, which can be much longer than a keystroke.
+    // Use `writeOp` instead of `encodeOp`, whose header has the type's whole signature and can be much longer than a
+    // small operation.
     const writer = new ByteWriter();
     type.writeOp(writer, op);
     const reader = new ByteReader(writer.finish());

@@ -1,18 +1,21 @@
-/** JSON data as a value of a CRDT. Its key and its encoding are its JSON text, with the keys of objects sorted. */
+/** The codec for JSON values in a CRDT. A value's key and its encoding are its JSON text, with object keys sorted. */
 import { nonJsonName } from "../kit/strict-json.ts";
 import { compareText } from "../kit/text.ts";
 import type { ValueCodec } from "./value-codec.ts";
 import { CrdtError, violation } from "./violation.ts";
 
-/** What JSON can hold without loss. */
+/** A value that JSON can represent without loss. */
 export type JsonValue = null | boolean | number | string | readonly JsonValue[] | { readonly [key: string]: JsonValue };
 
-/** Far below any engine's stack, so that every peer can read what one has written. */
+/**
+ * Maximum nesting depth of a JSON value. It is far below any engine's stack limit, so every peer can decode what
+ * another has encoded.
+ */
 const DEPTH_MAX = 200;
 
 /**
- * JSON data of up to 200 levels, compared by content; -0 is written as 0. Decoded values are frozen. To give them a
- * type, write `jsonValueCodec as ValueCodec<Item>`.
+ * The codec for JSON data nested up to 200 levels deep. Values are compared by content, -0 is written as 0, and decoded
+ * values are frozen. To give the values a type, write `jsonValueCodec as ValueCodec<Item>`.
  */
 export const jsonValueCodec: ValueCodec<JsonValue> = {
   name: "json",
@@ -24,16 +27,19 @@ export const jsonValueCodec: ValueCodec<JsonValue> = {
     const text = reader.text("a JSON value");
     try {
       const value: JsonValue = JSON.parse(text);
-      // The engine's own text is much cheaper, but it lists keys that are integers first.
+      // Check that the text is canonical. `JSON.stringify` is much faster than `canonical`, but is usable only if the
+      // parsed keys are sorted, which integer-like keys can break.
       if ((freeze(value, 0) ? JSON.stringify(value) : canonical(value, [])) === text) return value;
     } catch {
-      // Malformed text gets the same error as text that is not canonical.
+      // Fall through, so that malformed JSON gets the same error as JSON that is not canonical.
     }
     return reader.fail("a value is not canonical JSON.");
   },
 };
 
-/** Freezes a parsed value. Returns false if it is too deep, or if the keys of an object are not in order. */
+/**
+ * Deeply freezes a parsed JSON value. Returns false if it is nested too deeply, or if any object's keys are not sorted.
+ */
 function freeze(value: unknown, depth: number): boolean {
   if (typeof value !== "object" || value === null) return true;
   if (depth >= DEPTH_MAX) return false;

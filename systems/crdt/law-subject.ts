@@ -1,4 +1,7 @@
-/** What the laws need to know of a type, and the draws that decide a history. */
+/**
+ * The description of a CRDT type that `checkLaws` needs, and the source of the random choices that generate a test
+ * history.
+ */
 import type { Actor } from "./causal/clock.ts";
 import type { CrdtType } from "./crdt.ts";
 
@@ -17,11 +20,14 @@ export type LawSubject<S, O> = {
   readonly type: CrdtType<S, O>;
   /** Prepares an operation on the state, or returns null if none is possible. */
   propose(state: S, actor: Actor, draw: Draw): O | null;
-  /** What a reader sees, as plain data. */
+  /** Returns the value that a reader of the state sees, as plain data. */
   view(state: S): unknown;
-  /** What a reader must see after these updates, computed from the history alone. */
+  /** Returns the value that `view` must return after these updates, computed from the history alone. */
   specify?(history: readonly HistoryUpdate<O>[]): unknown;
-  /** Operations converge only when delivered in causal order. */
+  /**
+   * True if the type's operations converge only when they are delivered in causal order. `checkLaws` then does not
+   * apply them in other orders.
+   */
   readonly needsCausalOrder?: boolean;
 };
 

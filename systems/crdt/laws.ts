@@ -1,11 +1,12 @@
 /**
- * The laws every type keeps, checked on one small history that a script of numbers decides.
+ * Checks the laws that every CRDT type must obey, on a small history that a script of numbers determines.
  *
- * Three replicas make updates, deliver single ones in causal order (with duplicates) and merge whole states. Each
- * replica is kept three times, by operations, by deltas and by states, and all three must have equal bytes after every
- * step. At the end: the laws of a lattice, other orders of delivery, encoding there and back, and the type's own
- * specification where it has one. A second history checks that a decoded state behaves like its original
- * (decoded-law.ts). Any generator of number lists can drive it; a type of your own can be checked the same way.
+ * Three replicas make updates, deliver single updates in causal order (with duplicates) and merge whole states. Each
+ * replica keeps three states, replicated by operations, by deltas and by states, and their encodings must be equal
+ * after every step. The value must also match the type's specification, if it has one. At the end, the check tests the
+ * semilattice laws, other delivery orders, and encoding round trips. A second history checks that a decoded state
+ * behaves like its original (decoded-law.ts). Any generator of number lists can supply the script, and user-defined
+ * types can be checked the same way.
  */
 import type { Actor } from "./causal/clock.ts";
 import {
@@ -23,7 +24,7 @@ import { type Draw, type HistoryUpdate, isSubset, type LawSubject } from "./law-
 
 export type { Draw, HistoryUpdate, LawSubject };
 
-/** `before`: the state it was prepared on. */
+/** An update of the test history with its delta. `before` is a copy of the state on which the update was prepared. */
 type Update<S, O> = HistoryUpdate<O> & { readonly before: S; readonly delta: S };
 type Replica<S> = {
   readonly actor: Actor;
@@ -116,7 +117,10 @@ function mergeFrom<S, O>(
   return null;
 }
 
-/** The three roads to one replica agree, and agree with the specification. */
+/**
+ * Checks that a replica's three states, built from operations, deltas and merged states, are equal and match the
+ * specification. Describes a difference, or returns null.
+ */
 function checkRoads<S, O>(
   subject: LawSubject<S, O>,
   updates: readonly Update<S, O>[],
@@ -202,7 +206,8 @@ function causalOrder<S, O>(updates: readonly Update<S, O>[], draw: Draw): Update
   const done = new Set<number>();
   while (order.length < updates.length) {
     const ready = updates.filter((update) => !done.has(update.index) && isSubset(update.sees, done));
-    const next = ready[ready.length - 1 - draw(ready.length)]!; // the earliest update left is always ready
+    // `ready` is never empty, because the earliest remaining update has all its dependencies.
+    const next = ready[ready.length - 1 - draw(ready.length)]!;
     order.push(next);
     done.add(next.index);
   }

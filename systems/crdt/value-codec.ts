@@ -15,7 +15,7 @@ export type ValueKey = string | number;
 
 /** Encodes and orders the values that a set, register, map or list holds. */
 export type ValueCodec<T> = {
-  /** The name of the codec in messages. */
+  /** The codec's name, as it appears in type names and error messages. */
   readonly name: string;
   /** One byte that names the codec in the header of an encoding. */
   readonly tag: number;
@@ -26,7 +26,7 @@ export type ValueCodec<T> = {
   keyOf(value: T): ValueKey;
   /** Encodes a value. */
   write(writer: ByteWriter, value: T): void;
-  /** Decodes what `write` wrote. */
+  /** Decodes a value that `write` encoded. */
   read(reader: ByteReader): T;
   /** True if decoded values are never modified, at any depth. Reads of a state then make no copies. */
   readonly isImmutable?: boolean;
@@ -34,12 +34,15 @@ export type ValueCodec<T> = {
 
 /** Returns the value. Throws CrdtError "out-of-range" if the codec cannot encode it. */
 export function demandValue<T>(codec: ValueCodec<T>, value: T): T {
-  // The key of a byte array is as long as the array, and costly to build.
+  // Skip `keyOf` for a valid byte array, because its key is as long as the array and costly to build.
   if (codec !== bytesCodec || !isBytes(value)) codec.keyOf(value);
   return value;
 }
 
-/** A copy for a state, because callers reuse objects. It is what a peer would decode. Throws like `demandValue`. */
+/**
+ * Returns a copy of a caller's value for storing in a state, because callers may reuse objects. The copy equals what a
+ * peer would decode. Throws CrdtError "out-of-range" if the codec cannot encode the value.
+ */
 export function copyIn<T>(codec: ValueCodec<T>, value: T): T {
   demandValue(codec, value);
   if (typeof value !== "object" || value === null || isBytes(value)) return unshared(value);
@@ -53,7 +56,7 @@ export function copyIn<T>(codec: ValueCodec<T>, value: T): T {
   }
 }
 
-/** A value of a state for a reader. */
+/** Returns a stored value for a reader. It is copied unless it is a primitive or the codec's values are immutable. */
 export function copyOut<T>(codec: ValueCodec<T>, value: T): T {
   return typeof value !== "object" || codec.isImmutable === true ? value : copyIn(codec, value);
 }
@@ -75,7 +78,7 @@ export function compareKeys(a: ValueKey, b: ValueKey): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** Any JavaScript string. */
+/** The codec for strings. It accepts any JavaScript string. */
 export const textCodec: ValueCodec<string> = {
   name: "text",
   tag: 1,
@@ -84,9 +87,9 @@ export const textCodec: ValueCodec<string> = {
   read: (reader) => reader.text("a text"),
 };
 
-const INTEGER_MAGNITUDE_MAX = 4_503_599_627_370_495; // 2^52 - 1: zigzag doubles it
+const INTEGER_MAGNITUDE_MAX = 4_503_599_627_370_495; // 2^52 - 1, because zigzag encoding doubles the magnitude.
 
-/** Integers of magnitude below 2^52. */
+/** The codec for integers of magnitude below 2^52. */
 export const integerCodec: ValueCodec<number> = {
   name: "integer",
   tag: 2,
@@ -102,7 +105,7 @@ export const integerCodec: ValueCodec<number> = {
   },
 };
 
-/** Finite numbers; -0 is written as 0. */
+/** The codec for finite numbers. It writes -0 as 0. */
 export const numberCodec: ValueCodec<number> = {
   name: "number",
   tag: 3,
@@ -118,7 +121,7 @@ export const numberCodec: ValueCodec<number> = {
   },
 };
 
-/** True and false. */
+/** The codec for booleans. */
 export const booleanCodec: ValueCodec<boolean> = {
   name: "boolean",
   tag: 4,
@@ -131,7 +134,7 @@ export const booleanCodec: ValueCodec<boolean> = {
   },
 };
 
-/** Byte arrays, compared by content. */
+/** The codec for byte arrays, which it compares by content. */
 export const bytesCodec: ValueCodec<Uint8Array> = {
   name: "bytes",
   tag: 5,

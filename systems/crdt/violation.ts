@@ -1,28 +1,28 @@
 /**
- * What may be wrong with an operation or a state before it is let in, and the error that says so.
+ * The reasons for which validation rejects an operation or a state, and the error that reports them.
  *
- * Validation is apart from apply and merge: a replica that trusts its peers may skip it, and one that does not can
- * tell a duplicate (harmless), a gap (wait for the missing operations) and a lie (reject the peer) from each other.
+ * Validation is separate from `apply` and `merge`. A replica that trusts its peers may skip it. Other replicas use it
+ * to distinguish a harmless duplicate, a gap (wait for the missing operations) and invalid input (reject the peer).
  */
 
 export type ViolationCode =
   /** The operation depends on operations that have not arrived. Retry it later. */
   | "missing-dots"
-  /** One dot names two different updates: an actor reused its counter. */
+  /** One dot identifies two different updates, because an actor reused its counter. */
   | "double-spent-dot"
   /** Two different values have the same timestamp and actor. */
   | "conflicting-marker"
   /** A timestamp is too far ahead of the local clock. */
   | "clock-abuse"
-  /** The operation names something the state has never held. */
+  /** The call or operation refers to a member, key, item or node that the state does not contain. */
   | "unknown-member"
-  /** The actor spends rights that it does not hold. */
+  /** An actor of a bounded counter decrements or transfers more than the rights that it holds. */
   | "insufficient-rights"
-  /** A counter, a position or a value outside its range. */
+  /** An argument, counter, position or value has the wrong type or is outside its valid range. */
   | "out-of-range"
   /** The parts of an operation or of two states contradict each other. */
   | "inconsistent"
-  /** A context read for one key is used on another. */
+  /** A read context or a cursor was used on a different key or field than the one that it came from. */
   | "foreign-context";
 
 export type Violation = { readonly code: ViolationCode; readonly message: string };
@@ -35,7 +35,7 @@ export function violation(code: ViolationCode, message: string): Violation {
 export class CrdtError extends Error {
   /** The kind of violation. */
   readonly code: ViolationCode;
-  /** The code with its message. */
+  /** The violation that this error reports, with its code and message. */
   readonly violation: Violation;
   constructor(found: Violation) {
     super(`${found.code}: ${found.message}`);
@@ -45,7 +45,10 @@ export class CrdtError extends Error {
   }
 }
 
-/** Throws unless the value is an integer from min to 2^53 - 1. */
+/**
+ * Throws CrdtError "out-of-range" unless the value is an integer from `min` to 2^53 - 1. `what` names the value in the
+ * message.
+ */
 export function assertWhole(value: number, min: number, what: string): void {
   if (Number.isSafeInteger(value) && value >= min) return;
   const found = typeof value === "number" ? value : `of type ${typeof value}`;

@@ -1,20 +1,32 @@
-/** What all obligations know about one boot of a replica, and how they report. */
+/**
+ * The context that all checks of the replication protocol share for one boot of a replica, and the reporting of
+ * violations.
+ */
 import type { Counts } from "./counts.ts";
 import type { Status } from "./step.ts";
 
-/** Stored failures of deleted rules have the names crdt-inputs, crdt-progress, crdt-status and crdt-traffic. */
+/**
+ * The properties that the protocol monitor checks. Stored failures may also name the removed properties crdt-inputs,
+ * crdt-progress, crdt-status and crdt-traffic.
+ */
 export type Property =
-  /** Acknowledgements are true, and a trim waits until all peers name the same boots. */
+  /**
+   * A replica acknowledges only what is durable, and trims history only after all peers have reported the same set of
+   * boots.
+   */
   | "crdt-releases"
-  /** Trims, and updates after a restart, rest on reports that are true. */
+  /**
+   * A replica trims history, or makes updates after a restart, only on the evidence of its peers' reports, and its own
+   * reports are accurate.
+   */
   | "crdt-stability"
-  /** A replica refuses no valid update, and takes none that it must not. */
+  /** A replica refuses no valid update, and accepts no update from a message that it must ignore. */
   | "crdt-admission"
-  /** In operations mode, a replica contains no update without its causes. */
+  /** An operation-based replica never contains an update without that update's causal dependencies. */
   | "crdt-causality"
-  /** Replicas with the same updates have the same digest. */
+  /** Replicas with the same updates send the same digest of their state. */
   | "crdt-digests"
-  /** A round's payload is limited by `roundBytesMax`. */
+  /** The payload that a replica sends to a peer in one round is limited by `roundBytesMax`. */
   | "crdt-budget"
   /** A replica acts within a bound of rounds when it learns that it or a peer lacks an update. */
   | "crdt-stalled";
@@ -24,18 +36,18 @@ export type ProtocolOptions = {
   readonly mode: "deltas" | "operations" | "keyed";
   readonly roundUs: number;
   readonly roundBytesMax: number;
-  /** The most rounds that the system waits on purpose, before it retries, relays or gives up a transfer. */
+  /** The longest deliberate wait of a replica, in rounds, before it retries, relays or abandons a transfer. */
   readonly waitRoundsMax: number;
   readonly trimming: { readonly catchUpPeers: number } | null;
 };
 
-/** What is known of all replicas. */
+/** The monitor's state that is shared across all replicas and boots of a run. */
 export type Shared = {
   /** For each message, the status of its sender when it was sent. */
   readonly origins: WeakMap<object, Status>;
-  /** By the name of an update, its logical time and what its replica contained before it. */
+  /** For each update id, the update's logical time and the updates that its replica contained before making it. */
   readonly updates: Map<string, { readonly time: number; readonly past: Counts }>;
-  /** For each set of updates, the first digest that a replica has sent of it. */
+  /** For each set of updates, the first state digest that any replica sent while holding that set, and the sender. */
   readonly digests: Map<string, { readonly actor: string; readonly digest: string }>;
   add(property: Property, host: string, message: string): void;
 };
@@ -59,7 +71,7 @@ export class Boot {
     this.shared = shared;
   }
 
-  /** `what` continues a sentence about the replica. */
+  /** Reports a violation. `what` is the predicate of a sentence whose subject is this replica's host. */
   violate(property: Property, what: string): void {
     this.shared.add(property, this.host, `${this.host} ${what}.`);
   }

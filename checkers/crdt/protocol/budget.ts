@@ -1,11 +1,20 @@
-/** `roundBytesMax` limits the payload for each peer and round, except that a larger update is sent alone. */
+/**
+ * Checks that a replica sends each peer at most `roundBytesMax` payload bytes per round, apart from one larger update
+ * that cannot be split.
+ */
 import type { Boot } from "./boot.ts";
 import type { Message, Step } from "./step.ts";
 
-/** What a replica sends between two steps counts for the later one, so one round may be charged for two. */
+/**
+ * How many rounds' budgets the bytes counted for one round may reach. Bytes sent between two monitored steps count
+ * towards the later step, so one round may also be charged for its neighbour.
+ */
 const ROUNDS_CHARGED_MAX = 2;
 
-/** `largest` is the size of the largest single update, which cannot be split. */
+/**
+ * The payload bytes sent to one peer in the current round. `largest` is the size of the largest update that cannot be
+ * split, which is exempt from the budget.
+ */
 type Spending = { bytes: number; largest: number };
 
 export class Budget {
@@ -16,7 +25,7 @@ export class Budget {
     this.#boot = boot;
   }
 
-  /** Whether this round has no room left for the peer. */
+  /** True if the payload sent to the peer in this round has reached `roundBytesMax`. */
   isSpent(peer: string): boolean {
     return (this.#spent.get(peer)?.bytes ?? 0) >= this.#boot.options.roundBytesMax;
   }

@@ -1,6 +1,6 @@
 /**
- * Checks the codec of replicas on the messages of a run. Most runs pass messages by reference, and a checksum
- * stops the damaged ones, so no run would otherwise execute a decoder.
+ * Checks the replicas' message codec on the messages of a run. Most runs pass messages by reference, and the checksum
+ * rejects damaged messages, so a run would otherwise hardly exercise the decoders.
  */
 import type { Violation } from "../../monitor.ts";
 import type { Header, Message } from "./step.ts";
@@ -8,12 +8,15 @@ import type { Header, Message } from "./step.ts";
 export type FramedCodec = {
   encode(message: Header): Uint8Array;
   decode(bytes: Uint8Array): Header;
-  /** Puts a valid checksum around a payload, and takes it off. */
+  /** Wraps a payload in a frame with a valid checksum. `unseal` is the inverse. */
   seal(payload: Uint8Array): Uint8Array;
   unseal(bytes: Uint8Array): Uint8Array;
 };
 
-/** Which message of each shape is altered, and how many of its bytes. */
+/**
+ * The monitor corrupts the second message of each shape, at up to `ALTERED_BYTES_MAX` byte positions, to test the
+ * decoder.
+ */
 const ALTERED_ORDINAL = 2;
 const ALTERED_BYTES_MAX = 40;
 
@@ -22,12 +25,18 @@ export class CodecMonitor {
   readonly #isAltering: boolean;
   readonly #counts: Map<string, number> = new Map();
 
-  /** `isAltering`: also demands that malformed messages are rejected, which is slower. */
+  /**
+   * If `isAltering` is true, the monitor also corrupts messages and requires the decoder to reject them, which is
+   * slower.
+   */
   constructor(isAltering: boolean) {
     this.#isAltering = isAltering;
   }
 
-  /** Checks the 1st, 2nd, 4th, 8th, … message of each shape. */
+  /**
+   * Called for each sent message. Checks the codec on the 1st, 2nd, 4th, 8th, … message of each shape, which is the
+   * message's type together with its flags and tree level.
+   */
   sent(codec: FramedCodec, message: Header): void {
     const { isGap, isFirst, isLast, level } = message as { readonly [field: string]: unknown };
     const shape = isGap === true || isFirst === false || isLast === false || level ? `${isFirst}${isLast}${level}` : "";
@@ -61,7 +70,8 @@ function alter(codec: FramedCodec, message: Header): string | null {
   ];
   for (let at = 0; at < Math.min(payload.length, ALTERED_BYTES_MAX); at++) {
     malformed.push([`a message that ends after ${at} bytes`, codec.seal(payload.subarray(0, at))]);
-    // Another value may give another valid message, but only in its one canonical encoding.
+    // Changing a byte may produce another valid message. The decoder may accept it only if these bytes are its
+    // canonical encoding.
     for (const value of [0, payload[at]! + 7]) {
       const altered = codec.seal(payload.map((byte, i) => (i === at ? value : byte)));
       const decoded = attempt(codec, altered);
@@ -77,7 +87,10 @@ function alter(codec: FramedCodec, message: Header): string | null {
   return null;
 }
 
-/** Messages that can be encoded, and that no replica may act on. */
+/**
+ * Returns variants of the message that can be encoded but are invalid, each with a description. The decoder must reject
+ * them.
+ */
 function senseless(message: Message): [string, Header][] {
   const but = (what: string, fields: object): [string, Header] => [what, { ...message, ...fields }];
   const delta = { kind: "delta", key: "", actor: "a", from: 1, through: 1, bytes: new Uint8Array(0) };
@@ -111,7 +124,10 @@ function attempt(codec: FramedCodec, bytes: Uint8Array): Header | Error {
   }
 }
 
-/** A deliberate rejection, in a sentence without a hole where the name of a field belongs. */
+/**
+ * True if the error is a deliberate rejection by the decoder, and its message is not empty and has no gap where a field
+ * name is missing.
+ */
 function isClear({ name, message }: Error): boolean {
   return (name === "DecodeError" || name === "RangeError") && !/^$|: $| {2}| \.$/.test(message);
 }
@@ -121,7 +137,7 @@ function isEqual(a: unknown, b: unknown): boolean {
   if (a instanceof Uint8Array && b instanceof Uint8Array)
     return a.length === b.length && a.every((byte, i) => byte === b[i]);
   if (Array.isArray(a) && Array.isArray(b)) return a.length === b.length && a.every((item, i) => isEqual(item, b[i]));
-  // A clock shows its entries through a getter.
+  // A vector clock exposes `entries` through a getter, which `Object.keys` would miss.
   const fieldsOf = (it: object): { readonly [field: string]: unknown } =>
     "entries" in it && !Array.isArray(it) ? { ...it, entries: it.entries } : (it as never);
   const mine = fieldsOf(a);

@@ -1,14 +1,16 @@
-/** Acknowledgements must be true: those that a replica sends to its peers, and those that it gives to its callers. */
+/** Checks that a replica's acknowledgements are accurate, both to its peers and to the callers of its updates. */
 import type { Boot } from "./boot.ts";
 import { countOf, covers, NONE, nameOf } from "./counts.ts";
 import { type Input, type Message, type Sent, type Status, seenOf } from "./step.ts";
 
-/** An own update whose caller has no answer yet. */
+/** A local update that the replica has not yet acknowledged to its caller. */
 type Waiting = { readonly key: string; readonly sequence: number; readonly copies: number; isStored: boolean };
 
 export class Copies {
   readonly #boot: Boot;
-  /** By peer and key, how many own updates the peer's newest boot has acknowledged. */
+  /**
+   * For each peer and object key, the number of this replica's updates that the peer's newest boot has acknowledged.
+   */
   readonly #acks: Map<string, Map<string, number>> = new Map();
   readonly #waiting: Map<string, Waiting> = new Map();
 
@@ -20,19 +22,19 @@ export class Copies {
     return this.#acks.get(peer)?.get(key) ?? 0;
   }
 
-  /** The durable updates whose callers wait for copies. */
+  /** The local updates that are durable here, but not yet acknowledged to their callers. */
   get awaited(): readonly Waiting[] {
     return [...this.#waiting.values()].filter(({ isStored }) => isStored);
   }
 
-  /** Notes the acknowledgements in a message that the replica must take. */
+  /** Records the acknowledgements in an incoming message that the replica is required to accept. */
   take({ from, message }: Input<Message>): void {
     if ("have" in message) this.#raise(from, "", message.have);
     else if ("durable" in message) this.#raise(from, "", countOf(message.durable, this.#boot.actor));
     else if ("acks" in message) for (const { key, count } of message.acks) this.#raise(from, key, count);
   }
 
-  /** A new boot of the peer may have lost what the last one acknowledged. */
+  /** Discards a peer's acknowledgements when it restarts, because the new boot may have lost those updates. */
   forget(peer: string): void {
     this.#acks.delete(peer);
   }
@@ -46,7 +48,10 @@ export class Copies {
     if (waiting !== undefined) waiting.isStored = true;
   }
 
-  /** The replica reports to its caller that the update is safe. */
+  /**
+   * Called when the replica acknowledges an update to its caller. Checks that the update is durable and that enough
+   * peers have confirmed a copy.
+   */
   resolved(key: string, sequence: number): void {
     const name = nameOf(key, this.#boot.actor, sequence);
     const waiting = this.#waiting.get(name);
@@ -70,11 +75,14 @@ export class Copies {
   }
 }
 
-/** Whether a message to `actor` acknowledges no more than its sender has. */
+/**
+ * True if a message to `actor` acknowledges only updates that are durable according to `status`, the sender's status.
+ */
 function isTruthful(message: Message, actor: string, status: Status): boolean {
   const durable = status.durable ?? NONE;
   if ("have" in message) return message.have <= countOf(durable, actor);
   if ("durable" in message) return covers(durable, message.durable);
-  // A keyed replica does not publish what is durable, so the monitor of the disks checks that.
+  // A keyed replica does not expose which updates are durable, so compare with the updates in memory. `DiskMonitor`
+  // checks durability.
   return !("acks" in message) || message.acks.every(({ key, count }) => count <= countOf(seenOf(status, key), actor));
 }

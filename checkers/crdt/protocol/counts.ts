@@ -1,4 +1,4 @@
-/** Version vectors as the protocol monitor reads them. It shares no code with the clocks of the library. */
+/** Version vectors for the protocol monitor. They share no code with the library's `Clock`, which is under test. */
 export type Counts = { readonly entries: readonly { readonly actor: string; readonly counter: number }[] };
 
 export const NONE: Counts = { entries: [] };
@@ -33,18 +33,24 @@ export function joined(a: Counts, b: Counts): Counts {
   return b.entries.reduce((all, { actor, counter }) => raised(all, actor, counter), a);
 }
 
-/** The key of a replica's only object is "". */
+/**
+ * Returns an update's id as "key|actor/sequence". The prefix is omitted for the key "", which a replica of a single
+ * object uses.
+ */
 export function nameOf(key: string, actor: string, sequence: number): string {
   return `${key === "" ? "" : `${key}|`}${actor}/${sequence}`;
 }
 
-/** For each actor of which `have` lacks something of `all`, the name of the first such update. */
+/** Returns the id of each actor's first update that is in `all` but not in `have`. */
 export function firstMissing(have: Counts, all: Counts, key = ""): string[] {
   const missing = all.entries.filter(({ actor, counter }) => countOf(have, actor) < counter);
   return missing.map(({ actor }) => nameOf(key, actor, countOf(have, actor) + 1));
 }
 
-/** Counts that cover all updates of the actor, for comparisons that must ignore it. */
+/**
+ * Returns `counts` with the actor's counter set to infinity, so that a comparison never finds an update of that actor
+ * missing.
+ */
 export function ignoring(counts: Counts, actor: string): Counts {
   return raised(counts, actor, Number.POSITIVE_INFINITY);
 }

@@ -1,6 +1,6 @@
 /**
- * Replicas with the same updates must have the same state. Their summaries show that in each round, often before
- * a read does or a later update hides the difference.
+ * Checks that replicas with the same updates send the same state digest. Replicas send digests in every round, so this
+ * often finds a divergence before a read does, or before a later update hides it.
  */
 import type { Boot } from "./boot.ts";
 import { textOf } from "./counts.ts";
@@ -11,9 +11,10 @@ export function checkDigests(boot: Boot, { before, after, sent }: Step<Message>)
     const digest = digestIn(message);
     if (digest === null) continue;
     const contents = contentsOf(after);
-    // A step that changes the contents may have computed its digest before or after that.
+    // If the step changed the replica's updates, the digest may describe the state before or after the change, so skip
+    // it.
     if (contents !== contentsOf(before)) return;
-    // Large contents also have a brief digest, which has another length.
+    // A replica may send a short or a full digest for the same updates, so only digests of equal length are compared.
     const name = `${digest.length} ${contents}`;
     const first = boot.shared.digests.get(name);
     if (first === undefined) boot.shared.digests.set(name, { actor: boot.actor, digest: String(digest) });

@@ -1,21 +1,31 @@
-/** What a replica may refuse of a message, and what it may take from it. */
+/**
+ * Checks that a replica accepts the valid updates in incoming messages, and takes none from messages that it must
+ * ignore.
+ */
 import type { Boot } from "./boot.ts";
 import { countOf, firstMissing, nameOf } from "./counts.ts";
 import { type Arrival, type Effects, seenOf } from "./step.ts";
 
 export class Intake {
   readonly #boot: Boot;
-  /** An undecodable operation can be held back, and is then refused in a later step. */
+  /**
+   * True while the replica may be holding back an operation that a fault made undecodable. It may then refuse that
+   * operation in a later step.
+   */
   #mayHoldSpoiled = false;
 
   constructor(boot: Boot) {
     this.#boot = boot;
   }
 
-  /** `isTaken`: the message is from the newest known boot of a peer, and is meant for this boot. */
+  /**
+   * Checks the step in which a message arrives. `isTaken` is true if the message is from the newest known boot of a
+   * peer, and is addressed to this boot.
+   */
   check(step: Arrival, isTaken: boolean): void {
     const { from, message, isSpoiled, before, after } = step;
-    // Correct replicas never contradict each other, so the sender or the receiver is wrong.
+    // Correct replicas never send conflicting updates, so refusing an undamaged message shows a bug in the sender or
+    // the receiver.
     if (after.refusedCount > before.refusedCount && !isSpoiled && !this.#mayHoldSpoiled)
       this.#boot.violate("crdt-admission", `refused an update in an undamaged "${message.type}" from ${from}`);
     this.#mayHoldSpoiled = (this.#mayHoldSpoiled || isSpoiled) && after.heldBackCount > 0;
@@ -29,7 +39,8 @@ export class Intake {
   #objectionTo({ from, isSpoiled }: Arrival, isTaken: boolean): string | null {
     if (!this.#boot.peers.includes(from)) return "which is not its peer";
     if (isSpoiled) return "which a fault had made undecodable";
-    // Only trimming relies on the promise that an ended boot brings in nothing.
+    // A message from or for an earlier boot must be ignored only if history trimming is on, because nothing else relies
+    // on that rule.
     return isTaken || this.#boot.options.trimming === null ? null : "which was from or for an ended boot";
   }
 

@@ -1,6 +1,7 @@
 /**
- * Checks the obligations of each replica against its inputs and outputs. They depend only on what has reached the
- * replica, so they hold during any fault. They prescribe no batching, order or exact time; waste is left to the costs.
+ * Checks the replication protocol of each replica against the replica's inputs and outputs. The rules depend only on
+ * messages that have reached the replica, so they hold during any fault. They prescribe no batching, order or exact
+ * timing. Redundant traffic is measured as a cost instead.
  */
 import type { Violation } from "../../monitor.ts";
 import { Boot, type ProtocolOptions, type Shared } from "./boot.ts";
@@ -21,7 +22,7 @@ export class ProtocolMonitor {
     updates: new Map(),
     digests: new Map(),
     add: (property, host, message) => {
-      // Later violations are mostly consequences of the first.
+      // Keep only the first violation, because later ones are mostly its consequences.
       if (this.violations.length === 0) this.violations.push({ property, host, message, about: ["updates", "rounds"] });
     },
   };
@@ -30,13 +31,16 @@ export class ProtocolMonitor {
     this.#options = options;
   }
 
-  /** The network delivers `received` as its copy of `sent`. */
+  /**
+   * Called when the network delivers `received` as a copy of `sent`. Carries the sender's recorded status over to the
+   * copy.
+   */
   copied(sent: object, received: object): void {
     const origin = this.#shared.origins.get(sent);
     if (origin !== undefined) this.#shared.origins.set(received, origin);
   }
 
-  /** Begins to check a boot, before its first step. */
+  /** Creates the monitor for one boot of a replica. Call it before that boot's first step. */
   follow(host: string, incarnation: number, probe: Probe): BootMonitor {
     return new BootMonitor(new Boot(host, incarnation, this.#options, this.#shared), probe);
   }
@@ -61,7 +65,10 @@ export class BootMonitor {
     this.#progress = new Progress(boot, this.copies, this.#budget);
   }
 
-  /** A caller's update is about to be applied. `time` is its logical time, for a type that trims. */
+  /**
+   * Called just before the replica applies a local update. `time` is the update's logical time, for a type that trims
+   * its history.
+   */
   made(key: string, sequence: number, { copies, time }: { readonly copies: number; readonly time: number }): void {
     const { shared, actor } = this.#boot;
     this.copies.made(key, sequence, copies);
@@ -70,13 +77,13 @@ export class BootMonitor {
     this.#trimming.checkCaughtUp(status);
   }
 
-  /** The replica counts an own update as durable. */
+  /** Called when the replica counts one of its own updates as durable. */
   stored(key: string, sequence: number): void {
     this.copies.stored(key, sequence);
     this.#progress.stored(key, sequence);
   }
 
-  /** `clockUs` is the time on the replica's monotonic clock. */
+  /** Runs all protocol checks on one step of the replica. `clockUs` is the time on the replica's monotonic clock. */
   step(step: Step<Message>, clockUs: number): void {
     const { shared } = this.#boot;
     const isTaken = step.kind === "message" && this.#admit(step);
@@ -96,7 +103,10 @@ export class BootMonitor {
     if (isTaken) this.#progress.check(step);
   }
 
-  /** Returns whether the message is from the newest known boot of a peer, and is meant for this boot. */
+  /**
+   * Returns true if the message is from the newest known boot of a peer, and is addressed to this boot. A message from
+   * a newer boot also resets what is known about that peer.
+   */
   #admit({ from, message }: Input): boolean {
     const boot = this.#boot;
     if (!boot.peers.includes(from) || message.boot < boot.bootOf(from)) return false;
@@ -108,7 +118,10 @@ export class BootMonitor {
     return message.of === boot.incarnation;
   }
 
-  /** A peer takes no other message, so no other one claims or offers anything. */
+  /**
+   * True if an outgoing message is from this boot and addressed to the peer's newest known boot. A peer ignores any
+   * other message, so the checks ignore it too.
+   */
   #isForKnownBoot({ to, message }: Sent): boolean {
     const boot = this.#boot;
     return boot.peers.includes(to) && message.boot === boot.incarnation && message.of === boot.bootOf(to);

@@ -1,8 +1,11 @@
-/** What replicas must come to by themselves when no more updates are made. */
+/** Checks quiescence: the state that replicas must reach on their own once no more updates are made. */
 import { isSame, textOf } from "./counts.ts";
 import { type Status, seenOf } from "./step.ts";
 
-/** Describes a replica that is not running (null), differs from the first, or has work left. */
+/**
+ * Describes a replica that is not running (its status is null), has other updates than the first replica, or has work
+ * left. Returns null if all replicas are quiescent.
+ */
 export function findUnrest(
   replicas: ReadonlyMap<string, Status | null>,
   groupSize: number = replicas.size,
@@ -20,7 +23,8 @@ export function findUnrest(
   }
   for (const [name, status] of replicas as ReadonlyMap<string, Status>) {
     if (status.durable !== null && !isSame(status.durable, seenOf(status))) return `${name} has not stored all updates`;
-    // An absent replica acknowledges nothing, and may have the only copy of what an operation waits for.
+    // While a replica is absent, the others cannot empty their buffers: it acknowledges nothing, and may have the only
+    // copy of an update that a held-back operation needs.
     if (replicas.size < groupSize) continue;
     if (status.unacknowledgedCount > 0) return `${name} keeps ${status.unacknowledgedCount} updates for its peers`;
     if (status.heldBackCount > 0) return `${name} holds back ${status.heldBackCount} operations`;

@@ -1,6 +1,9 @@
-/** Measures how long a replica has done nothing about an update that it or a peer lacks. */
+/** Measures for how many rounds a replica has made no progress on an update that it or a peer lacks. */
 
-/** A replica may act only when a message reminds it, so it gets this many more chances after the bound. */
+/**
+ * How many more rounds with a message about a missing update are tolerated after the deadline. A replica may act only
+ * in response to such a message, so it needs these further chances.
+ */
 const REMINDERS_MAX = 4;
 
 export class Stall {
@@ -9,14 +12,15 @@ export class Stall {
   #lastRound = 0;
   #reminders = 0;
 
-  /** The replica has acted, or has a reason to wait. */
+  /** Resets the stall timer, because the replica has made progress or has a valid reason to wait. */
   clear(): void {
     this.#subject = null;
   }
 
   /**
-   * A message shows that `missing` are still lacking. Returns one that is overdue, with the rounds for which it has
-   * waited. The messages of one round count once, because a pause or a held link delivers many at a time.
+   * Called when a message shows that the updates in `missing` are still missing. Returns an overdue update and the
+   * number of rounds that it has waited, or null. Messages in the same round count once, because a pause or a held link
+   * delivers many at a time.
    */
   remind(
     missing: readonly string[],

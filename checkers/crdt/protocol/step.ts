@@ -1,6 +1,6 @@
 /**
- * What the protocol monitor hears: the inputs and outputs of a replica, recorded at its host's socket and timers, and
- * its public status before and after. None of it is reported by the replication code itself.
+ * The input of the protocol monitor: a replica's messages and rounds, recorded at its host's socket and timers, and its
+ * public status before and after each step. The replication code itself reports none of this.
  */
 import { type Counts, NONE } from "./counts.ts";
 
@@ -55,18 +55,21 @@ type KeyedMessage = Header &
 export type Message = DeltaMessage | OperationMessage | KeyedMessage;
 
 export type Status = {
-  /** The updates of each object. A replica of one object has the key "". */
+  /** The version vector of each object, by key. A replica of a single object uses the key "". */
   readonly objects: ReadonlyMap<string, Counts>;
-  /** Null for a keyed replica, which does not tell. */
+  /** The version vector of the updates that are durable. Null for a keyed replica, which does not expose it. */
   readonly durable: Counts | null;
   readonly trimmedAt: number;
-  /** Updates that are kept for peers, or objects that are queued for them. */
+  /** The number of updates buffered for peers or, in a keyed replica, the number of objects queued for peers. */
   readonly unacknowledgedCount: number;
   readonly heldBackCount: number;
   readonly refusedCount: number;
 };
 
-/** `sizes`: the encoded bytes of each delta, operation, object or piece in the message. */
+/**
+ * A message that a replica sent. `sizes` has the encoded size in bytes of each delta, operation, object or piece of
+ * state in it.
+ */
 export type Sent<M = Header> = { readonly to: string; readonly message: M; readonly sizes: readonly number[] };
 
 export type Effects<M = Header> = {
@@ -78,23 +81,23 @@ export type Effects<M = Header> = {
 export type Input<M = Header> = {
   readonly from: string;
   readonly message: M;
-  /** Its updates were made undecodable on the way, under a valid checksum. */
+  /** True if a fault made the updates in the message undecodable in transit, while keeping its checksum valid. */
   readonly isSpoiled: boolean;
 };
 
 export type Step<M = Header> = Effects<M> &
   (
     | { readonly kind: "round" }
-    /** What the handler of a message did before it waited for the disk. */
+    /** A message has arrived. This step covers its handler up to the first wait for the disk. */
     | ({ readonly kind: "message" } & Input<M>)
-    /** The handler of a message that carries updates has ended. */
+    /** The asynchronous handler of a message that carries updates has finished, including its disk write. */
     | ({ readonly kind: "handled" } & Input<M>)
   );
 
-/** The step in which a message arrives. */
+/** A replica's step in which a message arrives: the message, the status before and after, and the messages sent. */
 export type Arrival = Effects<Message> & Input<Message>;
 
-/** Reads a running replica. */
+/** Gives the protocol monitor access to the current status of a running replica. */
 export type Probe = { status(): Status };
 
 export function seenOf({ objects }: Status, key = ""): Counts {

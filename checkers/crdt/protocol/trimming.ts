@@ -1,7 +1,7 @@
 /**
- * A trim releases a replica from keeping history, so it needs evidence that has arrived: a report from every peer, all
- * about the same boots, of contents that are durable here. Reports must be true in turn.
- * systems/crdt/replication/stability.ts argues why each of these conditions is needed.
+ * Checks the rules for trimming history. A replica may trim only after it has received a report from every peer, all
+ * reports name the same boots, and the reported updates are durable locally. The reports that a replica sends must be
+ * accurate. systems/crdt/replication/stability.ts explains why each condition is needed.
  */
 import type { Boot } from "./boot.ts";
 import { type Counts, covers, isSame, NONE, nameOf, raised, textOf } from "./counts.ts";
@@ -9,7 +9,7 @@ import { type Message, type Report, type Status, type Step, seenOf } from "./ste
 
 export class Trimming {
   readonly #boot: Boot;
-  /** The reports of each peer, in the order of their arrival. */
+  /** The trimming reports received from each peer, in order of arrival. */
   readonly #reports: ReadonlyMap<string, Report[]>;
 
   constructor(boot: Boot) {
@@ -21,7 +21,10 @@ export class Trimming {
     this.#reports.get(peer)?.push(report);
   }
 
-  /** A restarted replica may have lost its clock with its disk, and would make updates below a trimmed time. */
+  /**
+   * Checks that a restarted replica has caught up with enough peers before it makes an update. It may have lost its
+   * logical clock with its disk, and could otherwise make an update below a time that was already trimmed.
+   */
   checkCaughtUp({ durable }: Status): void {
     const { incarnation, options } = this.#boot;
     if (incarnation === 1 || options.trimming === null) return;
@@ -31,7 +34,10 @@ export class Trimming {
       this.#boot.violate("crdt-stability", `made an update when it had yet to catch up with ${missing} of its peers`);
   }
 
-  /** Until all peers have named the same boots, one of them may still accept an older update from an ended boot. */
+  /**
+   * Checks that a replica trims history only when every peer's latest report names the same boots that it knows itself.
+   * Until then, a peer may still accept an older update from a boot that has ended.
+   */
   checkBoots({ before, after }: Step): void {
     if (this.#boot.options.trimming === null || after.trimmedAt <= before.trimmedAt) return;
     const boots = this.#knownBoots();
@@ -40,14 +46,17 @@ export class Trimming {
     this.#boot.violate("crdt-releases", `trimmed its history up to time ${after.trimmedAt}, though ${why}`);
   }
 
-  /** Checks the time of a trim, and the reports that the step sends. */
+  /**
+   * Checks that the reports sent in this step are accurate, and that the peers' reports and the durable updates justify
+   * any new trim time.
+   */
   checkEvidence(step: Step<Message>): void {
     for (const { to, message } of step.sent) {
       const flaw = message.type === "report" ? this.#flawOf(message, step) : null;
       if (flaw !== null) this.#boot.violate("crdt-stability", `sent ${to} a report ${flaw}`);
     }
     const { trimmedAt, durable } = step.after;
-    // A whole state brings its sender's trim along.
+    // Nothing to check if the trim time did not advance, or if it came with a state transfer and so is the sender's.
     if (trimmedAt <= step.before.trimmedAt || (step.kind === "message" && step.message.type === "part")) return;
     const isEvidence = ({ time, seen }: Report): boolean => time >= trimmedAt && covers(durable ?? NONE, seen);
     const what = `trimmed its history up to time ${trimmedAt}`;

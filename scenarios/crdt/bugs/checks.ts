@@ -1,6 +1,6 @@
 import type { Bug } from "../../bug.ts";
 
-/** The checks of the CRDT stores. */
+/** The checks that may detect a catalogued bug in the CRDT store scenarios. */
 export const CHECKS: Bug["checks"] = [
   "crdt-spec",
   "crdt-replicas",
@@ -18,7 +18,7 @@ export const CHECKS: Bug["checks"] = [
   "no-uncaught-error",
 ];
 
-/** The checks of the board in `crdt-document`. */
+/** The checks that may detect a catalogued bug through the board document of `crdt-document`. */
 export const BOARD_CHECKS: Bug["checks"] = [
   "document-patches",
   "document-cursors",

@@ -1,7 +1,8 @@
 /**
- * Catalogued bugs of the CRDT library. Id prefixes: RCRDT, fixed in rust-crdt; CTX, updates with an old context;
- * DECL, wrongly declined calls; DUR, durability; REQ, request ids; TRIM, trimming; ACK, missing acknowledgements;
- * RELAY, relaying; DECODE, bookkeeping that a decoder rebuilds; DOC, documents.
+ * Catalogued bugs of the CRDT library. Id prefixes: PUB, publicly reported in other projects; RCRDT, fixed in
+ * rust-crdt; CTX, updates with an old context; DECL, wrongly declined calls; DUR, durability; REQ, request ids; TRIM,
+ * trimming; ACK, missing acknowledgements; RELAY, relaying; DECODE, bookkeeping that a decoder rebuilds; DOC,
+ * documents.
  */
 import type { Bug } from "../../bug.ts";
 import { BOARD_CHECKS, CHECKS } from "./checks.ts";

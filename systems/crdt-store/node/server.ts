@@ -1,4 +1,4 @@
-/** `seedbed serve crdt-store`: replicated documents over HTTP. */
+/** The HTTP API of `seedbed serve crdt-store`, which serves replicated CRDT documents. */
 import { z } from "zod";
 import { HttpError, parseBody, type Request, type Route } from "../../kit/node/routes.ts";
 import type { System } from "../../kit/node/server.ts";
@@ -9,12 +9,15 @@ import { plainOf } from "../../membership/service.ts";
 import { type Documents, dropsOf, startDocuments } from "../documents.ts";
 
 const CHANGE = z.strictObject({ updates: UPDATES });
-/** Inside the single real port. */
+/** The replica's virtual port. The production host multiplexes all virtual ports over its single real peer port. */
 const REPLICA_PORT = 1;
-/** Updates that wait for the disk or for copies, also after their requests have timed out. */
+/**
+ * Maximum number of updates that may wait for the disk or for copies on peers. An update still counts after its HTTP
+ * request has timed out.
+ */
 const WAITING_MAX = 10_000;
 
-/** `peers` names the other replicas. */
+/** Returns the system that `seedbed serve crdt-store` runs. `peers` lists the other replicas, without this one. */
 export function crdtStoreSystem(peers: readonly string[]): System {
   return {
     name: "crdt-store",
@@ -35,7 +38,8 @@ function routesOf(documents: Documents, peers: readonly string[]): Route[] {
     const copies = query.get("copies") ?? "0";
     if (!/^\d+$/.test(copies) || Number(copies) > peers.length)
       throw new HttpError(400, `copies must be from 0 to ${peers.length}, the number of other replicas.`);
-    // Updates that need no copies must still succeed while the peers are down.
+    // Updates that need no copies get twice the limit, so that they still succeed while updates that wait for
+    // unreachable peers pile up.
     if (waiting >= (Number(copies) === 0 ? 2 : 1) * WAITING_MAX)
       throw new HttpError(503, "Too many updates are waiting for the disk or for copies. Try again.");
     waiting += 1;

@@ -1,10 +1,10 @@
 /**
- * The version vector: for each actor, how many of its updates are known. Also a set of dots: all (actor, n) with
- * 1 <= n <= get(actor), which is how removes say what they have seen.
+ * The version vector: for each actor, the number of its updates that are known. It also represents the set of dots
+ * (actor, n) with 1 <= n <= get(actor), which is how a remove records the updates that it has seen.
  *
- * A dot (actor, counter) names one update forever. An actor numbers its updates 1, 2, 3, … and never twice: one that
- * may have lost its state must take a new actor name. Parker et al. 1983, "Detection of mutual inconsistency in
- * distributed systems".
+ * A dot (actor, counter) permanently identifies one update. An actor numbers its updates 1, 2, 3, … and never reuses a
+ * number, so an actor that may have lost its state must take a new name. See Parker et al. 1983, "Detection of mutual
+ * inconsistency in distributed systems".
  */
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
@@ -19,16 +19,22 @@ export type Dot = { readonly actor: Actor; readonly counter: number };
 /** How two clocks relate: "before" means that the first is dominated by the second. */
 export type ClockOrder = "equal" | "before" | "after" | "concurrent";
 
-/** So many actors are earlier looked at in turn than searched: comparing for equality is cheaper than for order. */
+/**
+ * Up to this many actors, a lookup scans linearly instead of using binary search, because testing strings for equality
+ * is cheaper than ordering them.
+ */
 export const SCANNED_MAX = 8;
 
-/** What empty clocks hold in common: most of the deferred ones stay empty. Replaced by the first dot, never changed. */
+/**
+ * A frozen empty array that all new clocks share, because most clocks of deferred removes stay empty. Adding the first
+ * dot replaces it.
+ */
 const NO_DOTS = Object.freeze<Dot[]>([]) as Dot[];
 
 /** A version vector: for each actor, the number of its updates that are known. */
 export class Clock {
-  // Invariant: strictly ascending by actor, no counter is zero. Dots are never changed, so clocks and stores share
-  // them.
+  // Invariant: strictly ascending by actor, and no counter is zero. Dot objects are immutable, so clocks and stores can
+  // share them.
   #dots: Dot[] = NO_DOTS;
 
   /** Returns the smallest clock that contains these dots. */
@@ -38,12 +44,12 @@ export class Clock {
     return clock;
   }
 
-  /** True if it has no actor. */
+  /** True if the clock has no entries. */
   get isEmpty(): boolean {
     return this.#dots.length === 0;
   }
 
-  /** The number of actors. */
+  /** The number of actors in the clock. */
   get size(): number {
     return this.#dots.length;
   }
@@ -94,11 +100,11 @@ export class Clock {
     if (this.#dots[i]?.actor === actor) this.#dots.splice(i, 1);
   }
 
-  /** Raises to the pointwise maximum. */
+  /** Merges `other` into this clock, by taking the maximum of each actor's counters. */
   merge(other: Clock): void {
     for (let i = 0; i < other.#dots.length; i++) {
       const dot = other.#dots[i]!;
-      // Most clocks that meet have the same actors.
+      // Fast path: merged clocks usually have the same actors, so the entries at index `i` match.
       if (i >= this.#dots.length || this.#dots[i]!.actor !== dot.actor) this.raiseTo(dot);
       else if (this.#dots[i]!.counter < dot.counter) this.#dots[i] = dot;
     }
@@ -128,8 +134,8 @@ export class Clock {
   }
 
   /**
-   * Merges live dots. A dot stays if both clocks hold it, or if one holds it and the other side has never seen it. Each
-   * clock holds only the newest dot of an actor.
+   * Merges two clocks of live (not removed) dots, given the causal context of each side. A dot stays if both clocks
+   * hold it, or if one holds it and the other side has never seen it. Each clock holds only an actor's newest dot.
    */
   joinLive(seen: DotContext, theirs: Clock, theirsSeen: DotContext): void {
     if (this.equals(theirs)) return;
@@ -148,7 +154,7 @@ export class Clock {
     return !other.some((actor, counter) => counter > this.get(actor));
   }
 
-  /** True if both have the same entries. */
+  /** True if both clocks have the same entries. */
   equals(other: Clock): boolean {
     const { length } = this.#dots;
     if (length !== other.#dots.length) return false;
@@ -174,14 +180,14 @@ export class Clock {
     return isBefore ? "before" : "concurrent";
   }
 
-  /** The greatest clock that both cover: pointwise minimum. */
+  /** Returns the pointwise minimum, which is the greatest clock that both clocks cover. */
   greatestLowerBound(other: Clock): Clock {
     const result = new Clock();
     for (const { actor, counter } of this.#dots) result.raise(actor, Math.min(counter, other.get(actor)));
     return result;
   }
 
-  /** The entries on which both agree exactly. */
+  /** Returns a new clock with only the entries whose actor and counter are the same in both clocks. */
   intersection(other: Clock): Clock {
     const result = this.copy();
     result.retain((actor, counter) => other.get(actor) === counter);
@@ -216,7 +222,7 @@ export class Clock {
     for (let i = 0; i < this.#dots.length; i++) writeDot(writer, this.#dots[i]!);
   }
 
-  /** Decodes what `write` wrote. */
+  /** Decodes a clock that `write` encoded. */
   static read(reader: ByteReader): Clock {
     const result = new Clock();
     const count = reader.count("the number of actors in a clock", 2);
@@ -233,7 +239,7 @@ export class Clock {
     return result;
   }
 
-  /** Where the actor is, or would be. */
+  /** Returns the index of the actor's entry, or the index at which it would be inserted. */
   #find(actor: Actor): number {
     const dots = this.#dots;
     let low = 0;
@@ -247,7 +253,7 @@ export class Clock {
   }
 }
 
-/** A few pops are cheaper than setting a length. */
+/** Shortens the array to `length`. It pops, because a few pops are cheaper than assigning to `length`. */
 export function truncate(array: unknown[], length: number): void {
   while (array.length > length) array.pop();
 }

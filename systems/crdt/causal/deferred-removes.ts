@@ -1,9 +1,9 @@
 /**
- * Removes of keys that have not taken full effect: for each key a clock, kept until all that it covers was seen.
+ * Deferred removes: removes that arrived before some of the updates that they cover. Each key keeps the clock of such
+ * removes until all updates under that clock have been seen.
  *
- * Clocks of one key join by maximum (a clock is a set of dots, closed downwards). An update that arrives later under a
- * clock of its key is taken away again at once. Forgetting this lost removes in rust-crdt (commits eabc3d7, 595d9a2,
- * 376bbf4).
+ * The clocks of one key merge by pointwise maximum. An update that arrives later and is covered by its key's clock is
+ * removed immediately. rust-crdt lost removes by omitting this (commits eabc3d7, 595d9a2, 376bbf4).
  */
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { Clock } from "./clock.ts";
@@ -14,7 +14,10 @@ import { compareKeys, type ValueCodec, type ValueKey } from "../value-codec.ts";
 export type DeferredRemove<K> = { readonly key: K; readonly clock: Clock };
 export type DeferredRemoves<K> = Map<ValueKey, DeferredRemove<K>>;
 
-/** Notes the part of the clock that `seen` (and `otherSeen`) does not cover. */
+/**
+ * Records the part of a remove's clock that `seen` and `otherSeen` do not cover, so that it takes effect when those
+ * updates arrive.
+ */
 export function deferRemove<K>(
   removes: DeferredRemoves<K>,
   remove: { readonly id: ValueKey; readonly key: K; readonly clock: Clock },
@@ -78,7 +81,9 @@ export function readRemoves<K>(codec: ValueCodec<K>, reader: ByteReader, seen: D
   return removes;
 }
 
-/** Refuses deferred removes that should have taken away live dots of their keys. */
+/**
+ * Fails decoding if a deferred remove covers a live dot of its key, because a valid state would have removed that dot.
+ */
 export function refuseLive<K>(
   reader: ByteReader,
   removes: DeferredRemoves<K>,

@@ -1,10 +1,11 @@
 /**
- * The causal context: which dots a state has seen, as intervals for each actor (a version vector with exceptions).
+ * The causal context: the set of dots (update ids) that a state has seen, as intervals for each actor. It is also known
+ * as a version vector with exceptions.
  *
  * A replica that gets every update in order holds one interval [1, n] for each actor. Deltas and reordered operations
- * leave gaps, and the gap must be kept: claiming a dot that was never seen would make a later merge read it as "seen
- * and removed" (the causal delta-merging condition of Almeida, Shoker, Baquero 2018, "Delta state replicated data
- * types", is what a plain version vector would need instead).
+ * leave gaps, which must be kept: a later merge would treat a dot that was claimed but never seen as removed. A plain
+ * version vector would instead need the causal delta-merging condition of Almeida, Shoker, Baquero 2018, "Delta state
+ * replicated data types".
  */
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
@@ -13,17 +14,17 @@ import { demandActor, refuse } from "../arguments.ts";
 
 /** A causal context: a set of dots that may have gaps, stored as intervals per actor. */
 export class DotContext {
-  // Invariant: #actors ascends strictly; #ranges[i] is [low, high, low, high, …], each low <= high, and each low at
-  // least two above the high before it (touching intervals are one).
+  // Invariant: #actors is strictly ascending. #ranges[i] is [low, high, low, high, …] with low <= high, and each low is
+  // at least two above the previous high, because adjacent intervals are merged.
   readonly #actors: Actor[] = [];
   readonly #ranges: number[][] = [];
 
-  /** True if it has no dot. */
+  /** True if the context contains no dots. */
   get isEmpty(): boolean {
     return this.#actors.length === 0;
   }
 
-  /** True if it contains this dot. */
+  /** True if the context contains the dot (actor, counter). */
   has(actor: Actor, counter: number): boolean {
     const ranges = this.#rangesOf(actor);
     if (ranges === null) return false;
@@ -40,7 +41,7 @@ export class DotContext {
     return i < ranges.length && ranges[i]! <= low;
   }
 
-  /** Returns the contained intervals between `low` and `high`, as [low, high, low, high, …]. */
+  /** Returns the actor's intervals clipped to the range from `low` to `high`, as [low, high, low, high, …]. */
   within(actor: Actor, low: number, high: number): number[] {
     const ranges = this.#rangesOf(actor);
     const parts: number[] = [];
@@ -196,7 +197,7 @@ export class DotContext {
     }
   }
 
-  /** Decodes what `write` wrote. */
+  /** Decodes a context that `write` encoded. */
   static read(reader: ByteReader): DotContext {
     const result = new DotContext();
     const count = reader.count("the number of actors in a context", 4);
@@ -244,7 +245,10 @@ export class DotContext {
   }
 }
 
-/** The index of the first interval whose high is at least `counter`. */
+/**
+ * Returns the index in `ranges` of the low bound of the first interval that ends at or after `counter`, or
+ * `ranges.length` if there is none.
+ */
 function firstEndingAt(ranges: readonly number[], counter: number): number {
   let low = 0;
   let high = ranges.length / 2;
@@ -256,7 +260,10 @@ function firstEndingAt(ranges: readonly number[], counter: number): number {
   return low * 2;
 }
 
-/** `seen.next` for mutators, whose callers easily pass the whole state. Throws CrdtError "out-of-range". */
+/**
+ * Returns `seen.next(actor)`, the dot of the actor's next update. Throws CrdtError "out-of-range" if `seen` is not a
+ * context, because callers easily pass the whole state by mistake.
+ */
 export function nextDot(seen: DotContext, actor: Actor): Dot {
   return typeof seen?.next === "function" ? seen.next(actor) : refuse(seen, "a context: pass state.seen");
 }

@@ -1,13 +1,14 @@
 /**
- * Causal types: a store of dots under one causal context, and the join that all of them share.
+ * Causal CRDTs: a store of dots (update ids) paired with a causal context, and the merge that all such types share.
  *
- * A store holds what is live; the context says what was seen. Seen and not live means removed, so no tombstones are
- * needed. A store nested in a map shares the context of the map, which is what makes reset-remove exact.
+ * The store holds the live dots, and the context records all dots that were seen. A dot that was seen but is not live
+ * has been removed, so no tombstones are needed. A store nested in a map shares the map's context, which makes
+ * reset-remove exact.
  *
- * Removes speak in clocks: "of this key, everything up to these counters". The part of a clock that was not seen yet is
- * deferred: it waits in the store and takes effect when the update it means arrives. So the outcome does not depend on
- * the order of delivery. A deferred part is dropped once all it covers was seen; parts that outlived this in memory are
- * left out by `write`.
+ * A remove carries a clock, and removes all updates of its key up to those counters. The part of the clock that has not
+ * been seen yet is deferred: it stays in the store and takes effect when the covered update arrives. So the result does
+ * not depend on the order of delivery. A deferred part is dropped once everything that it covers has been seen, and
+ * `write` omits any such part that is still in memory.
  */
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { type Actor, Clock, type Dot } from "./clock.ts";
@@ -22,22 +23,22 @@ import type { ValueKey } from "../value-codec.ts";
 export type DotStore<T, O> = {
   readonly name: string;
   readonly signature: readonly number[];
-  /** The codec of its keys, members or values. A document needs it to edit the store. */
+  /** The codec of the store's keys, members or values. A document needs it to edit the store. */
   readonly codec?: ValueCodec<unknown>;
-  /** The store of a map's values. */
+  /** For a map, the store type of its values. Absent for other stores. */
   readonly nested?: DotStore<unknown, unknown>;
   create(): T;
   /** True if the store has no live dot, and `seen` covers all of its deferred removes. */
   isEmpty(store: T, seen: DotContext): boolean;
   /** Merges `other` into `store`. Pass both contexts as they were before the merge. Does not modify `seen`. */
   join(store: T, seen: DotContext, other: T, otherSeen: DotContext): void;
-  /** Drops everything live that the clock covers (reset-remove). */
+  /** Removes every live update that the clock covers (reset-remove). */
   reset(store: T, clock: Clock): void;
   /** Returns the dot of an operation that adds something, or null for a remove. */
   dotOf(op: O): Dot | null;
   /** Applies an operation, but adds nothing if its dot is already in `seen`. The caller then adds the dot to `seen`. */
   apply(store: T, seen: DotContext, op: O): void;
-  /** Returns the store of the operation's delta. The delta's context is the operation's dot. */
+  /** Returns the store part of an operation's delta. The delta's causal context is just the operation's dot. */
   deltaOf(op: O): T;
   /** Visits the live dots. A dot of a nested value may be visited more than once. */
   forEachLive(store: T, visit: (actor: Actor, counter: number) => void): void;
@@ -45,7 +46,7 @@ export type DotStore<T, O> = {
   validateOp(store: T, seen: DotContext, op: O): Violation | null;
   /** Validates a merge. `seen` is the context of `store`; only dots in it can conflict. */
   validateJoin(store: T, seen: DotContext, other: T): Violation | null;
-  /** Drops deferred parts that `seen` covers. */
+  /** Drops the deferred removes that are no longer needed, because `seen` contains all updates that they cover. */
   settle(store: T, seen: DotContext): void;
   write(writer: ByteWriter, store: T, seen: DotContext): void;
   /** Decodes a store. Its context `seen` must contain every live dot and must not cover any deferred clock. */
@@ -54,7 +55,10 @@ export type DotStore<T, O> = {
   readOp(reader: ByteReader): O;
 };
 
-/** A store of values, with the dots of all updates that it has seen. Methods take the whole state or one part. */
+/**
+ * The state of a causal CRDT: a store of live values, and the dots of all updates that it has seen. Some of a type's
+ * methods take the whole state, and others only `seen` or `store`.
+ */
 export type Causal<T> = { readonly seen: DotContext; readonly store: T };
 
 /** Makes a standalone CRDT type from a dot store by giving it its own causal context. */
@@ -66,7 +70,7 @@ export function causal<T, O>(store: DotStore<T, O>): CrdtType<Causal<T>, O> {
     validateMerge: (state, other) => store.validateJoin(state.store, state.seen, other.store),
     merge: (state, other) => {
       store.join(state.store, state.seen, other.store, other.seen);
-      // What was deferred waits for a gap to close: while none does, nothing is settled.
+      // A deferred remove can be dropped only when an actor's gapless prefix grows, which is when `merge` returns true.
       if (state.seen.merge(other.seen)) store.settle(state.store, state.seen);
     },
     validateOp: (state, op) => {
@@ -74,7 +78,7 @@ export function causal<T, O>(store: DotStore<T, O>): CrdtType<Causal<T>, O> {
       return (dot === null ? null : validateDot(dot, state.seen)) ?? store.validateOp(state.store, state.seen, op);
     },
     apply: (state, op) => {
-      // The remove of something absent is null.
+      // Removing something that is absent yields a null operation, which is a no-op.
       if (op === null) return;
       store.apply(state.store, state.seen, op);
       const dot = store.dotOf(op);
@@ -101,17 +105,21 @@ export function causal<T, O>(store: DotStore<T, O>): CrdtType<Causal<T>, O> {
 }
 
 /**
- * Adds to `deferred` the entries of a remove's clock under which a dot may still fall that neither context has seen.
+ * Adds to `deferred` each entry of a remove's `clock` that covers a dot which neither `seen` nor `otherSeen` contains
+ * yet.
  */
 export function defer(deferred: Clock, clock: Clock, seen: DotContext, otherSeen?: DotContext): void {
   for (const dot of clock.entries) {
     const have = seen.contiguous(dot.actor);
-    // A delta that follows what was seen has a context that starts there: the two together leave nothing to wait for.
+    // `otherSeen` may continue exactly where `seen` ends, as a delta's context does. Together they then cover the
+    // entry, so nothing is deferred.
     if (have < dot.counter && otherSeen?.hasRange(dot.actor, have + 1, dot.counter) !== true) deferred.raiseTo(dot);
   }
 }
 
-/** Drops the entries of a deferred clock that have been seen whole. */
+/**
+ * Drops each entry of a deferred remove's clock for which `seen` contains all of the actor's dots up to that counter.
+ */
 export function settleClock(deferred: Clock, seen: DotContext): void {
   if (!deferred.isEmpty) deferred.retain((actor, counter) => !isCovered(actor, counter, seen));
 }
@@ -120,7 +128,10 @@ export function isCovered(actor: Actor, counter: number, seen: DotContext): bool
   return seen.contiguous(actor) >= counter;
 }
 
-/** What `write` puts down of a deferred clock, and null when nothing is left of it. */
+/**
+ * Returns a copy of a deferred remove's clock without the entries that `seen` already covers, or null if no entry
+ * remains. Only this part is encoded.
+ */
 export function unsettled(deferred: Clock, seen: DotContext): Clock | null {
   if (deferred.isEmpty) return null;
   const rest = deferred.copy();
@@ -128,7 +139,7 @@ export function unsettled(deferred: Clock, seen: DotContext): Clock | null {
   return rest.isEmpty ? null : rest;
 }
 
-/** Reads a clock of live dots and refuses dots outside the context. */
+/** Decodes a clock of live dots. Fails if any of the dots is not in the context `seen`. */
 export function readLiveDots(reader: ByteReader, seen: DotContext): Clock {
   const dots = Clock.read(reader);
   for (const { actor, counter } of dots.entries) {
@@ -137,7 +148,10 @@ export function readLiveDots(reader: ByteReader, seen: DotContext): Clock {
   return dots;
 }
 
-/** Reads a deferred clock and refuses one that says nothing new. */
+/**
+ * Decodes the clock of a deferred remove. Fails if `seen` already covers any entry, because a canonical encoding omits
+ * such entries.
+ */
 export function readDeferred(reader: ByteReader, seen: DotContext): Clock {
   const clock = Clock.read(reader);
   clock.forEach((actor, counter) => {
@@ -152,7 +166,10 @@ function validateDot(dot: Dot, seen: DotContext): Violation | null {
   return unfit !== null || seen.has(dot.actor, dot.counter) ? unfit : missingBefore(dot, seen.contiguous(dot.actor));
 }
 
-/** A violation when the clock of a remove names updates that have not arrived: it would be deferred. */
+/**
+ * Returns a "missing-dots" violation if a remove's clock names an update that has not arrived, so that the remove would
+ * be deferred. Otherwise returns null.
+ */
 export function validateRemove(clock: Clock, seen: DotContext): Violation | null {
   for (const dot of clock.entries) {
     const have = seen.contiguous(dot.actor);
@@ -166,7 +183,10 @@ export function validateRemove(clock: Clock, seen: DotContext): Violation | null
   return null;
 }
 
-/** The dots of `theirs` that were seen here and are not live under the same key: removed, or spent twice. */
+/**
+ * Returns the dots of `theirs` that this replica has seen, but that are not live in `mine`, its clock for the same key.
+ * Each was either removed here, or wrongly reused for a different update.
+ */
 export function suspects(theirs: Clock, mine: Clock | undefined, seen: DotContext): Clock {
   const found = new Clock();
   for (const dot of theirs.entries) {
@@ -175,7 +195,7 @@ export function suspects(theirs: Clock, mine: Clock | undefined, seen: DotContex
   return found;
 }
 
-/** Finds the key that holds each live dot, to notice a dot that was spent twice. */
+/** An index from each live dot to the key that holds it. It detects a dot that was used for two different updates. */
 export class DotOwners<K> {
   readonly #owners: Map<Actor, Map<number, K>> = new Map();
 
@@ -187,7 +207,10 @@ export class DotOwners<K> {
     }
   }
 
-  /** A violation when one of the dots is live under another key. `liveOf` is needed if dots were removed since. */
+  /**
+   * Returns a "double-spent-dot" violation if one of the dots is live under a key other than `key`, or else null. Pass
+   * `liveOf` if dots may have been removed since they were indexed.
+   */
   conflict(dots: Clock, key: K, liveOf?: (key: K) => Clock | undefined): Violation | null {
     for (const { actor, counter } of dots.entries) {
       const owner = this.#owners.get(actor)?.get(counter);
@@ -201,8 +224,8 @@ export class DotOwners<K> {
 }
 
 /**
- * Caches the DotOwners of sets or maps, so that a redelivered update costs no visit of all entries. An index is built
- * on first use. It keeps removed dots, so it is dropped when it has doubled.
+ * Caches a `DotOwners` index for each set or map, so that validating a redelivered update does not scan all entries. An
+ * index is built on first use. It retains removed dots, so it is discarded once it may have doubled in size.
  */
 export class OwnerCache<E> {
   readonly #indexes: WeakMap<object, { readonly owners: DotOwners<ValueKey>; room: number }> = new WeakMap();
@@ -212,7 +235,10 @@ export class OwnerCache<E> {
     this.#dotsOf = dotsOf;
   }
 
-  /** Must be called after these keys may have gained dots. */
+  /**
+   * Adds the current dots of the keys `ids` to the cached index, if there is one. It must be called whenever those keys
+   * may have gained dots.
+   */
   update(entries: Map<ValueKey, E>, ids: Iterable<ValueKey>): void {
     const index = this.#indexes.get(entries);
     if (index === undefined) return;
@@ -223,7 +249,10 @@ export class OwnerCache<E> {
     if (index.room < 0) this.#indexes.delete(entries);
   }
 
-  /** A violation when one of the dots, which were seen before, is live under another key than `id`. */
+  /**
+   * Returns a "double-spent-dot" violation if one of `dots`, which this replica has already seen, is live under a key
+   * other than `id`. Otherwise returns null.
+   */
   conflict(entries: Map<ValueKey, E>, id: ValueKey, dots: Clock): Violation | null {
     if (dots.isEmpty) return null;
     if (!this.#indexes.has(entries)) {

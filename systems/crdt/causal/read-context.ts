@@ -1,24 +1,28 @@
 /**
- * Causal contexts: what a read saw, kept with the value so that a later write or remove speaks about exactly that.
+ * Read contexts: a record of the updates that a read saw, so that a later write or remove affects exactly those and
+ * nothing newer.
  *
- * A remove made of a read removes what was read and nothing newer. A context belongs to what it was read from: using
- * the context of one key to remove another would silently lose updates (a documented trap of rust-crdt), so it names
- * its subject and the mutators refuse a foreign one.
+ * A context is valid only for the key that was read. Using one key's context to remove another would silently lose
+ * updates, which is a documented pitfall of rust-crdt. So a context names its subject, and the mutators reject a
+ * context with another subject.
  */
 import type { Actor, Clock, Dot } from "./clock.ts";
 import { CrdtError, violation } from "../violation.ts";
 
-/** The subject of a context that was read from a whole set or map. */
+/** The `subject` of a read context that covers a whole set, map or register, instead of one key or member. */
 export const WHOLE: unique symbol = Symbol("whole");
 export type Subject = string | number | typeof WHOLE;
 
-/** The result of a read, with what `removeAfter` and `putAfter` need to affect only what it saw. */
+/**
+ * The result of a read, with its causal context. Pass it to `removeAfter` or `putAfter` to affect only what the read
+ * saw.
+ */
 export type ReadContext<V> = {
-  /** What was read. */
+  /** The value that the read returned. */
   readonly value: V;
-  /** The updates that produced the value, which a remove of it must cover. */
+  /** The clock of the updates that produced the value. A remove or write based on this read cancels these updates. */
   readonly removes: Clock;
-  /** Everything seen at the time of the read. */
+  /** The version vector of all updates that the replica had seen at the time of the read. */
   readonly seen: Clock;
   /** The key or member that was read, or `WHOLE`. */
   readonly subject: Subject;

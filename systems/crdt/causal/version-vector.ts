@@ -1,9 +1,9 @@
 /**
- * The version vector and the causal context as CRDTs of their own. An operation is a dot; a delta is a state with that
- * dot.
+ * The version vector and the causal context as standalone CRDTs. An operation is a dot, and a delta is a state that
+ * holds that dot.
  *
- * Use `versionVector` where operations of an actor arrive in order (a gap is a violation), `causalContext` where they
- * may not.
+ * Use `versionVector` if each actor's operations arrive in order, since it rejects a gap. Otherwise use
+ * `causalContext`.
  */
 import { Clock, type Dot, readDot, writeDot } from "./clock.ts";
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
@@ -47,7 +47,10 @@ export const causalContext: CrdtType<DotContext, Dot> = {
   readOp: readDot,
 };
 
-/** A violation when the dot is not the next one of its actor, nor one already seen. */
+/**
+ * Returns a violation if the dot is malformed or skips a counter, or else null. `have` is the number of its actor's
+ * updates that were seen without a gap.
+ */
 export function missingBefore(dot: Dot, have: number): Violation | null {
   const unfit = validateCount(dot.actor, dot.counter);
   if (unfit !== null || dot.counter <= have + 1) return unfit;

@@ -1,11 +1,17 @@
-/** Later updates of a document depend on earlier ones, so a refused timestamp would block all of its fields. */
+/**
+ * Disables the check for future timestamps in a document's last-writer-wins registers. A document applies updates in
+ * causal order, so one refused timestamp would block later updates to all of its fields.
+ */
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import type { LwwRegisterType } from "../types/lww-register.ts";
 import { crdtRecord, isRecord } from "../types/record.ts";
 import type { Violation } from "../violation.ts";
 import { isContainer, withInner } from "./container.ts";
 
-/** The same type, whose `lwwRegister`s accept and overwrite timestamps from the future. */
+/**
+ * Returns a variant of `type` whose `lwwRegister`s, at any depth, accept timestamps from the future and can overwrite
+ * them.
+ */
 export function withAnyClock(type: CrdtType<unknown, unknown>): CrdtType<unknown, unknown> {
   if (isContainer(type)) return withInner(type, withAnyClock(type.inner));
   if (isRecord(type)) {

@@ -1,9 +1,13 @@
-/** The recent updates of a document, from which it serves a peer that is not far behind. */
+/**
+ * A size-limited log of a document's recent updates. It lets a peer that is slightly behind catch up without receiving
+ * the whole document.
+ */
 import type { Clock } from "../causal/clock.ts";
 import type { Encoded } from "./format.ts";
 
 export class ChangeLog {
-  // Invariant: distinct committed updates, in causal order. Merged snapshots and large updates leave gaps.
+  // Invariant: holds distinct committed updates in causal order. It can have gaps, because merged snapshots and
+  // oversized updates are not logged in full.
   readonly #changes: Encoded[] = [];
   readonly #bytesMax: number;
   #bytes = 0;
@@ -23,12 +27,16 @@ export class ChangeLog {
     while (this.#bytes > this.#bytesMax) this.#bytes -= this.#changes.shift()!.bytes.length;
   }
 
-  /** Adds the updates that came with a snapshot of the version `theirs`. None of them may be in the log. */
+  /**
+   * Adds `news`, the updates that came with a snapshot whose version vector is `theirs`. None of them may be in the log
+   * already.
+   */
   merge(news: readonly Encoded[], theirs: Clock): void {
     const ours = this.#changes.splice(0);
     const isKnown = ({ actor, sequence }: Encoded): boolean => theirs.has(actor, sequence);
     this.#bytes = 0;
-    // The updates that the sender lacks go last, or its log could push them out just before it asks for them.
+    // Put the updates that the sender lacks last. Otherwise the sender's updates could evict them just before it asks
+    // for them.
     const ordered = ours.filter(isKnown).concat(
       news,
       ours.filter((change) => !isKnown(change)),
@@ -36,7 +44,10 @@ export class ChangeLog {
     for (const change of ordered) this.add(change);
   }
 
-  /** The updates of `ours` that `theirs` lacks, or null if the log no longer has all of them. */
+  /**
+   * Returns the updates in version `ours` that version `theirs` lacks, in causal order. Returns null if the log no
+   * longer has all of them.
+   */
   between(theirs: Clock, ours: Clock): Encoded[] | null {
     let count = 0;
     for (const { actor, counter } of ours.entries) count += Math.max(0, counter - theirs.get(actor));

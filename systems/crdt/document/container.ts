@@ -1,4 +1,7 @@
-/** Tables and movable lists hold many values of one type, into which a document's schema descends. */
+/**
+ * Helpers for containers, which are tables and movable lists. A container holds many values of one inner type, and a
+ * document's schema includes that type.
+ */
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import { type MovableListType, movableList } from "../lists/movable-list.ts";
 import type { MovableList } from "../lists/movable-state.ts";
@@ -13,13 +16,13 @@ export function isContainer(type: AnyType): type is Container {
   return (tag === TYPE_TAG.table || tag === TYPE_TAG.movableList) && "inner" in type;
 }
 
-/** The same container for values of another type. */
+/** Returns a container type of the same kind and key codec as `type`, whose values have the type `inner`. */
 export function withInner(type: Container, inner: AnyType): Container {
   if (inner === type.inner) return type;
   return "codec" in type ? crdtTable(type.codec, inner) : movableList(inner);
 }
 
-/** The entries in the state of a container, including the hidden ones. */
+/** Returns the entries of a table's or movable list's state, including the hidden (deleted) entries. */
 export function tableOf(state: unknown): AnyTable {
   return state instanceof Map ? state : (state as MovableList<unknown>).table;
 }

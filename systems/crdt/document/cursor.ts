@@ -1,9 +1,9 @@
 /**
- * A cursor is the dot of an element and a side of it, or an end of the list. It follows from the state alone, so all
- * documents with the same updates resolve it alike.
+ * Cursors in a document's lists. A cursor is the dot of an element together with a side of that element, or an end of
+ * the list. Its position depends only on the state, so all documents with the same updates resolve it identically.
  *
- * Its bytes are a CRC-32, the format's version, a CRC-32 of the list's path, the side, and the dot if there is one.
- * Every list numbers its own dots, so without the path a cursor would resolve in the wrong list.
+ * The encoding is a CRC-32, the format version, a CRC-32 of the list's path, the side, and the dot if there is one.
+ * Every list numbers its own dots, so without the path a cursor could resolve in the wrong list.
  */
 import { ByteWriter } from "../../kit/bytes.ts";
 import { CHECKSUM_BYTES, crc32, openChecksum, sealChecksum } from "../../kit/checksum.ts";
@@ -15,11 +15,17 @@ import { CrdtError, violation } from "../violation.ts";
 import type { Place } from "./place.ts";
 import type { ListShape } from "./shape.ts";
 
-/** A cursor stays `"before"` the element that follows its position, or `"after"` the one that precedes it. */
+/**
+ * The side on which a cursor is anchored: `"before"` the element that follows its position, or `"after"` the element
+ * that precedes it.
+ */
 export type CursorSide = "before" | "after";
 
 const FORMAT = 1;
-/** These differ from the kinds in format.ts, so that no other bytes of a document pass for a cursor. */
+/**
+ * The byte that encodes a cursor's side. The values differ from `KIND` in format.ts, so that a document's other
+ * encodings are never mistaken for a cursor.
+ */
 const SIDE = { before: 3, after: 4 } as const;
 
 export function cursorAt(place: Place, position: number, side: CursorSide): Uint8Array {

@@ -1,6 +1,6 @@
 /**
- * A record that is edited, observed, saved and synchronized without a host. Updates travel as operations, and apply in
- * causal order.
+ * A CRDT document: a record of CRDT fields that can be edited, observed, saved and synchronized without a `Host`.
+ * Updates are exchanged as operations, and applied in causal order.
  */
 import { discardPromise, shown } from "../../kit/demands.ts";
 import type { Actor } from "../causal/clock.ts";
@@ -24,40 +24,60 @@ import { plainOf, type Shape, shapeOf } from "./shape.ts";
 import { States, type Watcher } from "./states.ts";
 
 export type DocumentOptions = {
-  /** The size of the recent updates that are kept and saved. A peer further behind gets all data. Default: 65,536. */
+  /**
+   * Maximum total size in bytes of the recent updates that the document keeps and includes in saves. A peer that is
+   * further behind receives the whole document. Default: 65,536.
+   */
   readonly logBytesMax?: number;
-  /** Draws the actor's name, which must never repeat. In a simulation, pass `host.random`. Default: Web Crypto. */
+  /**
+   * The random source for the document's actor name, which must be unique. In a simulation, pass `host.random`.
+   * Default: Web Crypto.
+   */
   readonly random?: { uint32(): number };
   /**
-   * The records of earlier versions of the application. A document finds them by itself if the added fields end the
-   * outermost record, or are at most 3 of 46, 4 of 25, or any of 14 fields, counting nested ones. Default: none.
+   * Earlier versions of the record. They are needed only if an old save fails to load after you added fields. A
+   * document recognizes an earlier record by itself if the new fields are the last ones of the outermost record.
+   * Otherwise it can recognize any added fields if it has up to 14 fields in total, 4 added fields if it has up to 25,
+   * and 3 if it has up to 46. Nested fields count. Default: none.
    */
   readonly earlier?: readonly CrdtType<unknown, unknown>[];
 };
 
 /** The options of `update` and `receive`. */
 export type ChangeOptions = {
-  /** Any value that names the cause of the change for observers. It is not sent. Nested updates share the outer one. */
+  /**
+   * Any value that tells observers what caused the change. It is not sent to peers. A nested update uses the origin of
+   * the outermost update.
+   */
   readonly origin?: unknown;
 };
 
-/** What one call of `update` or `receive` has done, for the listeners. */
+/** The effects of one call of `update` or `receive`, collected for notifying the listeners. */
 type Call = {
   readonly origin: unknown;
   readonly isLocal: boolean;
   readonly applied: Change[];
-  /** The fields that a snapshot has changed, if there are subscribers. Null without a new snapshot. */
+  /**
+   * The fields that a merged snapshot changed. Null if the call merged no snapshot, and empty if there are no
+   * subscribers.
+   */
   merged: string[] | null;
-  /** Null without observers. */
+  /** The patches for the call's changes. Null if the document has no observers, so that none are computed. */
   readonly patches: Patch[] | null;
   readonly watchers: Watcher[];
 };
 
-/** Further early updates are dropped. The version does not count them, so `changesSince` supplies them again. */
+/**
+ * Maximum number of received updates that may wait for their causal dependencies. Further ones are dropped. The version
+ * excludes them, so a peer's `changesSince` sends them again.
+ */
 const WAITING_COUNT_MAX = 100_000;
 const ASYNC_UPDATE = "An update cannot be an async function or return a promise. Await first, and then update.";
 
-/** One copy of a shared record. Each instance writes as a new actor, so a save can be loaded any number of times. */
+/**
+ * One replica of a shared document, which is a record of CRDT fields. Each instance writes as a new actor, so a save
+ * can be loaded any number of times.
+ */
 export class CrdtDocument<F extends RecordFields> {
   /** The editor of each field. Outside `update`, each edit is an update of its own. */
   readonly fields: Editors<F>;
@@ -95,8 +115,8 @@ export class CrdtDocument<F extends RecordFields> {
   }
 
   /**
-   * Creates a document from the result of `save`, and throws like `receive`. The record may have more fields than the
-   * saved one, also in nested records. They start empty.
+   * Creates a document from the result of `save`, and throws the same errors as `receive`. The record may have more
+   * fields than the saved one, also in nested records. Those fields start empty.
    */
   static load<F extends RecordFields>(
     type: RecordType<F>,
@@ -114,8 +134,9 @@ export class CrdtDocument<F extends RecordFields> {
   }
 
   /**
-   * Makes one atomic update of all edits in a synchronous function. If that throws, nothing changes. If it returns a
-   * promise, `update` throws TypeError, nothing changes, and the editors that it was given refuse all later edits.
+   * Runs the synchronous function `edit`, and commits all of its edits as one atomic update. If it throws, nothing
+   * changes. If it returns a promise, `update` throws TypeError, nothing changes, and the editors passed to it refuse
+   * all later edits.
    */
   update<R>(edit: (fields: Editors<F>) => R, options?: ChangeOptions): R {
     if (edit?.constructor.name === "AsyncFunction") throw new TypeError(ASYNC_UPDATE);
@@ -124,7 +145,8 @@ export class CrdtDocument<F extends RecordFields> {
     if (unknown !== undefined && unknown !== null)
       throw new TypeError(`The options of an update have ${shown(unknown)}, expected { origin }.`);
     let isRefused = false;
-    // An update has editors of its own, because an async helper goes on after its update was undone.
+    // Each update gets its own editors, so that they can be disabled if `edit` returns a promise. Its async code keeps
+    // running after the update is rolled back.
     const place = this.#place({ isRefused: () => isRefused });
     return this.#atomically(() => {
       const result = edit(lazyEditorsOf(this.#type.fields, place) as Editors<F>);
@@ -160,16 +182,16 @@ export class CrdtDocument<F extends RecordFields> {
   }
 
   /**
-   * Calls the listener after each change, until the returned function is called. If it throws, the change stays, the
-   * other listeners run, and the call that made the change throws an AggregateError.
+   * Calls the listener after each change, until the returned function is called. If the listener throws, the change
+   * stays, the other listeners still run, and the call that made the change throws an AggregateError.
    */
   subscribe(listener: (event: DocumentEvent<keyof F & string>) => void): () => void {
     return this.#listeners.subscribe(listener);
   }
 
   /**
-   * Like `subscribe`, but the listener gets patches that continue from what `read` returns now. It is not called if there
-   * are none. If listeners edit, the document can be ahead of the event.
+   * Like `subscribe`, but the listener gets patches that apply to the value that `read` returns now. It is not called
+   * for a change without patches. If listeners make edits, the document can be ahead of the event.
    */
   observe(listener: (event: PatchEvent) => void): () => void {
     if (this.#states.isUpdating)
@@ -177,12 +199,15 @@ export class CrdtDocument<F extends RecordFields> {
     return this.#listeners.observe(listener);
   }
 
-  /** Says which updates this document has, for a peer's `changesSince`. */
+  /** Returns the encoded version vector of this document. Pass it to a peer's `changesSince`. */
   version(): Uint8Array {
     return encodeVersion(this.#schema, this.#states.committed.version);
   }
 
-  /** Returns what a document of that version lacks, for its `receive`. */
+  /**
+   * Returns the changes that a peer with the given `version()` lacks, for that peer's `receive`. If the log of recent
+   * updates no longer has them all, returns a whole save.
+   */
   changesSince(version: Uint8Array | ArrayBuffer): Uint8Array {
     const missing = this.#log.between(decodeVersion(this.#schema, version), this.#states.committed.version);
     return missing === null ? this.save() : encodeChanges(this.#schema, missing);
@@ -194,9 +219,10 @@ export class CrdtDocument<F extends RecordFields> {
   }
 
   /**
-   * Applies changes or a save, in any order and any number of times. Returns false if some of them wait, unsaved, for
-   * earlier ones. They may come from a record with fewer fields. Damaged bytes and any other record throw DecodeError,
-   * and change nothing. An update that a field's type refuses throws CrdtError, and only the updates before it stay.
+   * Applies changes or a save, in any order and any number of times. Returns false if some of the changes must wait for
+   * earlier ones. Waiting changes are not included in saves. The bytes may come from a record with fewer fields.
+   * Damaged bytes, or bytes of any other record, throw DecodeError and change nothing. If a field's type refuses an
+   * update, this throws CrdtError, and only the updates before that one stay applied.
    */
   receive(bytes: Uint8Array | ArrayBuffer, options?: ChangeOptions): boolean {
     if (this.#states.isUpdating) throw new TypeError("A document cannot receive changes inside an update.");
@@ -217,7 +243,10 @@ export class CrdtDocument<F extends RecordFields> {
     return changes.every(({ actor, sequence }) => version.has(actor, sequence));
   }
 
-  /** The decoded operation is what peers will apply, and shares nothing with the caller's values. */
+  /**
+   * Stages a local operation after encoding and decoding it. That way the document applies exactly what its peers will,
+   * and shares no object with the caller.
+   */
   #edit(given: RecordOp): void {
     this.#states.stage(decodedIfFit(this.#type, this.#states.draft, given, true));
   }

@@ -1,4 +1,7 @@
-/** Editors read and change the fields of a document, and hide states, actors and operations. They hold no data. */
+/**
+ * Editors read and change the fields of a document, so that callers need not handle states, actors or operations. An
+ * editor holds no data itself.
+ */
 import { shown } from "../../kit/demands.ts";
 import type { Clock } from "../causal/clock.ts";
 import { checkRange } from "../lists/lists.ts";
@@ -29,13 +32,13 @@ import { plainOf } from "./shape.ts";
 
 /** Edits a text, where `C` is a string, or a list, where it is an array. */
 export type ListEditor<C> = {
-  /** The number of elements, or of UTF-16 code units. */
+  /** The number of elements in a list, or of UTF-16 code units in a text. */
   readonly length: number;
   /** Inserts before `position`. */
   insert(position: number, content: Readonly<C>): void;
   /** Inserts at the end. */
   push(content: Readonly<C>): void;
-  /** Deletes `count` elements. Default: 1. */
+  /** Deletes `count` elements, starting at `position`. `count` defaults to 1. */
   delete(position: number, count?: number): void;
   /** Returns the whole text or list. */
   read(): C;
@@ -43,19 +46,24 @@ export type ListEditor<C> = {
 /** Edits a Fugue or RGA text or list, which also has cursors. */
 export type CursorListEditor<C> = ListEditor<C> & {
   /**
-   * Returns bytes that follow a position through later edits, in every copy of the document. The cursor stays
-   * `"before"` the next element, which is the default, or `"after"` the previous one. Without one, it stays at that end.
+   * Returns a cursor: bytes that track a position through later edits, in every copy of the document. The cursor stays
+   * `"before"` the next element (the default) or `"after"` the previous element. If there is no such element, it stays
+   * at that end of the list.
    */
   cursorAt(position: number, side?: CursorSide): Uint8Array;
   /**
-   * Returns the position of a cursor, or null if its element has not arrived. If that was deleted, it is where the
-   * element was. Throws DecodeError for damaged bytes, and CrdtError "foreign-context" for a cursor of another field.
+   * Returns the position of a cursor, or null if its element has not arrived yet. If the element was deleted, returns
+   * the position where it was. Throws DecodeError for damaged bytes, and CrdtError "foreign-context" for a cursor of
+   * another field.
    */
   positionOf(cursor: Uint8Array | ArrayBuffer): number | null;
 };
-/** Edits a counter by whole amounts. */
+/** Edits a counter. `add` takes an integer amount. */
 export type CounterEditor = { add(amount: number): void; read(): number };
-/** Edits a flag or a register. Of concurrent values of an `mvRegister`, `read` returns the last in key order. */
+/**
+ * Edits a flag or a register. If an `mvRegister` holds concurrent values, `read` returns the one that sorts last by its
+ * codec's key.
+ */
 export type ValueEditor<T, Unset = undefined> = { set(value: T): void; read(): T | Unset };
 /** Edits a set. */
 export type SetEditor<T> = { add(value: T): void; delete(value: T): void; has(value: T): boolean; read(): T[] };
@@ -65,9 +73,12 @@ export type MapEditor<K, E> = { at(key: K): E; delete(key: K): void; has(key: K)
 export type TableEditor<K, E> = {
   /** Makes the key present, and returns its editor. A key that was deleted gets its value back. */
   add(key: K): E;
-  /** Returns the editor of a present key. Throws CrdtError "unknown-member". */
+  /** Returns the editor of a key's value. Throws CrdtError "unknown-member" if the key is absent. */
   get(key: K): E;
-  /** Hides the key, even if others add or edit it concurrently. */
+  /**
+   * Deletes the key, even if other replicas add or edit it concurrently. The value is only hidden, and `add` restores
+   * it.
+   */
   delete(key: K): void;
   /** Whether the key is present. */
   has(key: K): boolean;
@@ -78,17 +89,20 @@ export type TableEditor<K, E> = {
 };
 /** Edits a movable list, whose items have the editor `E`. The editor of a deleted item refuses edits. */
 export type MovableListEditor<E> = {
-  /** The number of present items. */
+  /** The number of items in the list, not counting deleted ones. */
   readonly length: number;
   /** Inserts an empty item before `position`, and returns its id, which is the same in every copy of the document. */
   insert(position: number): string;
   /** Inserts an empty item at the end, and returns its id. */
   push(): string;
-  /** Returns the editor of a present item. Throws CrdtError "unknown-member". */
+  /** Returns the editor of an item. Throws CrdtError "unknown-member" if the item is absent. */
   get(id: string): E;
   /** Moves a present item, so that it is at `position` afterwards. */
   move(id: string, position: number): void;
-  /** Hides the item, even if others move or edit it concurrently. */
+  /**
+   * Deletes the item, even if other replicas move or edit it concurrently. The item is only hidden, and `restore` shows
+   * it again.
+   */
   delete(id: string): void;
   /** Shows a deleted item again, with its value and in its place. */
   restore(id: string): void;
@@ -100,13 +114,16 @@ export type MovableListEditor<E> = {
   idAt(position: number): string;
   /** Returns the ids of the present items in order. */
   ids(): string[];
-  /** Returns their values in the same order. */
+  /** Returns the values of the present items, in list order. */
   read(): ReadOf<E>[];
 };
 type Entries<E> = { [key: string]: Exclude<ReadOf<E>, undefined> };
-/** The plain value of an editor, or of a record of editors. */
+/**
+ * The type of the plain value that an editor's `read` returns. For a record of editors, it is the record of their
+ * values.
+ */
 export type ReadOf<E> = E extends { read(): infer V } ? V : { -readonly [K in keyof E]: ReadOf<E[K]> };
-/** The editor of each field. */
+/** Maps a record's field types `F` to an object with an editor for each field. */
 export type Editors<F> = { readonly [K in keyof F]: EditorOf<F[K]> };
 
 // biome-ignore format: This is a table.
@@ -164,7 +181,10 @@ export function editorOf(place: Place): object {
   }
 }
 
-/** Like `editorOf` for a record, but it makes only the editors that are used, which keeps a large record fast. */
+/**
+ * Returns the editors of a record's fields, like `editorOf`, but creates each one on first access. This keeps updates
+ * of a large record fast.
+ */
 export function lazyEditorsOf(fields: { readonly [field: string]: unknown }, place: Place): object {
   const get = (made: Record<string, unknown>, field: string): unknown => {
     if (Object.hasOwn(fields, field) && made[field] === fields[field]) made[field] = editorOf(place.at(field));
@@ -216,7 +236,7 @@ function tableEditor(shape: TableShape, place: Place): TableEditor<unknown, obje
   return {
     add: (key) => {
       if (!has(key)) place.emit(type.add(place.get(), place.actor, key));
-      // A listener may have deleted the key again.
+      // Do not use `get`, which would throw if a listener has already deleted the key again.
       return editorOf(place.at(copyIn(codec, key)));
     },
     get,
@@ -274,7 +294,10 @@ function registerEditor({ read, readAll, write }: RegisterShape, place: Place): 
   return readAll === null ? editor : Object.assign(editor, { readAll: () => readAll(place.get()) });
 }
 
-/** All editors share one getter. With one of its own, each would be a slow kind of object, and each update makes some. */
+/**
+ * Adds the `length` getter to a list editor. All editors share one getter function, because separate getters would make
+ * the engine use slow objects, and every update creates editors.
+ */
 function withLength<E>(editor: Omit<E, "length"> & { [LENGTH](): number }): E {
   return Object.defineProperty(editor, "length", LENGTH_PROPERTY) as E;
 }

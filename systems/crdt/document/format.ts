@@ -1,6 +1,7 @@
 /**
- * The bytes of a document. All begin with a CRC-32, the format's version, a CRC-32 of the schema and a kind. Then
- * comes a clock, or a list of changes, or a snapshot with the latest of the changes that it contains.
+ * The binary format of a document's versions, changes and saves. Each starts with a CRC-32, the format version, a
+ * CRC-32 of the schema and a kind byte. The rest is a clock, a list of changes, or a snapshot followed by its most
+ * recent changes.
  */
 import { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "../../kit/checksum.ts";
@@ -9,11 +10,14 @@ import type { RecordOp, RecordState, RecordType } from "../types/record.ts";
 import { type Schema, widen } from "./schema.ts";
 
 export type Encoded = { readonly actor: string; readonly sequence: number; readonly bytes: Uint8Array };
-/** One update. It follows its actor's previous update, and those of `needs`. */
+/** One update of a document. It causally depends on its actor's previous update and on the updates in `needs`. */
 export type Change = Encoded & { readonly needs: Clock; readonly ops: readonly RecordOp[] };
-/** `heads` are the updates of `version` that no other one follows. */
+/** A document's state at `version`. `heads` has the updates of `version` on which no other update depends. */
 export type Snapshot = { readonly version: Clock; readonly heads: Clock; readonly state: RecordState };
-/** A snapshot with the latest of its updates. They have been validated, and are only passed on. */
+/**
+ * A decoded save: a snapshot, and in `log` the most recent updates that it already contains. Those are not applied
+ * again, only kept for peers.
+ */
 export type Save = Snapshot & { readonly log: Encoded[] };
 
 const FORMAT = 1;
@@ -52,7 +56,10 @@ export function encodeChanges(schema: Schema, changes: readonly Encoded[], snaps
   return sealChecksum(writer.finish());
 }
 
-/** Converts what an earlier record has written to the present one. */
+/**
+ * Decodes the result of `changesSince` or `save` into the changes to apply and the save, if there is one. Data written
+ * with an earlier version of the record is converted to the current version.
+ */
 export function decodeChanges(schema: Schema, bytes: Uint8Array | ArrayBuffer): [Change[], Save | undefined] {
   const [reader, written] = open(schema, bytes);
   const kind = reader.byte();
@@ -82,7 +89,8 @@ function readChange({ type }: Schema, written: RecordType, bytes: Uint8Array): C
   const dot = readDot(reader);
   const needs = Clock.read(reader);
   while (reader.remaining > 0) ops.push(written.readOp(reader));
-  // An operation's bytes have the position of its field, which added fields shift.
+  // Re-encode a change from an earlier record, because an operation's encoding has its field's index, which added
+  // fields shift.
   if (written !== type) return changeOf(type, dot, needs, ops);
   return { actor: dot.actor, sequence: dot.counter, needs, ops, bytes };
 }

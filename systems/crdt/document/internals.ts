@@ -1,22 +1,33 @@
-/** What a document offers to its undo histories, and to no other code. An application without undo bundles none. */
+/**
+ * The private interface between a document and its undo histories. It is separate so that an application without undo
+ * does not bundle the undo code.
+ */
 import type { Actor } from "../causal/clock.ts";
 import type { Renaming } from "../undo/step.ts";
 import type { Place } from "./place.ts";
 import type { Watcher } from "./states.ts";
 
 export type Recorder = {
-  /** A local update is about to commit. Returns null to ignore it. */
+  /**
+   * Called when a local update is about to commit. Returns a watcher for its operations, or null to ignore the update.
+   */
   begin(origin: unknown): Watcher | null;
-  /** Each history learns what the undo of any history has restored. */
+  /**
+   * Called on every history of a document when any of them has restored data under new dots, so that it can update its
+   * references to the old dots.
+   */
   rename(renamings: readonly Renaming[], actor: Actor): void;
 };
 
 export type Internals = {
-  /** The committed state, which is only for reading. */
+  /** The root of the document's committed state. It is read-only: operations emitted through it are discarded. */
   readonly committed: Place;
   readonly recorders: Set<Recorder>;
   isUpdating(): boolean;
-  /** Like the document's `update`, but the places also accept edits of hidden values. */
+  /**
+   * Runs an atomic update like the document's `update`, but also allows edits of values that a table or movable list
+   * hides.
+   */
   update<R>(edit: (root: Place) => R, origin: unknown): R;
 };
 
@@ -26,7 +37,7 @@ export function attachInternals(document: object, internals: Internals): void {
   Object.defineProperty(document, INTERNALS, { value: internals });
 }
 
-/** Undefined for anything but a document. */
+/** Returns the internals of a `CrdtDocument`, or undefined if the argument is not a document. */
 export function internalsOf(document: unknown): Internals | undefined {
   return (document as { readonly [INTERNALS]?: Internals } | null | undefined)?.[INTERNALS];
 }

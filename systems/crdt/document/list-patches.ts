@@ -1,4 +1,7 @@
-/** The patches of texts and lists. They follow dots, so a repeated line or a surrogate pair cannot mislead them. */
+/**
+ * Computes the patches for texts and lists. Elements are matched by their dots (unique ids) and not by content, so
+ * repeated lines or surrogate pairs cannot produce a wrong patch.
+ */
 import { equalStates } from "../crdt.ts";
 import type { DotRange } from "../lists/origin-run.ts";
 import type { Span } from "../lists/span.ts";
@@ -8,7 +11,10 @@ import type { Content, ListOp, ListShape, ListState } from "./shape.ts";
 
 type Piece = { readonly position: number; readonly content: Content | null };
 
-/** Like `watch`. */
+/**
+ * Call this before applying `op` to the list. Returns a function to call afterwards, which writes the operation's
+ * patches to `out`.
+ */
 export function watchList(shape: ListShape, list: ListState, op: ListOp, out: PatchWriter): () => void {
   const length = shape.type.lengthOf(list);
   const replaceAll = (): void => out.splice(0, length, shape.type.read(list));
@@ -19,13 +25,17 @@ export function watchList(shape: ListShape, list: ListState, op: ListOp, out: Pa
       op.kind === "insert"
         ? visibleSpans(list, [{ actor: op.dot.actor, counter: op.dot.counter, length: op.content.length }])
         : [];
-    // No editor repeats a dot, but such an operation is valid, and its spans then say more than has happened.
+    // If the lengths do not add up, the operation reused a dot, so its spans overstate the change. No editor does that,
+    // but it is valid, so replace the whole list.
     if (list.length !== length + countOf(inserted) - countOf(deleted)) replaceAll();
     else write(shape, list, { deleted, inserted }, out);
   };
 }
 
-/** Like `diff`. */
+/**
+ * Writes to `out` the patches that turn the list `before` into `after`, which must be the result of a merge into
+ * `before`.
+ */
 export function diffLists(shape: ListShape, before: ListState, after: ListState, out: PatchWriter): void {
   const { type } = shape;
   if (shape.family !== "opaque")
@@ -33,14 +43,17 @@ export function diffLists(shape: ListShape, before: ListState, after: ListState,
   else if (!equalStates(type, before, after)) out.splice(0, type.lengthOf(before), type.read(after));
 }
 
-/** The parts of the ranges that are visible, by ascending position. */
+/** Returns the parts of the dot ranges that are visible in the list, sorted by position. */
 export function visibleSpans(list: ListState, ranges: readonly DotRange[]): Span<Content>[] {
   const spans: Span<Content>[] = [];
   for (const range of ranges) for (const span of list.spansOf(range)) if (span.content !== null) spans.push(span);
   return spans.length > 1 ? spans.sort((a, b) => a.position - b.position) : spans;
 }
 
-/** Both kinds of pieces ascend. Deleted ones have their old positions, and inserted ones their new positions. */
+/**
+ * Writes the splices for deleted and inserted pieces of a list. Both arrays must be sorted by position. Deleted pieces
+ * have their positions in the old list, and inserted pieces in the new list.
+ */
 function write(
   { isText }: ListShape,
   { kind: { codec } }: ListState,

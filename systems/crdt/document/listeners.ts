@@ -1,16 +1,25 @@
-/** The listeners of a document. A change that a listener makes is queued, so that all get the events in order. */
+/**
+ * The listeners of a document. Events for changes that a listener makes are queued, so that every listener receives the
+ * events in order.
+ */
 import { copyPlain, type Patch } from "./patch-list.ts";
 
-/** What a listener gets: the fields that were edited, and bytes for `receive` that it may send or store. */
+/**
+ * The event that a `subscribe` listener gets: the fields that changed, and the encoded `changes`, which it may store or
+ * send to a peer's `receive`.
+ */
 export type DocumentEvent<Field = string> = { fields: readonly Field[]; changes: Uint8Array; isLocal: boolean };
 
-/** What an observer gets for one call of `update` or `receive`. */
+/** The event that an `observe` listener gets for one call of `update` or `receive`. */
 export type PatchEvent = {
-  /** How the result of `read` has changed, in order. The observer may keep and modify the values in them. */
+  /**
+   * The changes to the document's `read()` value, in the order in which to apply them. The observer may keep and modify
+   * the values in them.
+   */
   readonly patches: readonly Patch[];
-  /** The option `origin` of that call. */
+  /** The `origin` option of the `update` or `receive` call that made the change. */
   readonly origin: unknown;
-  /** False for `receive`. */
+  /** True if the change was made locally, and false if it came from `receive`. */
   readonly isLocal: boolean;
 };
 
@@ -18,7 +27,10 @@ type Observer = { readonly listener: (event: PatchEvent) => void };
 type Delivery = {
   readonly event: DocumentEvent | null;
   readonly patched: PatchEvent | null;
-  /** A patch cannot be applied twice, so an observer gets only the changes that were made after it was added. */
+  /**
+   * The observers that were registered when the change was made. One added later already starts from the changed value,
+   * so it must not get these patches.
+   */
   readonly observers: readonly Observer[];
 };
 
@@ -46,7 +58,10 @@ export class Listeners {
     return () => void this.#observers.delete(observer);
   }
 
-  /** Throws AggregateError if listeners threw, after all of them were called. */
+  /**
+   * Delivers the events to subscribers and observers, or queues them if a delivery is in progress. If any listener
+   * throws, throws AggregateError after all have been called.
+   */
   notify(event: DocumentEvent | null, patched: PatchEvent | null): void {
     if (event === null && patched === null) return;
     if (this.#queue.push({ event, patched, observers: patched === null ? [] : [...this.#observers] }) > 1) return;
@@ -59,7 +74,8 @@ export class Listeners {
   #deliver({ event, patched, observers }: Delivery, errors: unknown[]): void {
     for (const observer of observers) {
       if (!this.#observers.has(observer)) continue;
-      // An observer puts the values into its own copy, where later patches change them. So no two may share them.
+      // Every observer but the last gets a copy of the patches, because an observer may keep their values and modify
+      // them later.
       const isLast = observer === observers.at(-1);
       call(observer.listener, isLast ? patched! : { ...patched!, patches: copyPlain(patched!.patches) }, errors);
     }

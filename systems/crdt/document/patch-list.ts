@@ -1,42 +1,47 @@
 /** The patches that observers get, and the writer that collects them. */
 import { isBytes } from "../arguments.ts";
 
-/** What every patch has. */
+/** The fields common to all patches, which locate the changed value. */
 type PatchTarget = {
   /** The fields, keys and positions that lead to the changed value in the result of `read`. */
   readonly path: readonly (string | number)[];
-  /** If the path has positions in movable lists: the ids of those items, outermost first. */
+  /** The ids of the movable-list items on the path, outermost first. Absent if the path crosses no movable list. */
   readonly ids?: readonly string[];
 };
-/** Replaces a range of a text, a list or a set. A set reads as a sorted array. */
+/** A patch that replaces a range of a text, a list or a set. A set is represented as a sorted array. */
 export type SplicePatch = PatchTarget & {
-  /** Where the range begins. In a text, it counts UTF-16 code units. */
+  /** The start of the replaced range. In a text, it counts UTF-16 code units. */
   readonly position: number;
-  /** The length of the range. */
+  /** The number of elements to remove at `position`. */
   readonly deleteCount: number;
-  /** What takes its place: a string in a text, and otherwise an array. */
+  /** The content to insert at `position`: a string in a text, and otherwise an array. */
   readonly insert: string | readonly unknown[];
-  /** In a movable list: the ids of the inserted items. */
+  /** The ids of the inserted items. Present only for a movable list. */
   readonly insertedIds?: readonly string[];
 };
-/** Moves an item of a movable list. */
+/** A patch that moves an item of a movable list. */
 export type MovePatch = PatchTarget & {
   /** The item's position before the move. */
   readonly from: number;
-  /** Its position afterwards. */
+  /** The item's position after the move. */
   readonly to: number;
 };
-/** Sets the value at the path. A patch without the property `value` removes the last key of the path. */
+/** A patch that sets the value at its path. Without the property `value`, it removes the last key of the path. */
 export type ValuePatch = PatchTarget & {
   /** The new value, as `read` returns it. */
   readonly value?: unknown;
 };
-/** One change of the value that `read` returns. Each applies to the result of those before it. */
+/**
+ * One change to the value that a document's `read` returns. Each patch applies to the result of the patches before it.
+ */
 export type Patch = SplicePatch | MovePatch | ValuePatch;
 
 type Open<P> = { -readonly [K in keyof P]: P[K] };
 
-/** Adds patches for one path to a list. It spreads no objects, which would cost a sixth of a keystroke. */
+/**
+ * Appends patches for one path to a shared list. It avoids object spread, which would take a sixth of the time needed
+ * for a keystroke.
+ */
 export class PatchWriter {
   readonly #patches: Patch[];
   readonly #path: PatchTarget["path"];
@@ -69,7 +74,10 @@ export class PatchWriter {
     this.#add({ path: this.#path });
   }
 
-  /** Extends the previous splice if this one begins where that ends. The writer then owns the arrays. */
+  /**
+   * Adds a splice patch, or extends the previous splice if this one begins where that one's insert ends. The writer
+   * takes ownership of the arrays passed in.
+   */
   splice(position: number, deleteCount: number, insert: SplicePatch["insert"], insertedIds?: readonly string[]): void {
     const last = this.#lastSplice;
     if (last === null || last !== this.#patches.at(-1) || last.position + last.insert.length !== position) {
@@ -90,7 +98,10 @@ export class PatchWriter {
   }
 }
 
-/** Copies arrays, bytes and plain objects at every depth. Frozen values are those of `jsonValueCodec`. */
+/**
+ * Returns a deep copy of arrays, byte arrays and plain objects. Frozen values, which come from `jsonValueCodec`, are
+ * shared instead of copied.
+ */
 export function copyPlain<T>(value: T): T {
   if (typeof value !== "object" || value === null) return value;
   if (isBytes(value)) return value.slice() as T;

@@ -1,6 +1,6 @@
 /**
- * Turns changes of a state into patches. `watch` follows one operation, and visits only what that touches. `diff`
- * compares whole states, because a snapshot comes without operations.
+ * Computes the patches for a change of a document's state. `watch` follows one operation, and visits only the parts
+ * that it touches. `diff` compares whole states, which is needed because a snapshot has no operations.
  */
 import type { Causal } from "../causal/dot-store.ts";
 import type { MovableOp } from "../lists/movable-list.ts";
@@ -19,7 +19,10 @@ import { plainOf } from "./shape.ts";
 type AnyMovable = MovableList<unknown>;
 type AnySet = OrSetStore<unknown>;
 
-/** Call it before the operation is applied to the state, and its result afterwards. */
+/**
+ * Call this before applying `op` to `state`. Returns a function to call afterwards, which writes the operation's
+ * patches to `out`.
+ */
 export function watch(shape: Shape, state: unknown, op: unknown, out: PatchWriter): () => void {
   switch (shape.kind) {
     case "record": {
@@ -45,7 +48,10 @@ export function watch(shape: Shape, state: unknown, op: unknown, out: PatchWrite
   }
 }
 
-/** `after` must be the result of a merge into `before`. */
+/**
+ * Writes to `out` the patches that turn the state `before` into `after`. `after` must be the result of a merge into
+ * `before`.
+ */
 export function diff(shape: Shape, before: unknown, after: unknown, out: PatchWriter): void {
   if (shape.kind === "record") {
     for (const [field, inner] of shape.fields)
@@ -67,7 +73,8 @@ function watchMap(shape: MapShape, map: AnyMap, op: MapOp<unknown, unknown>, out
   const { type, codec, inner } = shape;
   const value = op.kind === "update" ? type.get(map, op.key) : undefined;
   if (op.kind === "update" && value !== undefined) return watch(inner, value, op.op, out.at(codec.keyOf(op.key)));
-  // A remove affects only present keys, and may leave a concurrent part of the value. The others affect absent keys.
+  // A remove affects only present keys, and may leave a concurrently written part of the value. Any other operation
+  // that reaches this point affects only an absent key.
   const isAffected = (key: unknown): boolean => (type.get(map, key) !== undefined) === (op.kind === "remove");
   const keys = (op.kind === "remove" ? op.keys : [op.key]).filter(isAffected);
   return () => {
@@ -122,7 +129,8 @@ function diffMovables({ type, inner }: MovableShape, before: AnyMovable, after: 
     if (after.has(id)) order.push(id);
     else out.splice(order.length, 1, [], []);
   }
-  // Items that have kept their slots are in order. Each of the others moves behind its new predecessor.
+  // Items whose slot (position marker) is unchanged are already in the right relative order. Move each other item to
+  // just after its new predecessor.
   const ids = after.ids();
   const kept = ids.filter((id) => before.has(id));
   for (const [i, id] of kept.entries()) {

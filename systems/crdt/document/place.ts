@@ -1,4 +1,7 @@
-/** Where a value lives in a document. A place holds no state, because a rollback replaces the states of fields. */
+/**
+ * A `Place` is the path to a value in a document. It looks up the value's state on each access, because a rollback
+ * replaces the state objects of fields.
+ */
 import type { Actor } from "../causal/clock.ts";
 import type { DotContext } from "../causal/dot-context.ts";
 import type { Causal } from "../causal/dot-store.ts";
@@ -8,11 +11,17 @@ import { CrdtError, violation } from "../violation.ts";
 import { tableOf } from "./container.ts";
 import type { MapShape, Shape, Writer } from "./shape.ts";
 
-/** The outermost record, and what takes the operations on it. */
+/**
+ * The root of a tree of places: the writing actor, the state of the outermost record, and the function that applies
+ * operations to it.
+ */
 export type Root = {
   readonly actor: Actor;
   readonly state: RecordState;
-  /** Editors refuse to edit a hidden value, but an undo does so. */
+  /**
+   * If true, values that a table or movable list hides may be edited. Undo needs this, while ordinary editors refuse
+   * such edits.
+   */
   readonly editsHidden?: boolean;
   emit(op: RecordOp): void;
 };
@@ -35,7 +44,7 @@ export class Place implements Writer {
     return this.#root.actor;
   }
 
-  /** The place of a field, of a key's value, or of an item. */
+  /** Returns the child place for a record's field, a map's or table's key, or a movable list's item id. */
   at(key: unknown): Place {
     const { shape } = this;
     const inner = shape.kind === "record" ? shape.fields.get(key as string)! : (shape as { inner: Shape }).inner;
@@ -43,7 +52,10 @@ export class Place implements Writer {
     return inner.kind === "causal" ? place.at(undefined) : place;
   }
 
-  /** The state, whose type follows from the shape. An absent value has an empty one. */
+  /**
+   * Returns the CRDT state of this value, whose type `S` is determined by `shape`. Returns an empty state if the value
+   * is absent.
+   */
   get<S>(): S {
     if (this.parent === null) return this.#root.state as S;
     const { shape } = this.parent;
@@ -55,12 +67,12 @@ export class Place implements Writer {
     return this.parent.get<RecordState>()[this.key as string] as S;
   }
 
-  /** The context of the causal type around this place. */
+  /** Returns the causal context of the nearest enclosing causal type, which its nested stores share. */
   seen(): DotContext {
     return this.shape.kind === "causal" ? this.get<Causal<unknown>>().seen : this.parent!.seen();
   }
 
-  /** Wraps an operation on this value in those of its containers, and applies it. */
+  /** Applies an operation to this value, by wrapping it in an operation for each enclosing container up to the root. */
   emit(op: unknown): void {
     const parent = this.parent;
     if (parent === null) this.#root.emit(op as RecordOp);
@@ -74,7 +86,9 @@ export class Place implements Writer {
     }
   }
 
-  /** The fields, keys and ids that lead here. They are the same in every copy of the document. */
+  /**
+   * Returns the path to this value as fields, keys and item ids. The path is the same in every copy of the document.
+   */
   names(): ValueKey[] {
     if (this.parent === null) return [];
     const names = this.parent.names();
@@ -82,28 +96,31 @@ export class Place implements Writer {
     return names;
   }
 
-  /** The name of a field, key, member or item of this value. */
+  /**
+   * Returns the canonical form of a child's key: the codec's key for a map, table or set, and the field name or item id
+   * otherwise.
+   */
   nameOf(key: unknown): ValueKey {
     return "codec" in this.shape ? this.shape.codec.keyOf(key) : (key as string);
   }
 
-  /** The same place under another root. */
+  /** Returns the place with the same path under `root`. */
   within(root: Place): Place {
     return this.parent === null ? root : new Place(this.shape, root.#root, this.parent.within(root), this.key);
   }
 
-  /** False if a table or a movable list hides this value, or one around it. */
+  /** True unless this value, or a value that encloses it, is absent from its table or movable list. */
   isShown(): boolean {
     return this.parent === null || (!this.#isHidden() && this.parent.isShown());
   }
 
-  /** The parent must be a map that has this key. */
+  /** Removes this value's key from the parent, which must be a map that contains the key. */
   removeFromMap(): void {
     const map = this.parent!;
     map.emit((map.shape as MapShape).type.remove(map.get(), this.key));
   }
 
-  /** True for an absent value of a table or a movable list. */
+  /** True if the parent is a table or a movable list in which this value is deleted or was never added. */
   #isHidden(): boolean {
     const { shape } = this.parent!;
     if (shape.kind !== "table" && shape.kind !== "movable") return false;

@@ -1,9 +1,9 @@
 /**
- * A document's record, and the earlier versions of it, which have fewer fields.
+ * A document's record type, and its earlier versions, which have fewer fields.
  *
- * Bytes name their record only by a checksum, which keeps a keystroke small. An earlier record is therefore found by
- * leaving out fields until the checksum matches. A foreign record matches one of the candidates with a probability
- * below 4 in a million, and its bytes must then still decode.
+ * Encoded data identifies its record only by a checksum, which keeps the update for a keystroke small. An earlier
+ * record is therefore found by leaving out fields until the checksum matches. An unrelated record matches a candidate
+ * with a probability below 4 in a million, and its data must then still decode.
  */
 import { crc32 } from "../../kit/checksum.ts";
 import { compareText } from "../../kit/text.ts";
@@ -13,22 +13,26 @@ import { isContainer, tableOf, withInner } from "./container.ts";
 
 type AnyType = CrdtType<unknown, unknown>;
 /**
- * `index` counts the fields of all levels in the order of their declaration. `inner` is sorted by name. It has the
- * fields of the record that the type is, or that its containers hold.
+ * A field of a record, for the search for earlier versions. `index` numbers the fields of all nesting levels in
+ * declaration order. If the field's type is a record or a container of records, `inner` has that record's fields,
+ * sorted by name. Otherwise it is null.
  */
 type Field = { readonly name: string; readonly type: AnyType; readonly index: number; readonly inner: Field[] | null };
 
-/** Enough for any of 14 fields, 4 of 25, or 3 of 46. */
+/**
+ * Maximum number of sets of omitted fields that the search for an earlier record tries. That covers every subset of 14
+ * fields, up to 4 omitted fields of 25, or up to 3 of 46.
+ */
 const CANDIDATES_MAX = 16_384;
 const KNOWN_MAX = 1_000;
 
 export class Schema {
   readonly type: RecordType;
   readonly checksum: number;
-  /** By checksum. Null after a search that has failed. */
+  /** A cache of record types by checksum. Null marks a checksum for which the search found no record. */
   readonly #known: Map<number, RecordType | null>;
 
-  /** Throws TypeError unless `type` only adds fields to each of the `earlier` records. */
+  /** Throws TypeError unless each of the `earlier` records can be turned into `type` just by adding fields. */
   constructor(type: RecordType, earlier: readonly AnyType[]) {
     if (!Array.isArray(earlier) || !earlier.every((each) => isPartOf(each, type)))
       throw new TypeError(`The option "earlier" must list records whose fields are all in ${type.name}.`);
@@ -37,7 +41,7 @@ export class Schema {
     this.#known = new Map([...earlier, type].map((each) => [checksumOf(each.signature), each]));
   }
 
-  /** The present or an earlier record with this checksum, or null. */
+  /** Returns the current or earlier record type that has this checksum, or null if none is found. */
   find(checksum: number): RecordType | null {
     if (this.#known.has(checksum)) return this.#known.get(checksum)!;
     const found = search(this.type, checksum);
@@ -50,7 +54,10 @@ function checksumOf(signature: ArrayLike<number>): number {
   return crc32(new Uint8Array(signature));
 }
 
-/** Adds empty fields to the state of an earlier record. That takes no update, so all devices get the same state. */
+/**
+ * Converts the state of an earlier record to `type` by adding empty fields. This creates no update, so all devices get
+ * the same state.
+ */
 export function widen(type: RecordType, state: RecordState): RecordState {
   const fields = Object.entries(type.fields).map(([name, inner]) => {
     if (!Object.hasOwn(state, name)) return [name, inner.create()];
@@ -105,7 +112,7 @@ function search(record: RecordType, checksum: number): RecordType | null {
   return null;
 }
 
-/** The type inside all containers. */
+/** Returns the innermost value type, after unwrapping all tables and movable lists. */
 function coreOf(type: AnyType): AnyType {
   return isContainer(type) ? coreOf(type.inner) : type;
 }
@@ -114,7 +121,7 @@ function withCore(type: AnyType, core: AnyType): AnyType {
   return isContainer(type) ? withInner(type, withCore(type.inner, core)) : core;
 }
 
-/** The signature of a container ends with that of its values. */
+/** Returns the container's own part of its signature, by removing the signature of its `inner` type from the end. */
 function prefixOf(type: AnyType, inner: AnyType): number[] {
   return type.signature.slice(0, -inner.signature.length);
 }
@@ -123,7 +130,10 @@ function signatureAround(type: AnyType, core: Uint8Array): Uint8Array | number[]
   return isContainer(type) ? [...prefixOf(type, coreOf(type)), ...core] : core;
 }
 
-/** Which fields may have been added: any number at the end, and then few before many. */
+/**
+ * Yields guesses of which field indexes were added since an earlier record. It first tries every suffix of the fields,
+ * and then subsets in order of increasing size.
+ */
 function* candidates(count: number): Generator<(index: number) => boolean> {
   for (let first = count - 1; first >= 0; first--) yield (index) => index >= first;
   const sets: number[][] = [[]];

@@ -1,4 +1,4 @@
-/** What a document knows about each type that it can hold. Editors, reads and patches all follow these shapes. */
+/** A `Shape` describes a CRDT type's structure to a document. Editors, reads and patches all dispatch on it. */
 import type { Actor, Clock } from "../causal/clock.ts";
 import type { DotContext } from "../causal/dot-context.ts";
 import type { Causal, DotStore } from "../causal/dot-store.ts";
@@ -26,20 +26,29 @@ export type ListState = OriginList<Content> | IdentifierList<Content>;
 export type ListOp = OriginOp<Content> | IdentifierOp<Content>;
 export type AnyMap = MapStore<unknown, unknown>;
 
-/** What it takes to prepare an operation. `seen` is the context that the stores of a causal type share. */
+/**
+ * The context needed to prepare an operation on a value: the actor, the value's state, and the causal context of its
+ * enclosing causal type.
+ */
 export type Writer = { readonly actor: Actor; get<S>(): S; seen(): DotContext };
 
 export type RecordShape = {
   readonly kind: "record";
   readonly fields: ReadonlyMap<string, Shape>;
-  /** It has each field as its own property, so that an assignment to a copy also works for "__proto__". */
+  /**
+   * A template object with each field as an own property. Assigning to a copy of it then works even for a field named
+   * "__proto__".
+   */
   readonly blank: RecordState;
 };
 export type ListShape = {
   readonly kind: "list";
   readonly type: ListType<ListState, ListOp, Content>;
   readonly isText: boolean;
-  /** Fugue and RGA keep tombstones, and identifier lists do not. The state of a user's own list type is opaque. */
+  /**
+   * How the list is implemented: "origin" for Fugue and RGA, which keep tombstones, "identifier" for identifier lists,
+   * which do not, and "opaque" for a user-defined list type.
+   */
   readonly family: "origin" | "identifier" | "opaque";
 };
 export type MapShape = {
@@ -70,13 +79,19 @@ export type RegisterShape = {
   readonly kind: "register";
   readonly name: string;
   read(state: unknown): unknown;
-  /** Null for a last-writer-wins register, whose state is no `MvStore`. */
+  /**
+   * Returns all concurrent values of the register. Null for a last-writer-wins register, whose state is not an
+   * `MvStore`.
+   */
   readonly readAll: ((state: MvStore<unknown>) => readonly unknown[]) | null;
   write(writer: Writer, value: unknown): unknown;
-  /** Compares two results of `read`. */
+  /** True if two results of `read` are the same value. */
   isEqual(a: unknown, b: unknown): boolean;
 };
-/** A context with its store. Paths and editors skip this level. */
+/**
+ * The shape of a causal type, which pairs a context with the store `inner`. This level does not appear in paths or
+ * editors.
+ */
 type CausalShape = { readonly kind: "causal"; readonly inner: Shape };
 export type Shape =
   | RecordShape
@@ -95,7 +110,7 @@ const LIST_FAMILIES: { readonly [tag: number]: ListShape["family"] } = {
   [TYPE_TAG.identifierList]: "identifier",
 };
 
-/** Throws TypeError for a type that a document cannot hold. */
+/** Returns the shape that describes a CRDT type. Throws TypeError if a document cannot hold the type. */
 export function shapeOf(type: CrdtType<unknown, unknown>): Shape {
   const { name } = type;
   const tag = type.signature[0]!;
@@ -125,7 +140,7 @@ export function shapeOf(type: CrdtType<unknown, unknown>): Shape {
   return { kind: "causal", inner: storeShape(type.store as DotStore<unknown, unknown>) };
 }
 
-/** The plain value of a state. It shares nothing with the state, apart from frozen values. */
+/** Returns the value of a state as plain data. The result shares no object with the state, apart from frozen values. */
 export function plainOf(shape: Shape, state: unknown): unknown {
   switch (shape.kind) {
     case "record": {

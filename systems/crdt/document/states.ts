@@ -1,6 +1,6 @@
 /**
- * The two copies of a document's state. The types cannot undo an operation, so each goes to a draft first, and reaches
- * the committed state only when its whole update has succeeded.
+ * The two copies of a document's state, which make updates atomic. CRDT types cannot undo an operation, so each
+ * operation is applied to a draft first. It reaches the committed state only when its whole update has succeeded.
  */
 import { Clock } from "../causal/clock.ts";
 import { applyValidated } from "../crdt.ts";
@@ -9,13 +9,16 @@ import { CrdtError } from "../violation.ts";
 import type { Change, Snapshot } from "./format.ts";
 import { unshare } from "./unshare.ts";
 
-/** It is called before the operation is applied to the committed state, and its result afterwards. */
+/**
+ * A callback that runs before an operation is applied to the committed state. The function that it returns runs
+ * afterwards.
+ */
 export type Watcher = (op: RecordOp) => () => void;
 
 export class States {
   readonly committed: Snapshot;
-  // Invariant: this is the committed state with #ops applied. #ops is null outside an update. The two
-  // may share parts, which are then not changed.
+  // Invariant: `draft` is the committed state with `#ops` applied, and `#ops` is null outside an update. The draft may
+  // share parts with the committed state, and copies such a part before changing it.
   readonly draft: RecordState;
   #ops: RecordOp[] | null = null;
   readonly #type: RecordType;
@@ -31,8 +34,8 @@ export class States {
   }
 
   /**
-   * Adds what the work stages to `outermost`, or to the update that is under way. If it throws, the fields that it has
-   * changed are rebuilt.
+   * Runs `work`, and collects the operations that it stages in `outermost`, or in the enclosing update's list if this
+   * call is nested. If `work` throws, its operations are rolled back by rebuilding the draft fields that it changed.
    */
   attempt<R>(outermost: RecordOp[], work: () => R): R {
     const outer = this.#ops;
@@ -58,7 +61,10 @@ export class States {
     this.#ops!.push(op);
   }
 
-  /** The operations of the change must have been staged. */
+  /**
+   * Applies a change to the committed state, calls the watchers around each operation, and advances the version. The
+   * change's operations must already have been staged.
+   */
   commit(change: Change, watchers: readonly Watcher[]): void {
     const { state, version, heads } = this.committed;
     for (const op of change.ops) {
@@ -71,7 +77,10 @@ export class States {
     heads.raise(change.actor, change.sequence);
   }
 
-  /** Merges a snapshot, or throws CrdtError. An empty document adopts its state. `compare` gets both versions. */
+  /**
+   * Merges a snapshot, or throws CrdtError if it is invalid. An empty document adopts the snapshot's state without
+   * copying it. `compare` is called with the states before and after the merge.
+   */
   merge(theirs: Snapshot, compare: (before: RecordState, after: RecordState) => void): void {
     const { state, version, heads } = this.committed;
     const found = this.#type.validateMerge(this.draft, theirs.state);

@@ -1,6 +1,6 @@
 /**
- * After a load or a rollback, the draft shares its parts with the committed state. A part is copied when it is first
- * changed, so neither takes a copy of all cards of a board.
+ * Copy-on-write for a document's draft state. After a load or a rollback, the draft shares its parts with the committed
+ * state. A part is copied when it is first changed, so neither a load nor a rollback copies the whole document.
  */
 import { type CrdtType, copyState } from "../crdt.ts";
 import { MovableList } from "../lists/movable-state.ts";
@@ -10,7 +10,10 @@ import { disableWinsFlag } from "../types/registers.ts";
 import type { TableOp } from "../types/table.ts";
 import { type Container, isContainer, tableOf } from "./container.ts";
 
-/** Returns the draft, or a copy, in which nothing that the operation changes is shared. Null stands for any change. */
+/**
+ * Returns the draft, or a copy of it, in which no part that `op` changes is shared with `committed`. If `op` is null,
+ * no part at all is shared.
+ */
 export function unshare(type: CrdtType<unknown, unknown>, draft: unknown, committed: unknown, op: unknown): unknown {
   if (isRecord(type)) {
     const own = (draft === committed ? { ...(draft as RecordState) } : draft) as RecordState;
@@ -26,7 +29,7 @@ export function unshare(type: CrdtType<unknown, unknown>, draft: unknown, commit
   }
   if (isContainer(type)) return unshareEntries(type, draft, committed, op as TableOp<unknown, unknown> | null);
   if (draft !== committed) return draft;
-  // A merge would search the place of every run again.
+  // Copy an `OriginList` directly, because `copyState` merges, which would search for the position of every run again.
   return draft instanceof OriginList ? draft.copy() : copyState(type, draft);
 }
 

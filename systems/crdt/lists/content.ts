@@ -1,4 +1,4 @@
-/** What a list is a list of: any values (arrays), or the UTF-16 units of a text (strings). */
+/** Abstracts over the content of a list, which is an array of values or a string of UTF-16 code units. */
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { demandValue, textCodec, type ValueCodec } from "../value-codec.ts";
 import { codecName, refuse } from "../arguments.ts";
@@ -7,25 +7,25 @@ export type ContentKind<C> = {
   readonly name: string;
   readonly tag: number;
   readonly empty: C;
-  /** That of the elements. A text has none. */
+  /** The codec of the list's elements. Absent for a text. */
   readonly codec?: ValueCodec<unknown>;
   lengthOf(content: C): number;
-  /** A copy that the caller owns. */
+  /** Returns a copy of the elements from `start` up to but excluding `end`. The caller may modify the copy. */
   slice(content: C, start: number, end: number): C;
-  /** Both, one after the other; may change and return `owned`. */
+  /** Returns `owned` followed by `more`. It may modify and return `owned`. */
   append(owned: C, more: C): C;
   join(parts: readonly C[]): C;
   isEqual(a: C, b: C): boolean;
-  /** Throws CrdtError "out-of-range" when an element is none that the kind can hold. */
+  /** Throws CrdtError "out-of-range" if the content has the wrong type, or has an element that cannot be encoded. */
   check(content: C): void;
   write(writer: ByteWriter, content: C): void;
-  /** Reads what `write` wrote of a content of this length. */
+  /** Decodes content of `length` elements that `write` encoded. */
   read(reader: ByteReader, length: number): C;
 };
 
 /**
- * Whether the elements from `counter` on agree with what is known of them: pieces of runs that overlap, by counter. A
- * piece without content was deleted and agrees with anything.
+ * True if `content`, whose elements have consecutive counters starting at `counter`, matches the already known `pieces`
+ * wherever their counters overlap. A piece with null content was deleted, and matches anything.
  */
 export function agrees<C>(
   kind: ContentKind<C>,
@@ -46,7 +46,7 @@ export function agrees<C>(
 
 const TEXT_TAG = 100;
 
-/** Positions and lengths count UTF-16 units, as JavaScript strings do. */
+/** The content kind of a text. Positions and lengths count UTF-16 code units, as JavaScript strings do. */
 export const textContent: ContentKind<string> = {
   name: "text",
   tag: TEXT_TAG,
@@ -77,7 +77,7 @@ export function valuesContent<T>(codec: ValueCodec<T>): ContentKind<T[]> {
       for (const value of more) owned.push(value);
       return owned;
     },
-    // There may be more parts than `concat` takes arguments, and `flat` is slow.
+    // Use a loop, because there may be more parts than `concat` accepts as arguments, and `flat` is slow.
     join: (parts) => {
       const all: T[] = [];
       for (const part of parts) for (const value of part) all.push(value);

@@ -1,9 +1,9 @@
 /**
- * The encoding of identifier lists: the context, then the runs in order, then the content.
+ * The encoding of identifier lists: the causal context, then the runs in list order, then the content.
  *
- * A path is written against the path of the element before it: the number of levels they share, then the levels that
- * differ. The digit of a run is written against what typing on would have given, so an edited text costs a few bytes a
- * run.
+ * Each run's path is encoded relative to the path of the preceding element: the number of shared levels, and then the
+ * levels that differ. A run's digit is encoded as its difference from the digit that continued typing would have
+ * produced. So an edited text costs a few bytes per run.
  */
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { readDot, writeDot } from "../causal/clock.ts";
@@ -95,7 +95,10 @@ function readRun<C>(
   return { actor, counter, length, prefix, digit, isLive: true, hasGhosts: false, leaf: null };
 }
 
-/** Every live dot must have been seen, and belong to one element only. */
+/**
+ * Adds a decoded run's dots to `live`. Fails if a dot is missing from the list's context, or already belongs to another
+ * element.
+ */
 function claim<C>(
   reader: ByteReader,
   list: IdentifierList<C>,
@@ -119,7 +122,10 @@ function joined<C>(runs: Iterable<IdentifierRun<C>>): IdentifierRun<C>[] {
   return result;
 }
 
-/** The digit behind that of the path before at the same depth, when all levels above are shared; 0 otherwise. */
+/**
+ * Returns the predicted digit of a run, relative to which its digit is encoded. If the run shares its whole prefix with
+ * the previous path, this is that path's digit at the same depth plus 1. Otherwise it is 0.
+ */
 function expectedDigit(before: Path, prefixLength: number, shared: number): number {
   return shared * LEVEL === prefixLength && before.length > prefixLength ? before[prefixLength]! + 1 : 0;
 }

@@ -1,9 +1,9 @@
 /**
- * The list of identifiers: each element carries its place, so a deleted one leaves nothing behind.
+ * A list CRDT in which each element has a position identifier, so that a deleted element needs no tombstone.
  *
- * Elements are sorted by identifier; what was seen and is not live was deleted. Costs: identifiers grow with the depth
- * of edits inside edits, and concurrent runs at one place interleave, as in Logoot, LSEQ and rust-crdt's List. Where
- * that matters use Fugue.
+ * Elements are sorted by identifier, and a dot that was seen but is not live was deleted. There are two costs, as in
+ * Logoot, LSEQ and rust-crdt's List: identifiers grow with each edit nested inside another edit, and concurrent runs at
+ * the same position can interleave. Use Fugue if that matters.
  */
 import type { Actor } from "../causal/clock.ts";
 import { agrees, type ContentKind } from "./content.ts";
@@ -25,23 +25,30 @@ import { type Span, spansIn } from "./span.ts";
 import { type Violation, violation } from "../violation.ts";
 import { validateCount } from "../arguments.ts";
 
-/** 2^51: encodings hold differences of digits, which must stay below 2^52. */
+/**
+ * The largest magnitude of an identifier's digit, 2^51. Encodings hold differences of digits, which must stay below
+ * 2^52.
+ */
 const DIGIT_MAX = 2_251_799_813_685_248;
 
 /** The state of a list ordered by identifier paths. */
 export class IdentifierList<C> {
   readonly kind: ContentKind<C>;
   readonly seen: DotContext = new DotContext();
-  // Invariants: the tree ascends strictly by identifier; every run is in the index; every live dot is in `seen`.
+  // Invariants: #tree is strictly ascending by identifier, every run is also in #index, and every live dot is in
+  // `seen`.
   readonly #tree: RunTree<IdentifierRun<C>> = new RunTree();
   readonly #index: RunIndex<IdentifierRun<C>> = new RunIndex();
   readonly #actors: Actor[] = [];
   readonly #numbers: Map<Actor, number> = new Map();
-  /** As hasGhosts, for the gap before the first run. */
+  /**
+   * True if elements were deleted before the first run. It plays the role of a run's `hasGhosts` for the start of the
+   * list.
+   */
   #hasGhostsFirst = false;
   /**
-   * The end of what the writer on this replica inserted, not counting what was deleted from there backwards (typing
-   * errors).
+   * The counter of the last element that the local writer inserted. It moves back when the writer deletes that element,
+   * as with a backspace. An insert directly after this element continues the same run.
    */
   #tail = 0;
   #writer = -1;
@@ -91,8 +98,6 @@ export class IdentifierList<C> {
     this.#index.insert(run);
   }
 
-  // ------------------------------------------------------------------ preparing operations
-
   /** Prepares an insert before the element at `position`, or at the end. The position must be in range. */
   prepareInsert(actor: Actor, position: number, content: C): IdentifierInsert<C> {
     this.#writer = this.actorNumber(actor);
@@ -127,20 +132,26 @@ export class IdentifierList<C> {
     return ranges;
   }
 
-  /** Returns where the elements of a range are, in the order of their dots. It omits those that are not live. */
+  /**
+   * Returns the positions and content of the elements in a range of dots, in dot order. Elements that are not live are
+   * omitted.
+   */
   spansOf(range: DotRange): Span<C>[] {
     const actor = this.#numbers.get(range.actor);
     return spansIn({ kind: this.kind, tree: this.#tree, index: this.#index, actor }, range);
   }
 
-  /** Whether elements were deleted in front of this position, other than typing errors of their own writer. */
+  /**
+   * True if elements were deleted from the gap at `position`. Text that its own writer removed by backspacing does not
+   * count.
+   */
   #hasGhostsAt(position: number): boolean {
     if (position === 0) return this.#hasGhostsFirst;
     const { run, offset } = this.#tree.locate(position - 1);
     return offset === run.length - 1 && run.hasGhosts;
   }
 
-  /** Larger than the number of any update that was seen: a clock in the sense of Lamport. */
+  /** Returns a Lamport timestamp: one more than the largest counter of any actor that this list has seen. */
   #time(): number {
     let time = 0;
     this.seen.forEachRange((_actor, _low, high) => {
@@ -148,8 +159,6 @@ export class IdentifierList<C> {
     });
     return time + 1;
   }
-
-  // ------------------------------------------------------------------ operations
 
   apply(op: IdentifierOp<C>): void {
     if (op.kind === "delete") {
@@ -208,8 +217,6 @@ export class IdentifierList<C> {
     return isSame ? null : doubleSpent(dot.actor, dot.counter);
   }
 
-  // ------------------------------------------------------------------ states
-
   merge(other: IdentifierList<C>): void {
     const numbers = other.#actors.map((actor) => this.actorNumber(actor));
     other.seen.forEachRange((actor, low, high) => {
@@ -222,7 +229,10 @@ export class IdentifierList<C> {
     this.seen.merge(other.seen);
   }
 
-  /** Inserts what the other list holds live and this one has never seen. */
+  /**
+   * Inserts the live elements of `other` whose dots this list has never seen. `numbers` maps the actor numbers of
+   * `other` to those of this list.
+   */
   #insertNews(other: IdentifierList<C>, numbers: readonly number[]): void {
     other.seen.forEachRange((actor, low, high) => {
       const number = other.#numbers.get(actor);
@@ -262,15 +272,16 @@ export class IdentifierList<C> {
     return null;
   }
 
-  /** Whether the elements from a dot on that are live here hold this content. */
+  /** True if `content` matches the live elements that this list holds for the actor's dots from `counter` on. */
   #hasSameContent(actor: number, counter: number, content: C): boolean {
     const known = this.#index.overlapping(actor, counter, counter + this.kind.lengthOf(content) - 1);
     return agrees(this.kind, known, counter, content);
   }
 
-  // ------------------------------------------------------------------ placing
-
-  /** Inserts the elements of a run whose dots were not seen. The run is not kept; `seen` is the caller's to change. */
+  /**
+   * Inserts those elements of `run` whose dots this list has not seen. It copies the run, and the caller must add the
+   * dots to `seen`.
+   */
   #insertUnseen(run: IdentifierRun<C>): void {
     const actor = this.#actors[run.actor]!;
     const end = run.counter + run.length - 1;
@@ -284,7 +295,10 @@ export class IdentifierList<C> {
     this.#insertRun(this.#cut(run, from, run.length));
   }
 
-  /** Elements of other runs may lie between those of this one: it goes in piece by piece. */
+  /**
+   * Inserts a run at its sorted position. Existing elements may sort between its elements, so it is inserted in as many
+   * pieces as needed.
+   */
   #insertRun(run: IdentifierRun<C>): void {
     let rest = run;
     while (rest.length > 0) {
@@ -315,7 +329,10 @@ export class IdentifierList<C> {
     this.#index.insert(run);
   }
 
-  /** Compares the identifiers of two elements. */
+  /**
+   * Compares the identifiers of two elements, each given by a run and an offset. Returns a negative number if the first
+   * sorts earlier.
+   */
   #compare(a: IdentifierRun<C>, offsetA: number, b: IdentifierRun<C>, offsetB: number): number {
     const p = a.prefix;
     const q = b.prefix;
@@ -340,7 +357,8 @@ export class IdentifierList<C> {
   }
 
   /**
-   * One prefix is longer and begins with the other: its next level against the last level of the shorter identifier.
+   * Compares two elements when one run's prefix is a proper prefix of the other's. It compares the last level of the
+   * shorter identifier with the same level of the longer one. If they are equal, the shorter identifier sorts first.
    */
   #compareUneven(a: IdentifierRun<C>, offsetA: number, b: IdentifierRun<C>, offsetB: number): number {
     if (a.prefix.length > b.prefix.length) return -this.#compareUneven(b, offsetB, a, offsetA);
@@ -357,9 +375,10 @@ export class IdentifierList<C> {
     return [...run.prefix, run.digit + offset, run.actor, run.counter + offset];
   }
 
-  // ------------------------------------------------------------------ removing
-
-  /** Removes my elements from low to high that are in none of `theirs` (runs of the other list, ascending). */
+  /**
+   * Removes the actor's elements with counters from `low` to `high`, except those that are still live in the other
+   * list. `theirs` has that list's runs, ascending by counter.
+   */
   #removeAllBut(actor: number | undefined, low: number, high: number, theirs: readonly IdentifierRun<C>[]): void {
     if (actor === undefined) return;
     const gaps: number[] = [];
@@ -413,7 +432,10 @@ export class IdentifierList<C> {
     return right;
   }
 
-  /** A new run of the elements `from` to `to` (excluded) of another; empty when there are none. */
+  /**
+   * Returns a new run with the elements of `run` from offset `from` up to but excluding `to`. Its length is 0 if that
+   * range is empty.
+   */
   #cut(run: IdentifierRun<C>, from: number, to: number): IdentifierRun<C> {
     return {
       actor: run.actor,
@@ -441,7 +463,10 @@ export class IdentifierList<C> {
   }
 }
 
-/** How many of the first `length` numbers keep the monotone condition. */
+/**
+ * Returns the number of offsets below `length` for which `holds` is true, by binary search. `holds` must be true up to
+ * some offset and false from there on.
+ */
 function countBelow(length: number, holds: (offset: number) => boolean): number {
   if (length > 0 && holds(length - 1)) return length;
   let low = 0;

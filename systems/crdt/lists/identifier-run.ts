@@ -5,7 +5,10 @@ import type { ListDelete } from "./origin-run.ts";
 import type { TreeNode } from "./run-tree.ts";
 import { type Violation, violation } from "../violation.ts";
 
-/** Elements with one prefix, consecutive digits and consecutive dots, side by side. */
+/**
+ * A run: adjacent list elements whose identifiers share a prefix, and that have consecutive digits and consecutive
+ * dots.
+ */
 export type IdentifierRun<C> = {
   readonly actor: number;
   readonly counter: number;
@@ -14,7 +17,10 @@ export type IdentifierRun<C> = {
   readonly digit: number;
   content: C;
   readonly isLive: true;
-  /** A hint of this replica, never encoded: elements behind this run, up to the next, were deleted. */
+  /**
+   * True if elements were deleted between this run and the next. It is a local hint for placing new elements, and is
+   * never encoded.
+   */
   hasGhosts: boolean;
   leaf: TreeNode<IdentifierRun<C>> | null;
 };
@@ -29,14 +35,17 @@ export type IdentifierInsert<C> = {
 };
 export type IdentifierOp<C> = IdentifierInsert<C> | ListDelete;
 
-/** The same run with the actor numbers of another list. */
+/** Returns a copy of the run for use in another list. `numbers` maps the run's actor numbers to those of that list. */
 export function translate<C>(run: IdentifierRun<C>, numbers: readonly number[]): IdentifierRun<C> {
   const isSame = numbers.every((number, i) => number === i);
   const prefix = isSame ? run.prefix : run.prefix.map((part, i) => (i % LEVEL === 1 ? numbers[part]! : part));
   return { ...run, actor: numbers[run.actor]!, prefix, hasGhosts: false, leaf: null };
 }
 
-/** True when `b` is what `a` would be continued with: together they are one run. */
+/**
+ * True if `b` directly continues `a`, with the same actor and prefix and the next counter and digit, so that they can
+ * form one run.
+ */
 export function continuesIdentifiers(a: IdentifierRun<unknown>, b: IdentifierRun<unknown>): boolean {
   return (
     a.actor === b.actor &&

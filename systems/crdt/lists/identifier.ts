@@ -1,24 +1,29 @@
 /**
- * Dense identifiers: places in a list that never change and always leave room between them.
+ * Dense position identifiers for list elements. An identifier never changes, and a new one can always be created
+ * between any two.
  *
- * An identifier is a path of levels (digit, actor, counter), compared level by level: digits as integers, then actors
- * by name, then counters; a path comes before its own extensions. Its last level holds the dot of its element, so no
- * two elements share one. Between any two paths there is room: next to the lower one where digits leave a gap, below it
- * otherwise. Weiss, Urso, Molli 2009, "Logoot"; digits grow in both directions from 0, so typing on extends no path.
- * (In rust-crdt, before commit 1d386d4, the order of a path and its extension was the wrong way round and an insert
- * could land outside its neighbours.)
+ * An identifier is a path of levels (digit, actor, counter). Paths are compared level by level: digits as integers,
+ * then actors by name, then counters. A path sorts before its own extensions. The last level holds the element's dot,
+ * so identifiers are unique. A new identifier goes on the lower neighbour's level if the digits leave a gap, and
+ * otherwise extends the lower neighbour's path. See Weiss, Urso, Molli 2009, "Logoot". Digits grow in both directions
+ * from 0, so continued typing does not lengthen paths.
+ *
+ * (Before commit 1d386d4, rust-crdt ordered a path and its extension the wrong way round, so an insert could land
+ * outside its neighbours.)
  */
 import { compareText } from "../../kit/text.ts";
 import type { Actor } from "../causal/clock.ts";
 import { CrdtError, violation } from "../violation.ts";
 
-/** Levels of a path, flattened: digit, actor number, counter, digit, actor number, counter, … */
+/**
+ * A position identifier as a flat array of its levels: digit, actor number, counter, digit, actor number, counter, …
+ */
 export type Path = readonly number[];
 export type Level = { readonly digit: number; readonly actor: Actor; readonly counter: number };
 
-/** Numbers per level. */
+/** The number of array entries that one level takes in a `Path`: digit, actor number and counter. */
 export const LEVEL = 3;
-const DIGIT_MAGNITUDE_MAX = 4_503_599_627_370_495; // 2^52 - 1: what a signed number of the encoding holds
+const DIGIT_MAGNITUDE_MAX = 4_503_599_627_370_495; // 2^52 - 1, the largest magnitude of an encoded signed integer.
 
 /** Compares two paths whose actor numbers index the same table of names. */
 export function comparePaths(a: Path, b: Path, names: readonly Actor[]): number {
@@ -48,26 +53,31 @@ export type Place = { readonly prefix: Path; readonly digit: number };
 export type Gap = {
   readonly low: Path | null;
   readonly high: Path | null;
-  /** How many elements need a place. */
+  /** The number of elements to insert into the gap. */
   readonly count: number;
   /**
-   * Null, or: deleted elements may have stood in this gap, and others may be typing behind them. Then the place is
-   * right behind `low`, at a digit below those that earlier writers chose there, so that the new run stays in one
-   * piece. The number grows with time.
+   * The current Lamport time if elements may have been deleted from this gap, and otherwise null. Other writers may
+   * still be typing after the deleted elements. To avoid interleaving with them, the new run goes directly after `low`,
+   * with a digit that is lower the later this time is.
    */
   readonly behindLow: number | null;
-  /** The writer types on behind its own last element: the run stays on its level. */
+  /**
+   * True if the writer is inserting directly after its own last element. The new identifiers then stay on that
+   * element's level.
+   */
   readonly isTypingOn: boolean;
 };
 
 /**
- * Digits that one run below an element has before it reaches the run of the writer before: 2^16 in steps of the clock.
+ * The range of digits reserved for each Lamport time, 2^16, when inserting into a gap that had deletions. A run can
+ * grow this long before it reaches the digits of an earlier writer.
  */
 const RUN_DIGITS = 65_536;
 
 /**
- * A place for elements with ascending digits between two paths; null is the start (low) or the end (high).
- * Throws CrdtError "out-of-range" when digits run out, after some 2^52 insertions on one side.
+ * Returns the prefix and first digit for `count` new elements between the identifiers `low` and `high`. A null `low` is
+ * the start of the list, and a null `high` is its end. Throws CrdtError "out-of-range" if the digits run out, after
+ * about 2^52 insertions on one side.
  */
 export function placeBetween(gap: Gap): Place {
   const place = findPlace(gap);
@@ -90,7 +100,7 @@ function findPlace({ low, high, count, behindLow, isTypingOn }: Gap): Place {
   return { prefix: low, digit: 0 };
 }
 
-/** How many numbers two paths share, in whole levels. */
+/** Returns the length of the common prefix of two paths, in array entries. Only whole levels count. */
 export function sharedLength(a: Path, b: Path): number {
   const length = Math.min(a.length, b.length);
   let i = 0;

@@ -1,4 +1,7 @@
-/** The encoding of operations on lists: ranges of dots for deletes, neighbours for the inserts of Fugue and RGA. */
+/**
+ * The encoding of list operations. A delete is encoded as ranges of dots, and a Fugue or RGA insert with its
+ * neighbours.
+ */
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { type Dot, readDot, writeDot } from "../causal/clock.ts";
 import type { ContentKind } from "./content.ts";
@@ -64,7 +67,7 @@ function readNeighbour(reader: ByteReader): Dot | null {
   return counter === 0 ? null : { actor: reader.name("the actor of a neighbour"), counter };
 }
 
-/** An integer of at least 1. */
+/** Reads an unsigned integer, and fails decoding if it is zero. `what` names the field in the error. */
 export function readPositive(reader: ByteReader, what: string): number {
   const value = reader.uint(what);
   if (value === 0) reader.fail(`${what} is zero.`);

@@ -1,10 +1,9 @@
 /**
- * Ordered lists and texts by position: Fugue, RGA and identifier paths, each for values and for text, and a grow-only
- * list.
+ * The list and text CRDTs: Fugue, RGA and identifier paths, each for values and for text, and a grow-only list.
  *
- * Mutators prepare an operation at positions of the list as it is; apply it before preparing the next. One insert may
- * hold many elements. Elements are counted by dots of the list's own: an actor that may have lost its state needs a new
- * name.
+ * A mutator prepares an operation from positions in the current list, so apply it before preparing the next. One insert
+ * may hold many elements. Each list numbers its elements with its own dots, so an actor that may have lost its state
+ * must take a new name.
  */
 import type { Actor } from "../causal/clock.ts";
 import { type ContentKind, textContent, valuesContent } from "./content.ts";
@@ -22,9 +21,15 @@ import { demandActor, refuse } from "../arguments.ts";
 
 /** A list type. `I` is the type of its inserts, and `O` the type of all its operations. */
 export type ListType<S, O, C, I extends O = O> = CrdtType<S, O> & {
-  /** Prepares an insert before `position`. Throws CrdtError "out-of-range", also for empty content. */
+  /**
+   * Prepares an insert before `position`. Throws CrdtError "out-of-range" if the position is invalid, or the content is
+   * invalid or empty.
+   */
   insert(state: S, actor: Actor, position: number, content: C): I;
-  /** Prepares the deletion of `range.count` elements. Throws CrdtError "out-of-range". */
+  /**
+   * Prepares the deletion of `range.count` elements from `range.position` on. Throws CrdtError "out-of-range" if the
+   * range is outside the list.
+   */
   delete(state: S, range: { readonly position: number; readonly count: number }): O;
   /** Returns the whole list or text. */
   read(state: S): C;
@@ -34,7 +39,10 @@ export type ListType<S, O, C, I extends O = O> = CrdtType<S, O> & {
 
 export type OriginListType<C> = ListType<OriginList<C>, OriginOp<C>, C, ListInsert<C>>;
 
-/** A list of values that never interleaves concurrent runs. */
+/**
+ * Returns the type of a Fugue list of values. Sequences that are inserted concurrently at the same position are never
+ * interleaved.
+ */
 export function fugueList<T>(codec: ValueCodec<T>): OriginListType<T[]> {
   return originList("fugue", valuesContent(codec));
 }
@@ -82,7 +90,10 @@ function originList<C>(rule: OriginRule, kind: ContentKind<C>): OriginListType<C
 
 export type IdentifierListType<C> = ListType<IdentifierList<C>, IdentifierOp<C>, C, IdentifierInsert<C>>;
 
-/** A list of values without tombstones, sorted by identifier paths; concurrent runs at one place interleave. */
+/**
+ * Returns the type of a list of values that is sorted by identifier paths and needs no tombstones. Sequences inserted
+ * concurrently at the same position may interleave.
+ */
 export function identifierList<T>(codec: ValueCodec<T>): IdentifierListType<T[]> {
   return identifiers(valuesContent(codec));
 }
@@ -123,7 +134,7 @@ function identifiers<C>(kind: ContentKind<C>): IdentifierListType<C> {
 
 export type GrowListType<T> = Omit<ListType<IdentifierList<T[]>, IdentifierInsert<T[]>, T[]>, "delete">;
 
-/** An identifier list that only grows. */
+/** Returns the type of an identifier list that supports inserts but no deletes. */
 export function growList<T>(codec: ValueCodec<T>): GrowListType<T> {
   const { delete: _delete, ...list } = identifierList(codec);
   return {

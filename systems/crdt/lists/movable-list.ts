@@ -14,7 +14,10 @@ import type { ListInsert } from "./origin-run.ts";
 type AnyType = CrdtType<unknown, unknown>;
 type AnyList = MovableList<unknown>;
 
-/** Gives an item a new slot. In this and all other operations, `key` is the item's id. */
+/**
+ * An insert or a move: it gives an item a new slot (position marker). In this and all other operations of a movable
+ * list, `key` is the item's id.
+ */
 export type PlaceOp = { readonly kind: "place"; readonly key: string; readonly op: ListInsert<Slot[]> };
 export type MovableOp<O> = PlaceOp | TableOp<string, O>;
 
@@ -23,9 +26,11 @@ export type MovableListType<T extends AnyType> = CrdtType<MovableList<StateOf<T>
   readonly inner: T;
   /** Prepares the insert of an empty item before `position`. The operation's `key` is the item's id. */
   insert(list: MovableList<StateOf<T>>, actor: Actor, position: number): PlaceOp;
-  /** Prepares a move, after which the item is at `position`. Throws CrdtError "unknown-member" if it is absent. */
+  /**
+   * Prepares a move, after which the item is at `position`. Throws CrdtError "unknown-member" if the item is absent.
+   */
   move(list: MovableList<StateOf<T>>, actor: Actor, id: string, position: number): PlaceOp;
-  /** Prepares an operation that hides the item. It wins over concurrent moves, updates and restores. */
+  /** Prepares an operation that removes the item by hiding it. It wins over concurrent moves, updates and restores. */
   remove(list: MovableList<StateOf<T>>, actor: Actor, id: string): MovableOp<OpOf<T>>;
   /** Prepares an operation that shows a removed item again, with its value and in its place. */
   restore(list: MovableList<StateOf<T>>, actor: Actor, id: string): MovableOp<OpOf<T>>;
@@ -37,7 +42,7 @@ export type MovableListType<T extends AnyType> = CrdtType<MovableList<StateOf<T>
   ids(list: MovableList<StateOf<T>>): string[];
 };
 
-/** Its tag appears in no signature. */
+/** The codec of a movable list's slots. Its `tag` is unused, because this codec never appears in a type's signature. */
 const SLOT_CODEC: ValueCodec<Slot> = {
   name: "slot",
   tag: 0,
@@ -52,7 +57,10 @@ const SLOT_CODEC: ValueCodec<Slot> = {
 };
 const SLOTS = fugueList(SLOT_CODEC);
 
-/** A list of values of any type, whose items have ids. After concurrent moves, an item appears once, with all edits. */
+/**
+ * Returns the type of a list whose items have ids, can be moved, and hold a value of any CRDT type. After concurrent
+ * moves, an item appears once, with all its edits.
+ */
 export function movableList<T extends AnyType>(inner: T): MovableListType<T>;
 export function movableList(inner: AnyType): MovableListType<AnyType> {
   const items = crdtTable(textCodec, demandType(inner, "A movable list"));
@@ -117,7 +125,10 @@ export function movableList(inner: AnyType): MovableListType<AnyType> {
   };
 }
 
-/** Prepares a slot directly after another one, or first. A new item, whose id is null, is named after its slot. */
+/**
+ * Prepares a new slot for item `id` directly after the slot `left`, or at the start if `left` is null. If `id` is null,
+ * it creates a new item whose id is derived from the slot's dot.
+ */
 export function placeAfter(list: AnyList, actor: Actor, id: string | null, left: Dot | null): PlaceOp {
   const position = left === null ? 0 : list.slots.positionOf(left)! + 1;
   const insert = list.slots.prepareInsert(demandActor(actor), position, []);
@@ -127,7 +138,9 @@ export function placeAfter(list: AnyList, actor: Actor, id: string | null, left:
   return { kind: "place", key, op: insert };
 }
 
-/** Throws CrdtError "unknown-member" for an item that is not present. */
+/**
+ * Throws CrdtError "unknown-member" for an absent item, with a message that says whether it is unknown or was deleted.
+ */
 export function refuseId(list: AnyList, id: string): never {
   const isUnknown = list.slotOf(id) === undefined;
   const message = isUnknown

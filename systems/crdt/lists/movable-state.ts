@@ -1,9 +1,11 @@
 /**
- * The state of a movable list: a table of items by id, and a Fugue list of the slots that they have had.
+ * The state of a movable list: a table of items by id, and a Fugue list of all slots (position markers) that the items
+ * have had.
  *
- * An insert or a move adds a slot, and an item is at its slot with the highest rank (Kleppmann 2020, "Moving elements
- * in list CRDTs"). Its value never moves, so no move can lose an edit. Slots are never deleted, because an item that is
- * restored returns to its slot. The visible order is derived, and so cannot contradict the two parts.
+ * An insert or a move adds a slot, and an item is located at its slot with the highest rank (Kleppmann 2020, "Moving
+ * elements in list CRDTs"). The item's value stays in the table, so a move cannot lose an edit. Slots are never
+ * deleted, because a restored item returns to its slot. The visible order is derived from the table and the slots, so
+ * it cannot contradict them.
  */
 import { compareText } from "../../kit/text.ts";
 import type { Dot } from "../causal/clock.ts";
@@ -12,19 +14,31 @@ import type { OriginList } from "./origin-list.ts";
 import type { ListInsert } from "./origin-run.ts";
 import { RunTree, type TreeNode } from "./run-tree.ts";
 
-/** The rank is 0 for an insert. A move has one more than the slot that it leaves. */
+/**
+ * A position marker for the item `id`. `rank` is 0 for the item's insert, and each move uses one more than the slot
+ * that it leaves. The highest rank wins.
+ */
 export type Slot = { readonly id: string; readonly rank: number };
 
-/** The winning slot of an item, as a run of one element. It is in the tree while the item is present. */
+/**
+ * An item's current (highest-ranked) slot, in the form of a one-element run for `RunTree`. It is in that tree only
+ * while the item is present.
+ */
 type Item = Slot & { readonly dot: Dot; length: number; isLive: boolean; leaf: TreeNode<Item> | null };
 type Index = { readonly items: Map<string, Item>; readonly visible: RunTree<Item> };
 
 export class MovableList<S> {
-  /** Every slot that an item has had, in order. */
+  /** Every slot (position marker) that any item has had, in list order. */
   readonly slots: OriginList<Slot[]>;
-  /** The values by id. Every slot's id has an entry, whose flag is first written by a remove. */
+  /**
+   * The items' values by id. The id of every slot has an entry. An entry's presence flag stays unwritten until the item
+   * is first removed.
+   */
   readonly table: CrdtTable<string, S>;
-  /** Null until it is needed, and again after a merge. An operation updates it in logarithmic time. */
+  /**
+   * A cache of the items' current slots and visible order. It is null until first needed, and reset by a merge. An
+   * operation updates it in logarithmic time.
+   */
   #index: Index | null = null;
 
   constructor(slots: OriginList<Slot[]>, table: CrdtTable<string, S>) {
@@ -32,7 +46,7 @@ export class MovableList<S> {
     this.table = table;
   }
 
-  /** The number of present items. */
+  /** The number of items in the list, not counting removed ones. */
   get length(): number {
     return this.#indexed().visible.live;
   }
@@ -44,7 +58,7 @@ export class MovableList<S> {
       .map(({ id }) => id);
   }
 
-  /** The position must be in range. */
+  /** Returns the id of the item at `position`, which must be in range. */
   idAt(position: number): string {
     return this.#indexed().visible.locate(position).run.id;
   }
@@ -54,22 +68,26 @@ export class MovableList<S> {
     return (this.#indexed().items.get(id)?.leaf ?? null) !== null;
   }
 
-  /** Null unless the item is present. */
+  /** Returns the item's position in the list, or null if it is absent. */
   positionOf(id: string): number | null {
     const { items, visible } = this.#indexed();
     return this.has(id) ? visible.positionOf(items.get(id)!) : null;
   }
 
-  /** The winning slot of an item, also of a removed one. */
+  /**
+   * Returns the item's current (highest-ranked) slot, even if the item was removed. Returns undefined for an unknown
+   * id.
+   */
   slotOf(id: string): (Slot & { readonly dot: Dot }) | undefined {
     return this.#indexed().items.get(id);
   }
 
-  /** Applies the insert of one slot. */
+  /** Applies an insert of one slot, and moves its item there if the new slot outranks the current one. */
   place(insert: ListInsert<Slot[]>): void {
     const { length } = this.slots;
     this.slots.apply(insert);
-    // The slot may have waited for an earlier one, or have released later ones.
+    // Discard the index unless exactly one slot was placed. The insert may be a duplicate, be waiting for an earlier
+    // slot, or have unblocked later ones.
     if (this.slots.length !== length + 1) this.#index = null;
     if (this.#index === null) return;
     const item = itemOf(insert.content[0]!, insert.dot);
@@ -80,7 +98,10 @@ export class MovableList<S> {
     this.refresh(item.id);
   }
 
-  /** Must be called after the item's flag has changed. */
+  /**
+   * Updates the item's place in the visible order. It must be called after the item's presence flag or current slot has
+   * changed.
+   */
   refresh(id: string): void {
     const item = this.#index?.items.get(id);
     if (item === undefined) return;
@@ -90,7 +111,10 @@ export class MovableList<S> {
     visible.insertAfter(this.#itemBefore(this.slots.positionOf(item.dot)!), item);
   }
 
-  /** The last present item before a slot. It usually has the preceding slot, which saves the search. */
+  /**
+   * Returns the last present item whose slot is before slot index `position`, or null. That item usually owns the
+   * preceding slot, which avoids a search.
+   */
   #itemBefore(position: number): Item | null {
     if (position === 0) return null;
     const { items, visible } = this.#index!;
@@ -99,7 +123,7 @@ export class MovableList<S> {
     return visible.lastBefore((other) => this.slots.positionOf(other.dot)! < position);
   }
 
-  /** Must be called after a merge into the slots or the table. */
+  /** Discards the cached visible order. It must be called after a merge into the slots or the table. */
   dropIndex(): void {
     this.#index = null;
   }

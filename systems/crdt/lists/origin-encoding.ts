@@ -1,16 +1,19 @@
 /**
- * The encoding of Fugue and RGA lists: the runs in document order, then what was deleted, then the content that is
- * left.
+ * The encoding of Fugue and RGA lists: the runs in document order, then the deleted dots, then the remaining content.
  *
- * Deletion does not split runs here, and runs that belong together are one whatever their history in memory, so equal
- * lists have equal bytes. A run says how it stands to its surroundings in one byte; most of them need only that, a
- * counter and a length:
- *   bits 0-1  left origin: 0 the start, 1 the element before it in the document, 2 the element before it in its actor's
- *             numbering, 3 written out
- *   bits 2-3  right origin: 0 the end, 1 the first element of the next run, 2 that of the run with the previous number of the
- *             actor, 3 written out
- *   bit 4     same actor as the run before;  bit 5  length 1;  bit 6  stamp minus counter as in the run before
- * Counters are written as the distance from the end of the actor's previous run in the document.
+ * Encoded runs are not split at deletions, and adjacent runs that continue each other are joined, so equal lists have
+ * equal bytes. One flag byte describes a run relative to its neighbours. Most runs need only that byte, a counter and a
+ * length:
+ *
+ *     bits 0-1  left origin: 0 the start of the list, 1 the preceding element in the document,
+ *               2 the actor's previous element, 3 written explicitly
+ *     bits 2-3  right origin: 0 the end of the list, 1 the first element of the next run,
+ *               2 the right origin of the actor's previous element, 3 written explicitly
+ *     bit 4     same actor as the previous run
+ *     bit 5     length 1
+ *     bit 6     stamp minus counter is the same as in the previous run
+ *
+ * A counter is written as its distance from the end of the actor's previous run in the document.
  */
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
@@ -32,7 +35,7 @@ const SAME_ACTOR = 16;
 const LENGTH_ONE = 32;
 const SAME_SHIFT = 64;
 
-/** A run as it is written: actors are numbers in the sorted table. */
+/** A run as it is encoded, without its content. Actors are indexes into the encoding's sorted table of actors. */
 type FlatRun = {
   actor: number;
   counter: number;
@@ -58,7 +61,7 @@ export function writeOriginList<C>(writer: ByteWriter, list: OriginList<C>): voi
   const numbers = new Map(order.map((actor, i) => [actor, i]));
   writer.uint(order.length);
   for (const actor of order) writer.name(names[actor]!);
-  // The joined runs are copies.
+  // Renumber the actors in place, which is safe because `joined` returns copies.
   for (const run of [...runs, ...waiting]) {
     run.actor = numbers.get(run.actor)!;
     run.leftActor = numbers.get(run.leftActor) ?? -1;
@@ -72,7 +75,10 @@ export function writeOriginList<C>(writer: ByteWriter, list: OriginList<C>): voi
   list.kind.write(writer, list.kind.join(liveContents(list, list.pending(), names)));
 }
 
-/** The contents of waiting runs without what was deleted, by actor and counter. */
+/**
+ * Returns the content of the runs that still wait for their dependencies, without deleted elements, sorted by actor and
+ * counter.
+ */
 function liveContents<C>(list: OriginList<C>, pending: readonly OriginRun<C>[], names: readonly Actor[]): C[] {
   const parts: C[] = [];
   const sorted = pending.toSorted((a, b) => compareText(names[a.actor]!, names[b.actor]!) || a.counter - b.counter);
@@ -84,7 +90,7 @@ function liveContents<C>(list: OriginList<C>, pending: readonly OriginRun<C>[], 
   return parts;
 }
 
-/** Cuts a run where elements were deleted: [from, to (excluded), is live]. */
+/** Splits a run into live and deleted parts. Each part is [start offset, end offset (exclusive), is live]. */
 function liveParts(deleted: DotContext, actor: Actor, counter: number, length: number): [number, number, boolean][] {
   const gone = deleted.within(actor, counter, counter + length - 1);
   const parts: [number, number, boolean][] = [];
@@ -99,7 +105,7 @@ function liveParts(deleted: DotContext, actor: Actor, counter: number, length: n
   return parts;
 }
 
-/** Copies of the runs in which those that belong together are one. */
+/** Returns copies of the runs, in which adjacent runs that continue each other are merged into one. */
 function joined<C>(runs: Iterable<OriginRun<C>>, rule: OriginRule): FlatRun[] {
   const result: FlatRun[] = [];
   for (const run of runs) {
@@ -129,7 +135,7 @@ function writeRuns(writer: ByteWriter, runs: readonly FlatRun[], rule: OriginRul
   }
 }
 
-/** The one way to flag these runs: the writer's, and what the reader demands. */
+/** Returns the canonical flag byte of each run. The encoder writes these flags, and the decoder rejects any others. */
 function flagsOf(runs: readonly FlatRun[], rule: OriginRule, byEnd: RunsByEnd): number[] {
   let shift = 0;
   return runs.map((run, i) => {
@@ -147,8 +153,8 @@ function flagsOf(runs: readonly FlatRun[], rule: OriginRule, byEnd: RunsByEnd): 
 type RunsByEnd = readonly (Map<number, FlatRun> | undefined)[];
 
 /**
- * For each actor and last counter of a run the run itself, to look up what the previous number of an actor stood
- * before.
+ * Indexes the runs by actor and last counter, so that the run that ends with an actor's previous element can be found,
+ * and its right origin reused.
  */
 function runsByEnd(runs: readonly FlatRun[]): RunsByEnd {
   const byActor: (Map<number, FlatRun> | undefined)[] = [];
@@ -190,8 +196,6 @@ function writeWaiting(writer: ByteWriter, run: FlatRun, rule: OriginRule): void 
   if (rule === "rga") writer.uint(run.stamp);
 }
 
-// -------------------------------------------------------------------- reading
-
 export function readOriginList<C>(reader: ByteReader, rule: OriginRule, kind: ContentKind<C>): OriginList<C> {
   const list = new OriginList(rule, kind);
   const actorCount = reader.count("the number of actors", 1);
@@ -212,7 +216,10 @@ export function readOriginList<C>(reader: ByteReader, rule: OriginRule, kind: Co
   return list;
 }
 
-/** Splits the runs where elements were deleted. Unlike `liveParts`, it makes no object for each part. */
+/**
+ * Reads the list's content, and loads the runs into the list, split at deleted elements. It does not use `liveParts`,
+ * to avoid allocating an array per part.
+ */
 function loadRuns<C>(reader: ByteReader, list: OriginList<C>, runs: readonly FlatRun[], names: readonly Actor[]): void {
   let length = 0;
   const deleted = runs.map((run) => {
@@ -274,7 +281,10 @@ function readWaiting<C>(reader: ByteReader, list: OriginList<C>, actorCount: num
   }
 }
 
-/** Every actor of the table must be in some run: otherwise equal lists could have different tables. */
+/**
+ * Fails decoding unless every actor in the actor table is used by some run. Otherwise equal lists could have different
+ * encodings.
+ */
 function demandUse(reader: ByteReader, actorCount: number, runs: readonly FlatRun[]): void {
   const used = new Set<number>().add(-1);
   for (let i = 0; i < runs.length && used.size <= actorCount; i++)
@@ -350,7 +360,10 @@ function readRuns(reader: ByteReader, actorCount: number, rule: OriginRule): Fla
   return runs;
 }
 
-/** Right origins that are said by their surroundings, in the order of counters: one may stand on the one before. */
+/**
+ * Fills in the right origins that the flags encode by reference to another run. Runs that copy from the actor's
+ * previous run are resolved in counter order, because that run may itself be such a copy.
+ */
 function resolveRights(reader: ByteReader, runs: readonly FlatRun[], flags: readonly number[], byEnd: RunsByEnd): void {
   const own: FlatRun[] = [];
   for (let i = 0; i < runs.length; i++) {

@@ -1,14 +1,15 @@
 /**
- * The list behind Fugue and RGA: elements keep where they were inserted, deleted ones stay as tombstones without
- * content.
+ * The list structure behind Fugue and RGA. Each element records its origins, the neighbours next to which it was
+ * inserted. Deleted elements remain as tombstones without content.
  *
- * Fugue (here FugueMax, in the list form known from Yjs with its ordering repaired) never interleaves concurrent runs,
- * typed forwards or backwards: Weidner, Kleppmann 2023, "The art of the fugue: minimizing interleaving in collaborative
- * text editing". RGA keeps forward runs apart, backward ones not: Roh et al. 2011, "Replicated abstract data types".
+ * Fugue never interleaves concurrent runs, whether typed forwards or backwards (Weidner, Kleppmann 2023, "The art of
+ * the fugue: minimizing interleaving in collaborative text editing"). This is the FugueMax variant, in the list form
+ * known from Yjs with its ordering corrected. RGA avoids interleaving only for runs typed forwards (Roh et al. 2011,
+ * "Replicated abstract data types").
  *
- * Inserts that arrive before what they stand on wait in `#pending`, deletes that arrive before their elements in
- * `#deleted`: the list takes operations and deltas in any order. A run of typing is one object; all lookups take O(log
- * n).
+ * The list accepts operations and deltas in any order. Inserts that arrive before their origins wait in `#pending`, and
+ * deletes that arrive before their elements wait in `#deleted`. A run of consecutive typing is one object, and all
+ * lookups take O(log n).
  */
 import { compareText } from "../../kit/text.ts";
 import type { Actor, Dot } from "../causal/clock.ts";
@@ -32,21 +33,23 @@ import { validateCount } from "../arguments.ts";
 export class OriginList<C> {
   readonly rule: OriginRule;
   readonly kind: ContentKind<C>;
-  // Invariant: every run in #tree is in #index and the other way round; #counts[a] elements of actor a are there,
-  // gapless.
+  // Invariant: #tree and #index hold the same runs. For each actor a, they hold exactly the elements 1 to #counts[a].
   readonly #tree: RunTree<OriginRun<C>> = new RunTree();
   readonly #index: RunIndex<OriginRun<C>> = new RunIndex();
-  // A board has thousands of short lists with one writer. So the first actor is not in #numbers, which is made for the
-  // second, and these arrays are replaced for the first, because a push would reserve room for 17.
+  // The actor table is optimized for memory, because a document may have thousands of short lists with one writer.
+  // #numbers omits the first actor, and is created for the second. The first actor replaces the empty arrays, because a
+  // push would reserve room for 17 entries.
   #actors: Actor[] = [];
   #numbers: Map<Actor, number> | null = null;
   #counts: number[] = [];
-  // Invariant: a run in #tree is live exactly when its dots are not here.
+  // The dots of all deleted elements. Invariant: a run in #tree is live exactly when its dots are not in this set.
   readonly #deleted: DotContext = new DotContext();
-  /** For each actor, inserts that cannot be placed yet: ascending, disjoint, beyond #counts. */
-  /** Null until a run has to wait, because a document may hold many thousands of lists. */
+  /**
+   * For each actor, the inserts that wait for their dependencies: ascending, disjoint, and beyond #counts. Null until
+   * an insert has to wait, to save memory in documents with thousands of lists.
+   */
   #pending: Map<number, OriginRun<C>[]> | null = null;
-  /** The largest stamp of an element here. */
+  /** The largest RGA timestamp of any element in the list. */
   #stampMax = 0;
 
   constructor(rule: OriginRule, kind: ContentKind<C>) {
@@ -81,8 +84,6 @@ export class OriginList<C> {
     for (const _run of this.#tree) count += 1;
     return count;
   }
-
-  // ------------------------------------------------------------------ preparing operations
 
   /** Prepares an insert before the visible element at `position`, or at the end. The position must be in range. */
   prepareInsert(actor: Actor, position: number, content: C): ListInsert<C> {
@@ -139,7 +140,8 @@ export class OriginList<C> {
   }
 
   /**
-   * The visible position of an element, or of where it would be if it were not deleted; null when it has not arrived.
+   * Returns the visible position of an element, or the position where it would be if it was deleted. Returns null if
+   * the element has not arrived.
    */
   positionOf(dot: Dot): number | null {
     const actor = this.#numberOf(dot.actor);
@@ -148,13 +150,14 @@ export class OriginList<C> {
     return this.#tree.positionOf(run) + (run.isLive ? dot.counter - run.counter : 0);
   }
 
-  /** Returns where the elements of a range are, in the order of their dots. It omits those that have not arrived. */
+  /**
+   * Returns the positions and content of the elements in a range of dots, in dot order. Elements that have not arrived
+   * are omitted.
+   */
   spansOf(range: DotRange): Span<C>[] {
     const actor = this.#numberOf(range.actor);
     return spansIn({ kind: this.kind, tree: this.#tree, index: this.#index, actor }, range);
   }
-
-  // ------------------------------------------------------------------ operations
 
   apply(op: OriginOp<C>): void {
     if (op.kind === "delete") {
@@ -210,8 +213,6 @@ export class OriginList<C> {
     return null;
   }
 
-  // ------------------------------------------------------------------ states
-
   merge(other: OriginList<C>): void {
     const numbers = other.#actors.map((actor) => this.#number(actor));
     other.#deleted.forEachRange((actor, low, high) => {
@@ -250,7 +251,10 @@ export class OriginList<C> {
     return null;
   }
 
-  /** Whether a run of another list contradicts what is here; its actors are numbers of this list. */
+  /**
+   * Returns a violation if a run from another list contradicts this list, or else null. The run's actors must already
+   * be translated to this list's numbers.
+   */
   #validateRun(theirs: OriginRun<C>, actor: Actor): Violation | null {
     const mine = this.#index.find(theirs.actor, theirs.counter);
     if (mine !== undefined) {
@@ -263,8 +267,6 @@ export class OriginList<C> {
     if (this.#compareOrigins(leftActor, leftCounter, rightActor, rightCounter, 1) < 0) return null;
     return violation("inconsistent", "the left neighbour of an insert does not come before the right one.");
   }
-
-  // ------------------------------------------------------------------ for the encoding
 
   /** The runs in document order, split where elements were deleted. */
   runs(): Iterable<OriginRun<C>> {
@@ -309,7 +311,7 @@ export class OriginList<C> {
     const runs = this.#tree.toArray();
     for (let i = 0; i < runs.length; i++) {
       const run = runs[i]!;
-      // Most origins are in the adjacent runs, which need no search.
+      // An origin is usually in the adjacent run, so check there first to avoid an index search.
       const isLeftPlain = run.leftActor < 0 || (i > 0 && holds(runs[i - 1]!, run.leftActor, run.leftCounter));
       const isRightPlain =
         run.rightActor < 0 || (i + 1 < runs.length && holds(runs[i + 1]!, run.rightActor, run.rightCounter));
@@ -324,8 +326,6 @@ export class OriginList<C> {
     return null;
   }
 
-  // ------------------------------------------------------------------ placing
-
   #isReady(piece: OriginRun<C>): boolean {
     return (
       this.#counts[piece.actor]! + 1 === piece.counter &&
@@ -334,7 +334,10 @@ export class OriginList<C> {
     );
   }
 
-  /** Places a piece whose neighbours are here. The piece is not kept. */
+  /**
+   * Inserts a run whose origins have arrived, and turns any of its already deleted elements into tombstones. It copies
+   * `piece` instead of keeping it.
+   */
   #integrate(piece: OriginRun<C>): void {
     const left = piece.leftActor < 0 ? null : this.#endAt(piece.leftActor, piece.leftCounter);
     let after = this.rule === "fugue" ? this.#placeFugue(piece, left) : this.#placeRga(piece, left);
@@ -352,7 +355,10 @@ export class OriginList<C> {
     if (offset < piece.length) this.#place(after, this.#cut(piece, offset, piece.length, true));
   }
 
-  /** Puts a run behind `after`, or makes `after` longer by it. Returns the run that now ends with its elements. */
+  /**
+   * Inserts `run` after the run `after`, or appends it to `after` if it continues that run. Returns the run that now
+   * ends with the new elements.
+   */
   #place(after: OriginRun<C> | null, run: OriginRun<C>): OriginRun<C> {
     if (after !== null && after.isLive === run.isLive && continues(after, run, this.rule)) {
       after.length += run.length;
@@ -368,9 +374,10 @@ export class OriginList<C> {
   }
 
   /**
-   * FugueMax in list form. Between the two neighbours lie only concurrent inserts. Those with the same left neighbour
-   * are ordered by right neighbour (the nearer one last), then by actor; those further left end the search; descendants
-   * are passed over.
+   * Returns the run after which FugueMax places `piece`, or null for the start of the list. Only concurrent inserts lie
+   * between its two origins, and the scan compares it with each. A run with the same left origin is ordered by right
+   * origin (the nearer one last), then by actor. A run whose left origin is further left ends the scan, and descendants
+   * of other runs are skipped.
    */
   #placeFugue(piece: OriginRun<C>, left: OriginRun<C> | null): OriginRun<C> | null {
     let after = left;
@@ -398,7 +405,10 @@ export class OriginList<C> {
     }
   }
 
-  /** RGA: behind the left neighbour, past everything with a greater stamp. */
+  /**
+   * Returns the run after which RGA places `piece`, or null for the start of the list. It starts at the left origin,
+   * and skips all runs with a greater timestamp. Actor names break ties.
+   */
   #placeRga(piece: OriginRun<C>, left: OriginRun<C> | null): OriginRun<C> | null {
     let after = left;
     for (;;) {
@@ -409,17 +419,23 @@ export class OriginList<C> {
     }
   }
 
-  /** The order of concurrent runs at one place. */
+  /**
+   * True if the actor of run `a` sorts before that of run `b`. This breaks ties between concurrent inserts at the same
+   * position.
+   */
   #isActorBefore(a: OriginRun<C>, b: OriginRun<C>): boolean {
-    return compareText(this.#actors[a.actor]!, this.#actors[b.actor]!) < 0; // runs name actors of the table
+    return compareText(this.#actors[a.actor]!, this.#actors[b.actor]!) < 0; // A run's actor is always in the table.
   }
 
-  /** Orders two origins in the document; `none` is the sign of the missing one (-1: the start, 1: the end). */
+  /**
+   * Compares the document positions of two origin elements. A missing origin (actor -1) stands for the start of the
+   * list if `none` is -1, and for its end if `none` is 1.
+   */
   #compareOrigins(actorA: number, counterA: number, actorB: number, counterB: number, none: 1 | -1): number {
     if (actorA === actorB && counterA === counterB) return 0;
     if (actorA < 0) return none;
     if (actorB < 0) return -none;
-    const a = this.#index.find(actorA, counterA)!; // the origins of placed elements are placed
+    const a = this.#index.find(actorA, counterA)!; // Both origins have arrived, or their runs would be waiting.
     const b = this.#index.find(actorB, counterB)!;
     return a === b ? counterA - counterB : this.#tree.compare(a, b);
   }
@@ -428,15 +444,15 @@ export class OriginList<C> {
     return this.#compareOrigins(this.#numberOf(a.actor)!, a.counter, this.#numberOf(b.actor)!, b.counter, 1);
   }
 
-  /** The run that ends with this element, splitting one if needed. */
+  /** Returns the run that ends with the element (actor, counter), splitting the run that contains it if necessary. */
   #endAt(actor: number, counter: number): OriginRun<C> {
-    const run = this.#index.find(actor, counter)!; // the caller checked that it has arrived
+    const run = this.#index.find(actor, counter)!; // The caller checked that the element has arrived.
     const offset = counter - run.counter + 1;
     if (offset < run.length) this.#split(run, offset);
     return run;
   }
 
-  /** Cuts a run in two; returns the second half. */
+  /** Splits a run in two at `offset`, and returns the second part. */
   #split(run: OriginRun<C>, offset: number): OriginRun<C> {
     const right = this.#cut(run, offset, run.length, run.isLive);
     if (run.content !== null) {
@@ -449,7 +465,7 @@ export class OriginList<C> {
     return right;
   }
 
-  /** A new run of the elements `from` to `to` (excluded) of another. */
+  /** Returns a new run with the elements of `run` from offset `from` up to but excluding `to`. */
   #cut(run: OriginRun<C>, from: number, to: number, isLive: boolean): OriginRun<C> {
     return {
       actor: run.actor,
@@ -465,8 +481,6 @@ export class OriginList<C> {
       leaf: null,
     };
   }
-
-  // ------------------------------------------------------------------ deleting
 
   #delete(actor: Actor, low: number, high: number): void {
     this.#deleted.addRange(actor, low, high);
@@ -487,7 +501,7 @@ export class OriginList<C> {
     }
   }
 
-  /** Makes one tombstone of two that belong together. */
+  /** Merges `next` into `run` if both are tombstones and `next` continues `run`. */
   #absorb(run: OriginRun<C>, next: OriginRun<C>): void {
     if (run.isLive || next.isLive || !continues(run, next, this.rule)) return;
     this.#tree.remove(next);
@@ -495,9 +509,10 @@ export class OriginList<C> {
     run.length += next.length;
   }
 
-  // ------------------------------------------------------------------ waiting
-
-  /** Keeps the part of a piece that is neither here nor waiting already. False when there is none. */
+  /**
+   * Adds to the waiting inserts those parts of `piece` that are neither in the list nor already waiting. Returns false
+   * if there are no such parts.
+   */
   #addPending(piece: OriginRun<C>): boolean {
     const waiting = this.#pending?.get(piece.actor) ?? [];
     const end = piece.counter + piece.length;
@@ -521,17 +536,21 @@ export class OriginList<C> {
   }
 
   /**
-   * Places what has become ready. It follows each run to the neighbour that it waits for, since passes over all actors
-   * would take quadratic time. What was placed is cut off once, at the end: actors may take turns.
+   * Inserts all waiting runs whose dependencies have arrived. It follows each run to the origin that it waits for,
+   * because repeated passes over all actors would take quadratic time. Inserted runs are removed from the queues once,
+   * at the end, because the search may alternate between actors.
    */
   #drain(): void {
     const placed = new Map<number, number>();
-    /** Actors that are among the goals, or can get no further. */
+    /**
+     * The actors that are on the stack of goals, or whose next waiting run cannot be inserted. A dependency on such an
+     * actor ends the search.
+     */
     const blocked = new Set<number>();
     for (const first of this.#pending?.keys() ?? []) {
       const goals: (readonly [actor: number, count: number])[] = [[first, Infinity]];
       for (;;) {
-        const [actor, count] = goals.at(-1)!; // the first goal is never reached
+        const [actor, count] = goals.at(-1)!; // The first goal is Infinity, so the stack never empties.
         const at = placed.get(actor) ?? 0;
         const run = this.#pending?.get(actor)?.[at];
         blocked.add(actor);
@@ -548,13 +567,11 @@ export class OriginList<C> {
       }
     }
     for (const [actor, count] of placed) {
-      const waiting = this.#pending!.get(actor)!; // it was there when it was counted
+      const waiting = this.#pending!.get(actor)!; // `placed` lists only actors that had waiting runs.
       if (count === waiting.length) this.#pending!.delete(actor);
       else waiting.splice(0, count);
     }
   }
-
-  // ------------------------------------------------------------------ tables and checks
 
   #numberOf(actor: Actor): number | undefined {
     return this.#actors.length > 0 && actor === this.#actors[0] ? 0 : this.#numbers?.get(actor);
@@ -584,7 +601,10 @@ export class OriginList<C> {
     return number === undefined ? 0 : this.#counts[number]!;
   }
 
-  /** Never a dot that was seen, waiting or deleted: those were spent. */
+  /**
+   * Returns the counter for the actor's next element. It is above all of the actor's known dots, including those of
+   * waiting inserts and of deletes, so that no dot is reused.
+   */
   #nextCounter(actor: Actor): number {
     const last = this.#pending?.get(this.#numberOf(actor) ?? -1)?.at(-1);
     const waiting = last === undefined ? 0 : last.counter + last.length - 1;
@@ -592,7 +612,8 @@ export class OriginList<C> {
   }
 
   #stampOf(dot: Dot): number {
-    const run = this.#index.find(this.#numberOf(dot.actor)!, dot.counter)!; // the caller checked that it has arrived
+    // The lookup succeeds, because the caller has checked that the element has arrived.
+    const run = this.#index.find(this.#numberOf(dot.actor)!, dot.counter)!;
     return run.stamp + dot.counter - run.counter;
   }
 
@@ -608,9 +629,13 @@ export class OriginList<C> {
     return null;
   }
 
-  /** A duplicate must be what is here. */
+  /**
+   * Validates an insert whose dot is already in the list. Returns a violation unless it has the same origins and
+   * content as the existing element.
+   */
   #validateKnown(op: ListInsert<C>): Violation | null {
-    const known = this.#index.find(this.#numberOf(op.dot.actor)!, op.dot.counter)!; // counted, so it is here
+    // The lookup succeeds, because the caller has checked that the list already has this dot.
+    const known = this.#index.find(this.#numberOf(op.dot.actor)!, op.dot.counter)!;
     const isFirst = known.counter === op.dot.counter;
     const left = isFirst
       ? this.#origin(known.leftActor, known.leftCounter)
@@ -625,7 +650,10 @@ export class OriginList<C> {
     return actor < 0 ? null : this.#dot(actor, counter);
   }
 
-  /** Whether the elements from a dot on that are here hold this content, as far as neither was deleted. */
+  /**
+   * True if `content` matches this list's elements for the actor's dots from `counter` on. Elements that either side
+   * has deleted are ignored.
+   */
   #hasSameContent(actor: number, counter: number, content: C | null): boolean {
     if (content === null) return true;
     const known = this.#index.overlapping(actor, counter, counter + this.kind.lengthOf(content) - 1);
@@ -633,17 +661,23 @@ export class OriginList<C> {
   }
 }
 
-/** Encodings hold differences of stamps and counters, which must stay below 2^52. */
+/**
+ * The upper limit of an RGA timestamp, 2^52. Encodings hold differences of timestamps and counters, which must stay
+ * below 2^52.
+ */
 const STAMP_MAX = 4_503_599_627_370_496;
 
-/** The number, among the actors of a list, of one that it does not know. */
+/**
+ * A placeholder actor number for an actor that is not in this list's table. It differs from -1, which means that there
+ * is no origin.
+ */
 const UNKNOWN = -2;
 
 function spentTwice(actor: Actor, counter: number): Violation {
   return violation("double-spent-dot", `dot ${counter} of "${actor}" names two different inserts.`);
 }
 
-/** The same run with the actor numbers of another list. */
+/** Returns a copy of the run for use in another list. `numbers` maps the run's actor numbers to those of that list. */
 function translate<C>(run: OriginRun<C>, numbers: readonly number[]): OriginRun<C> {
   return {
     ...run,
@@ -654,7 +688,9 @@ function translate<C>(run: OriginRun<C>, numbers: readonly number[]): OriginRun<
   };
 }
 
-/** Whether the first element of `theirs`, somewhere inside `mine`, was inserted at the same place. */
+/**
+ * True if the first element of `theirs` has the same origins and timestamp as the element with the same dot in `mine`.
+ */
 function isSameOrigin(mine: OriginRun<unknown>, theirs: OriginRun<unknown>): boolean {
   const isFirst = mine.counter === theirs.counter;
   const leftActor = isFirst ? mine.leftActor : mine.actor;
@@ -668,7 +704,7 @@ function isSameOrigin(mine: OriginRun<unknown>, theirs: OriginRun<unknown>): boo
   );
 }
 
-/** The index of the first run that ends behind the counter. */
+/** Returns the index of the first run whose last counter is at least `counter`, or `runs.length` if there is none. */
 function firstEndingAfter(runs: readonly OriginRun<unknown>[], counter: number): number {
   let low = 0;
   let high = runs.length;

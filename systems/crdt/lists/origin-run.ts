@@ -1,14 +1,21 @@
-/** The runs of a list whose elements remember where they were inserted, and the operations on such lists. */
+/**
+ * The runs and operations of Fugue and RGA lists, whose elements record their origins: the neighbours next to which
+ * they were inserted.
+ */
 import type { Actor, Dot } from "../causal/clock.ts";
 import type { TreeNode } from "./run-tree.ts";
 
-/** Fugue stores both neighbours of an insert. RGA stores the left one and a Lamport timestamp. */
+/**
+ * The algorithm that orders concurrent inserts. Fugue records both neighbours of an insert, and RGA records the left
+ * neighbour and a Lamport timestamp.
+ */
 export type OriginRule = "fugue" | "rga";
 
 /**
- * Elements (actor, counter) to (actor, counter + length - 1), side by side. Each element after the first has the one
- * before it as its left origin, all share the right origin, and stamps count up by one. Actors are numbers in the table
- * of their list; -1 in an origin is the start (left) or the end (right) of the document.
+ * A run: the adjacent list elements (actor, counter) to (actor, counter + length - 1). Each element after the first has
+ * the previous one as its left origin. All share the right origin, and their timestamps increase by one. Actors are
+ * indexes into the list's actor table, and an origin's actor of -1 means the start (left) or the end (right) of the
+ * list.
  */
 export type OriginRun<C> = {
   readonly actor: number;
@@ -18,9 +25,9 @@ export type OriginRun<C> = {
   readonly leftCounter: number;
   readonly rightActor: number;
   readonly rightCounter: number;
-  /** Of the first element; 0 in Fugue lists. */
+  /** The RGA Lamport timestamp of the run's first element. Always 0 in Fugue lists. */
   readonly stamp: number;
-  /** Null when the elements were deleted. */
+  /** The run's elements, or null if they were deleted. */
   content: C | null;
   isLive: boolean;
   leaf: TreeNode<OriginRun<C>> | null;
@@ -42,13 +49,13 @@ export type ListInsert<C> = {
 export type ListDelete = { readonly kind: "delete"; readonly ranges: readonly DotRange[] };
 export type OriginOp<C> = ListInsert<C> | ListDelete;
 
-/** What decides whether two runs are one. */
+/** The fields of a run that determine whether it continues another run, so that the two can be joined. */
 export type RunPlace = Pick<
   OriginRun<unknown>,
   "actor" | "counter" | "length" | "leftActor" | "leftCounter" | "rightActor" | "rightCounter" | "stamp"
 >;
 
-/** True when `b` is what `a` would be continued with: together they are one run, deletion aside. */
+/** True if `b` directly continues `a`, so that they can form one run. It ignores whether either was deleted. */
 export function continues(a: RunPlace, b: RunPlace, rule: OriginRule): boolean {
   return (
     a.actor === b.actor &&

@@ -1,21 +1,25 @@
 /**
- * From the dot of an element to the run that holds it: for each actor the runs by counter, in chunks.
+ * An index from an element's dot to the run that contains it. Each actor's runs are sorted by counter, and stored in
+ * chunks.
  *
- * Chunks keep the insertion of a run (a split of another) cheap in documents of a hundred thousand runs.
+ * Chunks keep it cheap to insert a run in the middle, as a split does, in documents with a hundred thousand runs.
  */
 
 export type IndexedRun = { readonly actor: number; readonly counter: number; length: number };
 
-/** Searches read `counters`, the first counter of each item: visiting the runs of a large list misses the CPU's cache. */
+/**
+ * Items sorted by their first counter. Binary search reads the parallel array `counters`, because visiting the runs of
+ * a large list causes CPU cache misses.
+ */
 type Sorted<T> = { readonly counters: number[]; readonly items: T[] };
 
 const CHUNK_MAX = 256;
 
 export class RunIndex<R extends IndexedRun> {
-  // Invariants: for each actor the chunks hold runs by ascending counter, disjoint; no chunk is empty.
+  // Invariants: each actor's chunks hold disjoint runs in ascending order of counter, and no chunk is empty.
   #chunks: (Sorted<Sorted<R>> | undefined)[] = [];
 
-  /** The run that holds the element, or undefined. */
+  /** Returns the run that contains the element (actor, counter), or undefined if there is none. */
   find(actor: number, counter: number): R | undefined {
     const chunks = this.#chunks[actor];
     const chunk = chunks?.items[slotOf(chunks, counter)];
@@ -24,7 +28,7 @@ export class RunIndex<R extends IndexedRun> {
   }
 
   insert(run: R): void {
-    // A push would reserve room for 17 actors, and many lists have only one.
+    // Allocate exactly one entry, because a push would reserve room for 17 and many lists have only one actor.
     if (this.#chunks.length === 0) this.#chunks = [undefined];
     while (this.#chunks.length <= run.actor) this.#chunks.push(undefined);
     const chunks = this.#chunks[run.actor];
@@ -53,7 +57,8 @@ export class RunIndex<R extends IndexedRun> {
   }
 
   /**
-   * The runs of an actor that hold an element from `low` to `high`, ascending. A copy: the index may change meanwhile.
+   * Returns the actor's runs that overlap the counters `low` to `high`, in ascending order. The array is new, so the
+   * caller may change the index while iterating over it.
    */
   overlapping(actor: number, low: number, high: number): R[] {
     const chunks = this.#chunks[actor];
@@ -89,7 +94,7 @@ function removeAt({ counters, items }: Sorted<unknown>, slot: number): void {
   items.splice(slot, 1);
 }
 
-/** The last item that begins at or before the counter, or -1. */
+/** Returns the index of the last item whose first counter is at most `counter`, or -1 if there is none. */
 function slotOf({ counters }: Sorted<unknown>, counter: number): number {
   let low = 0;
   let high = counters.length;

@@ -1,17 +1,19 @@
 /**
- * The document order of a list: a B+ tree of runs, with the number of live elements below every node.
+ * Keeps the runs of a list in document order, in a B+ tree whose nodes count the live (not deleted) elements below
+ * them.
  *
- * A run is a stretch of elements that were inserted together and are still side by side. Finding the run at a position,
- * the position of a run, and which of two runs comes first all take O(log n). Runs know their leaf; leaves are linked.
+ * A run is a sequence of elements that were inserted together and are still adjacent. Finding the run at a position,
+ * finding the position of a run, and comparing two runs all take O(log n). Each run points to its leaf, and the leaves
+ * form a linked list.
  */
 
 export type TreeNode<R> = {
   parent: TreeNode<R> | null;
-  /** Live elements below. */
+  /** The number of live (not deleted) elements in this node's subtree. */
   live: number;
-  /** Null in a leaf. */
+  /** The child nodes of an inner node. Null in a leaf. */
   readonly children: TreeNode<R>[] | null;
-  /** Empty in an inner node. */
+  /** The runs of a leaf, in document order. Empty in an inner node. */
   runs: R[];
   next: TreeNode<R> | null;
   previous: TreeNode<R> | null;
@@ -20,7 +22,7 @@ export type TreeNode<R> = {
 export type TreeRun<R> = {
   length: number;
   isLive: boolean;
-  /** Null while the run is in no tree. */
+  /** The leaf that holds this run, or null if the run is not in a tree. */
   leaf: TreeNode<R> | null;
 };
 
@@ -29,12 +31,13 @@ export type RunPosition<R> = { readonly run: R; readonly offset: number };
 const FANOUT_MAX = 32;
 
 export class RunTree<R extends TreeRun<R>> {
-  // Invariants: all leaves have the same depth; a node's `live` is the sum below it; only a root leaf may be empty.
+  // Invariants: all leaves have the same depth, a node's `live` is the total of its subtree, and a leaf may be empty
+  // only if it is the root.
   #root: TreeNode<R> = makeNode<R>(null);
   #first: TreeNode<R> = this.#root;
   #last: TreeNode<R> = this.#root;
 
-  /** The number of live elements. */
+  /** The number of live (not deleted) elements in the tree. */
   get live(): number {
     return this.#root.live;
   }
@@ -48,22 +51,22 @@ export class RunTree<R extends TreeRun<R>> {
   }
 
   next(run: R): R | null {
-    const leaf = run.leaf!; // a run in the tree has a leaf
+    const leaf = run.leaf!; // A run in the tree always has a leaf.
     return leaf.runs[leaf.runs.indexOf(run) + 1] ?? leaf.next?.runs[0] ?? null;
   }
 
   previous(run: R): R | null {
-    const leaf = run.leaf!; // a run in the tree has a leaf
+    const leaf = run.leaf!; // A run in the tree always has a leaf.
     const at = leaf.runs.indexOf(run);
     return at > 0 ? leaf.runs[at - 1]! : (leaf.previous?.runs.at(-1) ?? null);
   }
 
-  /** Puts a run behind another, or first. */
+  /** Inserts `run` directly after the run `after`, or at the start if `after` is null. */
   insertAfter(after: R | null, run: R): void {
-    const leaf = after === null ? this.#first : after.leaf!; // `after` is in the tree
-    const isLast = leaf.runs[leaf.runs.length - 1] === after; // loading in order appends
+    const leaf = after === null ? this.#first : after.leaf!; // `after` is in the tree, so it has a leaf.
+    const isLast = leaf.runs[leaf.runs.length - 1] === after; // Fast path: loading a list only appends.
     const at = after === null ? 0 : isLast ? leaf.runs.length : leaf.runs.indexOf(after) + 1;
-    // A push would reserve room for 17 runs, and many lists have only one.
+    // Allocate exactly one entry, because a push would reserve room for 17 and many lists have only one run.
     if (leaf.runs.length === 0) leaf.runs = [run];
     else if (at === leaf.runs.length) leaf.runs.push(run);
     else leaf.runs.splice(at, 0, run);
@@ -73,7 +76,7 @@ export class RunTree<R extends TreeRun<R>> {
   }
 
   remove(run: R): void {
-    const leaf = run.leaf!; // a run in the tree has a leaf
+    const leaf = run.leaf!; // A run in the tree always has a leaf.
     leaf.runs.splice(leaf.runs.indexOf(run), 1);
     run.leaf = null;
     if (run.isLive) addLive(leaf, -run.length);
@@ -82,18 +85,19 @@ export class RunTree<R extends TreeRun<R>> {
     else this.#unlink(leaf);
   }
 
-  /** Says that the run has gained (or lost) live elements; its own fields are the caller's. */
+  /** Adds `difference` to the live counts of all nodes above the run. The caller must update the run's own fields. */
   changeLive(run: R, difference: number): void {
     addLive(run.leaf!, difference);
   }
 
-  /** The live element at a position below `live`. */
+  /** Returns the run and offset of the live element at `position`, which must be less than `live`. */
   locate(position: number): RunPosition<R> {
     let node = this.#root;
     let rest = position;
     while (node.children !== null) {
       let i = 0;
-      while (rest >= node.children[i]!.live) rest -= node.children[i++]!.live; // rest < node.live
+      // The loop stops at an existing child, because `rest` is less than `node.live`.
+      while (rest >= node.children[i]!.live) rest -= node.children[i++]!.live;
       node = node.children[i]!;
     }
     for (const run of node.runs) {
@@ -104,9 +108,9 @@ export class RunTree<R extends TreeRun<R>> {
     throw new RangeError(`there is no live element at position ${position} of ${this.live}`);
   }
 
-  /** The number of live elements before the run. */
+  /** Returns the number of live elements before the run. */
   positionOf(run: R): number {
-    let node = run.leaf!; // a run in the tree has a leaf
+    let node = run.leaf!; // A run in the tree always has a leaf.
     let position = 0;
     for (const other of node.runs) {
       if (other === run) break;
@@ -122,13 +126,15 @@ export class RunTree<R extends TreeRun<R>> {
     return position;
   }
 
-  /** Negative when `a` comes before `b`, 0 when they are the same run. */
+  /**
+   * Compares two runs by document order. Returns a negative number if `a` comes first, and 0 if they are the same run.
+   */
   compare(a: R, b: R): number {
     let left = a.leaf!;
-    let right = b.leaf!; // both are in the tree
+    let right = b.leaf!; // Both runs are in the tree, so they have leaves.
     if (left === right) return left.runs.indexOf(a) - left.runs.indexOf(b);
     while (left.parent !== right.parent) {
-      left = left.parent!; // leaves have equal depths and one root
+      left = left.parent!; // All leaves have equal depth, so the two paths meet at a parent.
       right = right.parent!;
     }
     const siblings = left.parent!.children!;
@@ -136,7 +142,8 @@ export class RunTree<R extends TreeRun<R>> {
   }
 
   /**
-   * The last run for which `isBefore` holds, given that it holds for a prefix of the runs; null when it holds for none.
+   * Returns the last run for which `isBefore` is true, or null if there is none. `isBefore` must be true up to some run
+   * and false from there on.
    */
   lastBefore(isBefore: (run: R) => boolean): R | null {
     let node = this.#root;
@@ -154,7 +161,7 @@ export class RunTree<R extends TreeRun<R>> {
     return runs[lastIndex(runs.length, (i) => isBefore(runs[i]!))] ?? null;
   }
 
-  /** The runs in order. It is several times faster than the iterator. */
+  /** Returns the runs in document order. This is several times faster than the iterator. */
   toArray(): R[] {
     const all = this.#first.runs.slice();
     for (let leaf = this.#first.next; leaf !== null; leaf = leaf.next) all.push(...leaf.runs);
@@ -165,7 +172,10 @@ export class RunTree<R extends TreeRun<R>> {
     for (let leaf: TreeNode<R> | null = this.#first; leaf !== null; leaf = leaf.next) yield* leaf.runs;
   }
 
-  /** Appends at the end keep the left leaf nearly full, so that a document loaded in order takes half the nodes. */
+  /**
+   * Splits an overfull leaf. After an append, the left leaf stays nearly full, so that a list loaded in order needs
+   * half as many nodes.
+   */
   #splitLeaf(leaf: TreeNode<R>, isAppend: boolean): void {
     const cut = isAppend ? FANOUT_MAX - 2 : leaf.runs.length >>> 1;
     const right = makeNode<R>(null);
@@ -182,7 +192,10 @@ export class RunTree<R extends TreeRun<R>> {
     this.#attach(leaf, right);
   }
 
-  /** Hangs a new right half, whose elements still count in `left`, under the parent of `left`. */
+  /**
+   * Inserts `right`, just split off from `left`, as its next sibling, and splits the parent if it overflows. On entry,
+   * `left.live` still includes the elements of `right`.
+   */
   #attach(left: TreeNode<R>, right: TreeNode<R>): void {
     left.live -= right.live;
     let parent = left.parent;
@@ -192,7 +205,7 @@ export class RunTree<R extends TreeRun<R>> {
       left.parent = parent;
       this.#root = parent;
     }
-    const children = parent.children!; // parents are inner nodes
+    const children = parent.children!; // A parent is always an inner node.
     right.parent = parent;
     children.splice(children.indexOf(left) + 1, 0, right);
     if (children.length <= FANOUT_MAX) return;
@@ -206,12 +219,12 @@ export class RunTree<R extends TreeRun<R>> {
 
   #unlink(leaf: TreeNode<R>): void {
     if (leaf.previous !== null) leaf.previous.next = leaf.next;
-    else this.#first = leaf.next!; // a leaf with a parent is not the only one
+    else this.#first = leaf.next!; // This is not the only leaf, so it has a next one.
     if (leaf.next !== null) leaf.next.previous = leaf.previous;
     else this.#last = leaf.previous!;
     let node = leaf;
     for (;;) {
-      const parent = node.parent!; // the root keeps a child: some leaf is left
+      const parent = node.parent!; // Another leaf remains, so the loop ends at the root or before.
       parent.children!.splice(parent.children!.indexOf(node), 1);
       if (parent.children!.length > 0) break;
       node = parent;
@@ -236,10 +249,13 @@ function addLive<R>(leaf: TreeNode<R>, difference: number): void {
 function firstRun<R>(node: TreeNode<R>): R {
   let leaf = node;
   while (leaf.children !== null) leaf = leaf.children[0]!;
-  return leaf.runs[0]!; // only a root leaf may be empty
+  return leaf.runs[0]!; // Only a leaf that is the root may be empty.
 }
 
-/** The last index below `length` for which the monotone `holds` is true, or -1. */
+/**
+ * Returns the last index below `length` for which `holds` is true, or -1, by binary search. `holds` must be true up to
+ * some index and false from there on.
+ */
 function lastIndex(length: number, holds: (i: number) => boolean): number {
   let low = 0;
   let high = length;

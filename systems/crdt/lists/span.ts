@@ -1,13 +1,19 @@
-/** Where the elements with certain dots are in a list. Patches, cursors and undo turn dots into positions with it. */
+/** Finds the positions of list elements from their dots. Patches, cursors and undo all use this. */
 import type { ContentKind } from "./content.ts";
 import type { DotRange } from "./origin-run.ts";
 import type { IndexedRun, RunIndex } from "./run-index.ts";
 import type { RunTree, TreeRun } from "./run-tree.ts";
 
-/** Adjacent elements with consecutive dots. Deleted ones have no content, and the position of the next visible one. */
+/**
+ * Adjacent list elements with consecutive dots, and their position. If they were deleted, `content` is null and
+ * `position` is that of the next visible element.
+ */
 export type Span<C> = DotRange & { readonly position: number; readonly content: C | null };
 
-/** The parts of a list in which its spans are found. `actor` is the number of the range's actor, if it has one. */
+/**
+ * The internals of a list that `spansIn` needs. `actor` is the list's number for the range's actor, or undefined if the
+ * list does not know that actor.
+ */
 type Parts<C, R extends IndexedRun & TreeRun<R>> = {
   readonly kind: ContentKind<C>;
   readonly tree: RunTree<R>;
@@ -15,7 +21,10 @@ type Parts<C, R extends IndexedRun & TreeRun<R>> = {
   readonly actor: number | undefined;
 };
 
-/** Returns the spans of the range that the list holds, in the order of their dots. */
+/**
+ * Returns the positions and content of the list's elements in a range of dots, in dot order. Dots that the list does
+ * not hold are skipped.
+ */
 export function spansIn<C, R extends IndexedRun & TreeRun<R> & { readonly content: C | null }>(
   { kind, tree, index, actor }: Parts<C, R>,
   range: DotRange,

@@ -1,10 +1,10 @@
 /**
- * What a replica of one object holds: the state, the updates that it is made of, and those of them that are on the
- * disk.
+ * The contents of a replica of one object: its state, the updates that the state contains (`seen`), and those of them
+ * that are on disk (`durable`).
  *
- * Whatever changes the state is written to the journal at once, so `durable` follows `seen`. What kit/journal.ts says
- * of a full or failing disk holds here. What fails validation is refused and counted: it comes from an actor that broke
- * the contract.
+ * Every update is appended to the journal immediately, so `durable` trails `seen` closely. kit/journal.ts describes the
+ * behaviour on a full or failing disk. An update that fails validation is refused and counted, because it comes from an
+ * actor that broke the type's contract.
  */
 import type { Host } from "../../../sim/host.ts";
 import { DecodeError } from "../../kit/decode-error.ts";
@@ -22,38 +22,48 @@ import type { BaseOptions } from "./options.ts";
 import { ByteWriter } from "../../kit/bytes.ts";
 
 export type ContentsOptions<S, O> = BaseOptions<S, O> & {
-  /** Discards history that all replicas have. A type without `trimming` causes a RangeError. Default: never. */
+  /**
+   * If set, the replica discards history that all replicas have. Starting fails with RangeError if the type does not
+   * support `trimming`. Default: history is kept.
+   */
   readonly trimming?: TrimmingOptions;
 };
 
 export type ModeName = "deltas" | "operations";
 
-/** What the disk gave back. */
+/** A replica's state and updates as recovered from disk, with its open journal. */
 export type LoadedContents<S> = {
   readonly journal: Journal;
   readonly state: S;
   readonly seen: Clock;
-  /** Those of the journal, which peers may lack. */
+  /** The operations replayed from the journal. They are buffered again, because peers may still lack them. */
   readonly operations: readonly OperationRecord[];
 };
 
-/** Larger contents are hashed only after they have stayed the same for `QUIET_SUMMARIES` summaries. */
+/**
+ * Size in bytes above which hashing the whole state for every summary is too expensive. A larger state is hashed only
+ * after it has been unchanged for `QUIET_SUMMARIES` summaries.
+ */
 const HASHED_BYTES_MAX = 16_384;
 const QUIET_SUMMARIES = 100;
-/** Its length tells a digest of the updates from one of the contents. */
+/**
+ * Length in bytes of the short digest, which covers only the version vector and trim time. The length distinguishes it
+ * from the 32-byte digest of the whole state.
+ */
 const BRIEF_BYTES = 16;
 
 export class Contents<S, O> {
   readonly type: CrdtType<S, O>;
   readonly state: S;
-  // Invariant: the state is what exactly these updates make of it; `durable` is covered by `seen`.
+  // The version vector of the state. Invariant: the state is the result of exactly these updates, and they include all
+  // of `durable`.
   readonly seen: Clock;
   readonly durable: Clock;
   readonly trimmer: Trimmer<S> | null;
   readonly #host: Host;
   readonly #mode: ModeName;
   readonly #journal: Journal;
-  /** Null: the contents have changed since it was computed. */
+  /** The cached digest of the whole state. Null if the state has changed since it was computed. */
   #digest: Uint8Array | null = null;
   #hashedBytes = 0;
   #quietSummaries = 0;
@@ -75,18 +85,24 @@ export class Contents<S, O> {
     this.#journal = loaded.journal;
   }
 
-  /** How many updates or states were refused because they contradict the state. */
+  /**
+   * The number of updates or states from peers that were refused because they were undecodable or contradicted the
+   * state.
+   */
   get refusedCount(): number {
     return this.#refusedCount;
   }
 
-  /** The digest for the next summary. While large contents keep changing, it covers only which updates they have. */
+  /**
+   * Returns the digest to send in the next summary. While a large state keeps changing, this is the short digest, which
+   * covers its version vector but not its data.
+   */
   nextDigest(): Uint8Array {
     const isBusy = this.#quietSummaries++ < QUIET_SUMMARIES;
     return isBusy && this.#hashedBytes > HASHED_BYTES_MAX ? this.#briefDigest() : this.digest;
   }
 
-  /** The digest to compare with a peer's. */
+  /** Returns the local digest of the same kind (short or full) as a peer's digest, so that the two can be compared. */
   digestLike(theirs: Uint8Array): Uint8Array {
     return theirs.length === BRIEF_BYTES ? this.#briefDigest() : this.digest;
   }
@@ -98,7 +114,10 @@ export class Contents<S, O> {
     return sha256(writer.finish()).slice(0, BRIEF_BYTES);
   }
 
-  /** Equal for equal contents that are trimmed equally. */
+  /**
+   * The SHA-256 hash of the state and its version vector. It is equal on replicas with the same updates and the same
+   * trim time.
+   */
   get digest(): Uint8Array {
     if (this.#digest !== null) return this.#digest;
     const bytes = this.encode();
@@ -106,19 +125,24 @@ export class Contents<S, O> {
     return (this.#digest = sha256(bytes));
   }
 
-  /** All of it as one record. */
+  /** Encodes the whole state and its version vector as one "state" record. */
   encode(): Uint8Array {
     return encodeRecord(stateRecord(this.type, this.state, this.seen));
   }
 
-  /** An own update, which was applied already. It still has to be written. */
+  /**
+   * Adds a record's updates to `seen`, after they were applied to the state. The caller must still `write` the record.
+   */
   add(record: StoreRecord): void {
     raise(this.seen, record);
     this.#digest = null;
     this.#quietSummaries = 0;
   }
 
-  /** Brings in what a peer sent; false when it is refused. It still has to be written. */
+  /**
+   * Validates a peer's record, and applies it to the state. Returns false if it is refused. Otherwise the caller must
+   * still `write` the record.
+   */
   letIn(peer: string, record: StoreRecord): boolean {
     const { type, state } = this;
     try {
@@ -128,7 +152,8 @@ export class Contents<S, O> {
       if (!(error instanceof CrdtError || error instanceof DecodeError)) throw error;
       const isEarly = this.#mode === "deltas" && error instanceof CrdtError && error.code === "insufficient-rights";
       if (isEarly) {
-        // Not a lie: what gave the rights has not arrived here. The state of somebody who has both will bring it.
+        // The delta is valid, but arrived before the update that granted its rights. A later state transfer from a peer
+        // with both will deliver it.
         this.#host.mark("crdt.early-delta");
       } else this.#refusedCount += 1;
       const level = isEarly ? "info" : "warn";
@@ -140,7 +165,7 @@ export class Contents<S, O> {
     return true;
   }
 
-  /** Resolves once the record, which was added or let in, is durable. */
+  /** Appends a record that was already applied to the journal. Resolves once it is synced and counted in `durable`. */
   async write(record: StoreRecord): Promise<void> {
     const time = this.trimmer?.timeOf(this.state) ?? 0;
     await this.#journal.append(encodeRecord(record));
@@ -167,7 +192,10 @@ export class Contents<S, O> {
   }
 }
 
-/** Loads the disk. Throws RangeError for a type without history that should be trimmed. */
+/**
+ * Recovers a replica's state from its journal. Throws RangeError if trimming is requested for a type that does not
+ * support it.
+ */
 export async function loadContents<S, O>(host: Host, options: ContentsOptions<S, O>): Promise<LoadedContents<S>> {
   checkTrimmable(options);
   const { type, folder = JOURNAL.folder, journalBytesMax } = options;

@@ -1,9 +1,9 @@
 /**
- * The deltas of one replica's own updates, kept until every peer has acknowledged them, within bounds.
+ * A bounded buffer of the deltas of a replica's own updates. It keeps each delta until every peer has acknowledged it.
  *
- * Sending runs ahead of acknowledgements: each round offers what is new. What is not acknowledged within `RETRY_ROUNDS`
- * rounds, or was refused because of a gap before it, is offered again from the last acknowledgement on. What was
- * dropped before a peer had it makes that peer need the whole state.
+ * Sending is pipelined: each round sends new deltas without waiting for acknowledgements. If a peer acknowledges
+ * nothing for `RETRY_ROUNDS` rounds, or reports a gap, sending restarts from its last acknowledgement. A peer that
+ * lacks a delta which was already evicted needs the whole state.
  */
 import type { CrdtType } from "../crdt.ts";
 
@@ -11,26 +11,30 @@ const RETRY_ROUNDS = 3;
 
 export type DeltaLogOptions = {
   readonly peers: readonly string[];
-  /** How many deltas are kept for peers that do not answer. */
+  /** Maximum number of deltas that are kept for unresponsive peers. */
   readonly countMax: number;
-  /** The number of the last update before this log: 0 for an actor that begins. */
+  /** The sequence number of the actor's last update before the log was created, or 0 if it has made none. */
   readonly after: number;
 };
 
-/** What to send to a peer next: nothing; updates `from` to `through`, joined; or the whole state. */
+/** What to send to a peer next: nothing, one delta that joins updates `from` to `through`, or the whole state. */
 export type Need<S> =
   | { readonly kind: "nothing" }
   | { readonly kind: "delta"; readonly delta: S; readonly from: number; readonly through: number }
   | { readonly kind: "state" };
 
 type Entry<S> = { readonly delta: S; readonly bytes: number };
-/** Invariant: acked <= sent <= last. */
+/**
+ * The sequence numbers up to which a peer has acknowledged and been sent deltas, and the rounds since it last made
+ * progress. Invariant: acked <= sent <= last.
+ */
 type Progress = { acked: number; sent: number; quietRounds: number };
 
 export class DeltaLog<S, O> {
   readonly #type: CrdtType<S, O>;
   readonly #countMax: number;
-  // Invariant: entry i has the number #first + i; every number below #first was acknowledged by all, or dropped.
+  // Invariant: entry i has the sequence number #first + i. Every lower number was acknowledged by all peers, or
+  // evicted.
   #entries: Entry<S>[] = [];
   #first: number;
   readonly #peers: Map<string, Progress>;
@@ -42,7 +46,7 @@ export class DeltaLog<S, O> {
     this.#peers = new Map(options.peers.map((peer) => [peer, { acked: 0, sent: 0, quietRounds: 0 }]));
   }
 
-  /** The number of the last delta; 0 when there was none. */
+  /** The sequence number of the actor's last update, or 0 if it has made none. */
   get last(): number {
     return this.#first + this.#entries.length - 1;
   }
@@ -51,14 +55,20 @@ export class DeltaLog<S, O> {
     return this.#entries.length;
   }
 
-  /** Adds a delta of `bytes` encoded bytes; returns its number. The oldest goes when there are too many. */
+  /**
+   * Appends a delta whose encoding has `bytes` bytes, and returns its sequence number. Evicts the oldest delta if the
+   * log is full.
+   */
   append(delta: S, bytes: number): number {
     this.#entries.push({ delta, bytes });
     if (this.#entries.length > this.#countMax) this.#drop(1);
     return this.last;
   }
 
-  /** The peer has everything up to this number. Returns how far it was known to be before. */
+  /**
+   * Records that the peer has all updates up to `through`, and drops the deltas that all peers have. Returns the peer's
+   * previous acknowledgement.
+   */
   acknowledge(peer: string, through: number): number {
     const progress = this.#peers.get(peer);
     if (progress === undefined) return through;
@@ -74,19 +84,19 @@ export class DeltaLog<S, O> {
     return before;
   }
 
-  /** The peer has booted again: it may have lost what it had, and acknowledges again. */
+  /** Resets a peer's progress after it has restarted, because it may have lost updates that it had acknowledged. */
   forget(peer: string): void {
     const progress = this.#peers.get(peer);
     if (progress !== undefined) Object.assign(progress, { acked: 0, sent: 0, quietRounds: 0 });
   }
 
-  /** The peer has missed something: what is not acknowledged will be offered again. */
+  /** Restarts sending to the peer from its last acknowledgement. Called when the peer reports a gap. */
   rewind(peer: string): void {
     const progress = this.#peers.get(peer);
     if (progress !== undefined) progress.sent = progress.acked;
   }
 
-  /** How many peers have everything up to this number. */
+  /** Returns the number of peers that have acknowledged all updates up to `through`. */
   countAcked(through: number): number {
     let count = 0;
     for (const { acked } of this.#peers.values()) if (acked >= through) count += 1;
@@ -94,7 +104,8 @@ export class DeltaLog<S, O> {
   }
 
   /**
-   * Joins deltas up to the number `limit` until their encoded sizes reach the budget; one at least. They count as sent.
+   * Returns what to send to the peer next, and marks it as sent. It joins unsent deltas up to sequence number `limit`
+   * while they fit in `bytesMax`, but at least one.
    */
   take(peer: string, bytesMax: number, limit: number): Need<S> {
     const progress = this.#peers.get(peer);
@@ -104,7 +115,8 @@ export class DeltaLog<S, O> {
     const from = progress.sent + 1;
     let bytes = 0;
     while (progress.sent < limit) {
-      const next = this.#entries[progress.sent + 1 - this.#first]!; // #first <= sent + 1 <= limit <= last
+      // The index is in range, because #first <= sent + 1 <= limit <= last.
+      const next = this.#entries[progress.sent + 1 - this.#first]!;
       if (bytes > 0 && bytes + next.bytes > bytesMax) break;
       this.#type.merge(delta, next.delta);
       bytes += next.bytes;
@@ -113,7 +125,7 @@ export class DeltaLog<S, O> {
     return { kind: "delta", delta, from, through: progress.sent };
   }
 
-  /** True when the log can still bring the peer everything from update `from` on. */
+  /** True if the log still has all deltas from sequence number `from` on. */
   covers(from: number): boolean {
     return from >= this.#first;
   }
@@ -135,5 +147,5 @@ export class DeltaLog<S, O> {
   }
 }
 
-/** The protocol monitor reads it, so that it follows a change. */
+/** Exported so that the protocol monitor's deadlines follow any change of this constant. */
 export { RETRY_ROUNDS };

@@ -1,9 +1,10 @@
 /**
- * Deltas mode: a replica sends each peer its own updates, joined into one delta, and whole states where digests differ.
+ * Delta replication: a replica sends each peer its own new updates, joined into one delta, and falls back to whole
+ * states when digests differ.
  *
- * - A delta that does not follow what is contained is refused, and its sender goes back to the last acknowledgement.
- * - The summary of a round is the digest of all that is contained. Who has another asks, saying what it has, and gets
- *   the state in pieces if it lacks something that no delta on its way brings.
+ * - A receiver refuses a delta that would leave a gap, and the sender then resends from the last acknowledgement.
+ * - Each round's summary is a digest of the replica's contents. A peer with a different digest replies with its version
+ *   vector. It then gets the whole state in pieces if it lacks an update that no pending delta will deliver.
  */
 import type { Address, DatagramSocket } from "../../../sim/host.ts";
 import { openLarge } from "../../kit/large-datagrams.ts";
@@ -22,7 +23,10 @@ export class Deltas<S, O> implements Mode<O> {
   readonly #actor: string;
   readonly #log: DeltaLog<S, O>;
   readonly #socket: DatagramSocket<ReplicaMessage>;
-  /** What was here when a peer last asked: if it still lacks some of that, no delta is bringing it. */
+  /**
+   * For each peer, this replica's version vector at the peer's previous request. If the peer still lacks some of those
+   * updates at its next request, deltas are not delivering them.
+   */
   readonly #offered: Map<string, Clock> = new Map();
   readonly heldBackCount = 0;
 
@@ -73,7 +77,10 @@ export class Deltas<S, O> implements Mode<O> {
     this.send(peer, { type: "digest", bytes: this.#parts.contents.nextDigest() });
   }
 
-  /** Every message says in its header what is durable here. */
+  /**
+   * Sends an acknowledgement. It has no body, because every message's header says how many of the peer's updates are
+   * durable here.
+   */
   sendAck(peer: string): void {
     this.send(peer, { type: "ack" });
   }
@@ -119,7 +126,7 @@ export class Deltas<S, O> implements Mode<O> {
     this.sendAck(peer);
   }
 
-  /** Joins what a peer sent; resolves, once it is durable, to whether it was let in. */
+  /** Merges a peer's delta or state. Resolves to true once it is durable, or to false if it was refused. */
   async #join(peer: string, record: StoreRecord): Promise<boolean> {
     const { contents } = this.#parts;
     if (!contents.letIn(peer, record)) return false;
@@ -127,7 +134,10 @@ export class Deltas<S, O> implements Mode<O> {
     return true;
   }
 
-  /** Answers a peer that has another digest. */
+  /**
+   * Handles a peer's "want" request. It continues a state transfer in progress, or starts one if this is the peer's
+   * first request or the peer is not catching up through deltas.
+   */
   #serve(peer: string, want: Want): void {
     const { contents, outbox, sendPiece } = this.#parts;
     if (outbox.has(peer, want.transfer)) {
@@ -141,10 +151,12 @@ export class Deltas<S, O> implements Mode<O> {
   }
 
   /**
-   * Whether a peer lacks something that was here at its last question already, and that the delta log will not bring.
+   * True if the peer needs a state transfer. That is the case if its version vector `theirs` still lacks an update that
+   * this replica had at the previous request (`before`), and the delta log cannot supply that update.
    */
   #isStuck(theirs: Clock, before: Clock): boolean {
-    if (theirs.equals(this.#parts.contents.seen) && theirs.equals(before)) return true; // trimmed differently
+    // The digests differ although both replicas have the same updates, so they must have trimmed to different times.
+    if (theirs.equals(this.#parts.contents.seen) && theirs.equals(before)) return true;
     return before.some((actor, count) => {
       const have = theirs.get(actor);
       return have < count && !(actor === this.#actor && this.#log.covers(have + 1));

@@ -1,9 +1,9 @@
 /**
- * What the disk of a replica holds durably, read from outside of it: what a monitor compares with what the replica
- * says.
+ * Reads a replica's durable data directly from its disk files, so that a monitor can compare it with the replica's
+ * claims.
  *
- * It follows the journal's files as a boot would, but asks nothing of the replica and knows no type: a record says
- * which updates it brings.
+ * It processes the journal's files as a boot would, but needs neither the replica nor the CRDT type, because each
+ * record lists the updates that it contains.
  */
 import { FRAME_HEADER, readFrames } from "../../kit/frame.ts";
 import { namesToLoad } from "../../kit/journal.ts";
@@ -15,7 +15,10 @@ import { decodeRecord, JOURNAL, raise, type StoreRecord } from "./record.ts";
 
 export type DurableFile = { readonly path: string; readonly bytes: Uint8Array };
 
-/** A whole state on the disk; `stateHash` as in observations. */
+/**
+ * A full CRDT state stored on disk, with its version vector. `stateHash` is computed as in `ReplicaRecord`, so the two
+ * can be compared.
+ */
 export type DurableState = {
   readonly key: string;
   readonly seen: Clock;
@@ -24,28 +27,34 @@ export type DurableState = {
 };
 
 export type DurableImage = {
-  /** The updates of each object that a boot would find. */
+  /** For each object key, the version vector of the updates that a boot would recover. */
   readonly seen: ReadonlyMap<string, Clock>;
   readonly states: readonly DurableState[];
 };
 
-/** A file as far as it has whole frames. `hasGap`: a boot would give up the rest. */
+/**
+ * A journal file that has been read up to its last complete frame. `hasGap` is true if a record lacked its
+ * predecessors, so that a boot would ignore the rest of the file.
+ */
 type ReadFile = { readonly path: string; bytes: Uint8Array; hasGap: boolean };
 
 const NO_BYTES = new Uint8Array(0);
 
 /**
- * Reads one disk again and again. It compares all bytes with those that it has read before. If only the last file has
- * grown, it continues there, and otherwise it starts over.
+ * Reads the same disk repeatedly, and parses only what is new. If the last file has grown and all earlier bytes are
+ * unchanged, it continues where it stopped. Otherwise it starts over.
  */
 export class DurableImageReader {
   #paths: readonly string[] = [];
-  /** In the order in which a boot loads them. */
+  /** The journal's files, in the order in which a boot loads them. */
   #files: readonly ReadFile[] = [];
   #seen: Map<string, Clock> = new Map();
   #states: DurableState[] = [];
 
-  /** `files`: all durable files of the host. The image is valid until the next call. */
+  /**
+   * Returns the updates and states that a boot would recover from `files`, the durable files of the replica's folder.
+   * The result is valid until the next call.
+   */
   read(files: readonly DurableFile[]): DurableImage {
     if (!this.#isContinuedBy(files)) this.#startOver(files.map(({ path }) => path));
     for (const file of this.#files) this.#readRest(file, bytesOf(files, file.path));
@@ -86,7 +95,10 @@ function bytesOf(files: readonly DurableFile[], path: string): Uint8Array {
   return files.find((file) => file.path === path)?.bytes ?? NO_BYTES;
 }
 
-/** False: it cannot follow what came before, and a boot gives up the rest of its file. */
+/**
+ * Adds a record's updates to its object's version vector. Returns false if the record depends on missing updates, in
+ * which case a boot ignores the rest of its file.
+ */
 function bringIn(all: Map<string, Clock>, record: StoreRecord): boolean {
   const key = record.kind === "operation" ? "" : record.key;
   const seen = all.get(key) ?? new Clock();

@@ -1,8 +1,8 @@
 /**
- * Operations that came before something they depend on: they wait here, at most `countMax` of them, until it is there.
+ * The hold-back queue for causal delivery. It keeps up to `countMax` operations that arrived before their dependencies,
+ * until those have been applied. An operation that does not fit is dropped, and is retransmitted later.
  *
- * Causal delivery after Birman, Schiper, Stephenson 1991, "Lightweight causal and atomic group multicast". What does
- * not fit is dropped and comes again by retransmission.
+ * See Birman, Schiper, Stephenson 1991, "Lightweight causal and atomic group multicast".
  */
 import type { Actor, Clock } from "../causal/clock.ts";
 import type { OperationRecord, StoreRecord } from "./record.ts";
@@ -11,9 +11,12 @@ export type Ordered = Pick<OperationRecord, "actor" | "sequence" | "needs">;
 
 export class HoldBack<R extends Ordered = OperationRecord> {
   readonly #countMax: number;
-  /** By actor and number, in the order of arrival. */
+  /** The waiting operations, by actor and then by sequence number. Both maps are in order of arrival. */
   readonly #waiting: Map<Actor, Map<number, R>> = new Map();
-  /** No waiting operation of the actor has a lower number, so forgetting need not visit all of them. */
+  /**
+   * For each actor, a lower bound on the sequence numbers of its waiting operations. It lets `takeReady` discard
+   * obsolete operations without scanning them all.
+   */
   readonly #lowest: Map<Actor, number> = new Map();
   #size = 0;
 
@@ -25,7 +28,7 @@ export class HoldBack<R extends Ordered = OperationRecord> {
     return this.#size;
   }
 
-  /** False when there is no room. */
+  /** Adds an operation to the queue, unless it is already there. Returns false if the queue is full. */
   add(record: R): boolean {
     const own = this.#waiting.get(record.actor) ?? new Map<number, R>();
     if (own.has(record.sequence)) return true;
@@ -41,8 +44,8 @@ export class HoldBack<R extends Ordered = OperationRecord> {
   }
 
   /**
-   * Takes out one operation that can be delivered on `seen`, null when there is none. Forgets those that `seen`
-   * contains.
+   * Removes and returns an operation whose dependencies are all in `seen`, or returns null if there is none. It also
+   * discards waiting operations that `seen` already contains.
    */
   takeReady(seen: Clock): R | null {
     for (const [actor, own] of this.#waiting) {
@@ -70,12 +73,18 @@ export class HoldBack<R extends Ordered = OperationRecord> {
   }
 }
 
-/** Whether an operation can be delivered on `seen`: it is the next of its actor, and all it has seen is there. */
+/**
+ * True if an operation can be applied to a state with version vector `seen`: it is its actor's next operation, and all
+ * its dependencies are in `seen`.
+ */
 export function isDeliverable(record: Ordered, seen: Clock): boolean {
   return record.sequence === seen.get(record.actor) + 1 && seen.covers(record.needs);
 }
 
-/** Whether a record needs updates that are not there: a boot that finds one gives up the rest of its file. */
+/**
+ * True if a record depends on updates that are not in `seen`. Recovery ignores the rest of a journal file from such a
+ * record on.
+ */
 export function isGap(record: StoreRecord, seen: Clock): boolean {
   if (record.kind === "state") return false;
   if (record.kind === "delta") return record.from > seen.get(record.actor) + 1;

@@ -15,17 +15,24 @@ export type KeyedMessage = Boots &
   (
     | Nodes
     | Bucket
-    /** Whole objects; the receiver acknowledges what it then holds durably of each. */
+    /**
+     * Carries the whole states of some objects. The receiver replies with "have", which says how many of the sender's
+     * updates to each are durable there.
+     */
     | { readonly type: "objects"; readonly records: readonly ObjectRecord[] }
     | { readonly type: "want"; readonly keys: readonly string[] }
     | { readonly type: "have"; readonly acks: readonly KeyAck[] }
   );
 
-/** Digests of some nodes of the sender's tree, for comparison. */
+/**
+ * A message with the digests of some nodes on one level of the sender's Merkle tree, which the receiver compares with
+ * its own.
+ */
 export type Nodes = { readonly type: "nodes"; readonly level: number; readonly nodes: readonly NodeDigest[] };
 
 /**
- * The sender's objects of a bucket, by key: all between the first and the last one named, and beyond where it says so.
+ * A message with the keys and digests of the sender's objects in one Merkle bucket, sorted by key. It may list only a
+ * contiguous part of the bucket. `isFirst` and `isLast` say whether that part includes the bucket's start and end.
  */
 export type Bucket = {
   readonly type: "bucket";
@@ -35,11 +42,14 @@ export type Bucket = {
   readonly entries: readonly KeyDigest[];
 };
 
-/** How many updates of the receiver's boot `of`, on this object, the sender holds durably. */
+/**
+ * An acknowledgement for one object: `count` is the number of updates by the receiver's boot (the message's `of`) that
+ * the sender holds durably.
+ */
 export type KeyAck = { readonly key: string; readonly count: number };
 
 const DIGEST_BYTES = 8;
-/** The size of a digest and its index in a message. */
+/** The size in bytes of one Merkle node in a message: its digest and its index. */
 export const NODE_BYTES: number = DIGEST_BYTES + 2;
 
 const DIGEST: Shape<string> = {
@@ -54,7 +64,7 @@ const FLAGS = checked(U8, (flags, reader) => {
   if (flags > 3) reader.fail(`the flags of a bucket are ${flags}.`);
 });
 
-/** `isFirst` and `isLast` share one byte. */
+/** The encoding of a "bucket" message. `isFirst` and `isLast` are packed into one byte of flags. */
 const BUCKET = converted(
   struct({ ...BOOTS, index: UINT, flags: FLAGS, entries: listOf(struct<KeyDigest>({ key: TEXT, digest: DIGEST })) }),
   (bucket: Boots & Bucket) => ({ ...bucket, flags: (bucket.isFirst ? 1 : 0) + (bucket.isLast ? 2 : 0) }),

@@ -1,15 +1,15 @@
 /**
- * A durable replica of many keyed objects of one type: updates are pushed, differences are found by comparing Merkle
- * trees.
+ * A durable replica of many objects of one type, by key. It pushes its own updates to peers, and finds other
+ * differences by comparing Merkle trees (anti-entropy).
  *
- * - An update is joined, made durable, and its object pushed to the peers in rounds until each has acknowledged it.
- * - In each round one peer, drawn at random, is sent the root of the tree. Where digests differ, both sides go down
- *   level by level to the buckets, and exchange only the objects that differ. Each step is one message that asks for
- *   nothing to be remembered, so whatever is lost is found again in a later round. This brings in late joiners and
- *   wiped replicas.
- * - Everything that goes to a peer in a round stays within a budget of bytes; a single larger object goes alone. A
- *   quarter is left for comparing.
- * - Updates are numbered for each object and actor, and every boot is an actor of its own: see replica.ts.
+ * - An update is applied and made durable. Its object is then pushed to the peers in rounds until each has acknowledged
+ *   it.
+ * - In each round, one random peer is sent the root digest. Where digests differ, both sides descend level by level to
+ *   the buckets, and exchange only the objects that differ. Each step is one stateless message, so a difference missed
+ *   through message loss is found again in a later round. This also updates late joiners and wiped replicas.
+ * - The bytes sent to a peer in one round stay within a budget, except that a larger object is sent alone. A quarter of
+ *   the budget is reserved for tree comparison.
+ * - Updates are numbered per object and actor, and every boot is a new actor: see replica.ts.
  */
 import type { Address, DatagramSocket, Host } from "../../../sim/host.ts";
 import { openLarge } from "../../kit/large-datagrams.ts";
@@ -44,21 +44,24 @@ export type KeyedReplicaOptions<S, O> = BaseOptions<S, O>;
 type Waiter = { readonly key: string; readonly sequence: number; readonly copies: number; readonly done: () => void };
 type Body<M = KeyedMessage> = M extends Boots ? Omit<M, keyof Boots> : never;
 
-/** Of a message that compares: one expanded node has to fit a quarter of the smallest budget. */
+/**
+ * The smallest allowed `roundBytesMax`. The digests of one Merkle node's children must fit into the quarter of the
+ * budget that is reserved for tree comparison.
+ */
 const ROUND_BYTES_MIN = 1000;
-/** One part in this many of the budget is left for comparing. */
+/** 1 / COMPARING_SHARE of each round's byte budget is reserved for Merkle tree comparison. */
 const COMPARING_SHARE = 4;
 
 /** A durable replica of many objects of one type, by key. It replicates whole objects. */
 export class KeyedReplica<S, O> {
-  /** The name under which this boot writes. */
+  /** The actor name that this boot of the replica uses for its updates. */
   readonly actor: Actor;
   readonly #host: Host;
   readonly #options: BaseOptions<S, O>;
   readonly #store: ObjectStore<S, O>;
   readonly #peers: Peers;
   readonly #queues: Map<string, PushQueue>;
-  /** For each object with own updates: how many of them each peer holds durably. */
+  /** For each object key and peer, the number of this boot's updates to that object that the peer holds durably. */
   readonly #acks: Map<string, Map<string, number>> = new Map();
   readonly #socket: DatagramSocket<KeyedMessage>;
   #waiters: Waiter[] = [];
@@ -102,7 +105,7 @@ export class KeyedReplica<S, O> {
 
   /** The keys of all objects, in order. */
   keys(): string[] {
-    // Objects are never removed.
+    // Objects are never removed, so the cached list is stale only if it is shorter than the store.
     if (this.#sortedKeys.length < this.#store.size) this.#sortedKeys = this.#store.keys().sort(compareText);
     return this.#sortedKeys.slice();
   }
@@ -122,7 +125,10 @@ export class KeyedReplica<S, O> {
     return this.#refusedCount;
   }
 
-  /** How many objects wait to be sent to, or acknowledged by, some peer. */
+  /**
+   * The number of objects that are queued for sending or await an acknowledgement. An object counts once for each such
+   * peer.
+   */
   get pendingCount(): number {
     let count = 0;
     for (const queue of this.#queues.values()) count += queue.size;
@@ -130,9 +136,10 @@ export class KeyedReplica<S, O> {
   }
 
   /**
-   * Updates one object. `prepare` receives its state, which is empty for a new key, and returns an operation or null.
-   * The update is visible immediately. Resolves to its id, which is unique within this object, once it is durable
-   * locally and on `copies` peers. Resolves to null if `prepare` returned null. Rejects with CrdtError "out-of-range".
+   * Updates one object. `prepare` receives the object's state, which is empty for a new key, and returns an operation
+   * or null. The update is visible immediately. Resolves to its id, which is unique within this object, once it is
+   * durable locally and on `copies` peers. Resolves to null if `prepare` returned null. Rejects with CrdtError for an
+   * invalid key or operation, and with RangeError for an invalid `copies`.
    */
   async update(key: string, prepare: (state: S, actor: Actor) => O | null, copies = 0): Promise<UpdateId | null> {
     integerOf("copies", copies, [0, this.#peers.names.length]);
@@ -158,8 +165,6 @@ export class KeyedReplica<S, O> {
     return { actor, sequence };
   }
 
-  // ------------------------------------------------------------------ rounds
-
   #round(): void {
     const { peers } = this.#options;
     this.#peers.beginRound();
@@ -170,7 +175,7 @@ export class KeyedReplica<S, O> {
     if (peers.length > 0) this.#sendNodes(this.#host.random.pick(peers), 0, [0]);
   }
 
-  /** Sends objects that are due, in up to three quarters of the budget. */
+  /** Sends the peer its queued objects that are due, using up to three quarters of the round's byte budget. */
   #push(peer: string, queue: PushQueue): void {
     const { roundBytesMax } = this.#options;
     const bytesMax = Math.floor(roundBytesMax - roundBytesMax / COMPARING_SHARE);
@@ -178,7 +183,7 @@ export class KeyedReplica<S, O> {
     let bytes = 0;
     queue.send((key) => {
       const size = this.#store.sizeOf(key);
-      // One that is larger than the budget would leave nothing for comparing, so every second round goes without.
+      // Send an oversized object only in every second round, because it leaves no budget for tree comparison.
       if (size > bytesMax && this.#peers.isForPieces) return false;
       if (bytes > 0 && bytes + size > bytesMax) return false;
       bytes += size;
@@ -190,8 +195,6 @@ export class KeyedReplica<S, O> {
     this.#send(peer, { type: "objects", records });
   }
 
-  // ------------------------------------------------------------------ comparing
-
   #sendNodes(peer: string, level: number, indices: readonly number[]): void {
     const room = Math.floor(this.#peers.bytesLeft(peer) / NODE_BYTES);
     const tree = this.#store.tree;
@@ -201,7 +204,10 @@ export class KeyedReplica<S, O> {
     this.#send(peer, { type: "nodes", level, nodes });
   }
 
-  /** Goes one level down where the digests differ; as many nodes as fit, from a random one on. */
+  /**
+   * Compares a peer's Merkle nodes with the local ones, and replies with the children or buckets of those that differ.
+   * It starts at a random node, because the budget may not cover them all.
+   */
   #compareNodes(peer: string, { level, nodes }: Nodes): void {
     const tree = this.#store.tree;
     const differing = nodes.filter(({ index, digest }) => tree.digestOf(level, index) !== digest);
@@ -215,7 +221,10 @@ export class KeyedReplica<S, O> {
     } else for (const { index } of order) this.#sendBucket(peer, index);
   }
 
-  /** Names the objects of a bucket; when there is no room for all, those from a random one on. */
+  /**
+   * Sends the keys and digests of a bucket's objects. If they do not all fit into the round's budget, it sends a part
+   * that starts at a random key.
+   */
   #sendBucket(peer: string, index: number): void {
     const all = this.#store.tree.bucket(index);
     const first = this.#host.random.below(all.length + 1);
@@ -234,8 +243,8 @@ export class KeyedReplica<S, O> {
   }
 
   /**
-   * Whether `size` more bytes may go; a key that is too long for what is left for comparing goes alone, as a larger
-   * object does.
+   * True if `size` more bytes fit into the peer's budget, when the message already has `bytes`. An entry that exceeds
+   * the whole share for tree comparison may still be sent alone.
    */
   #hasRoom(peer: string, bytes: number, size: number): boolean {
     const left = this.#peers.bytesLeft(peer);
@@ -244,7 +253,8 @@ export class KeyedReplica<S, O> {
   }
 
   /**
-   * Queues the objects in which the peer lacks something, and asks for those in which something may be missing here.
+   * Compares a peer's bucket with the local one. For each object that differs, it queues the local copy for the peer
+   * and requests the peer's copy, as far as those exist.
    */
   #compareBucket(peer: string, { index, isFirst, isLast, entries }: Bucket): void {
     const tree = this.#store.tree;
@@ -268,8 +278,6 @@ export class KeyedReplica<S, O> {
     this.#peers.spend(peer, bytes);
     this.#send(peer, { type: "want", keys });
   }
-
-  // ------------------------------------------------------------------ messages
 
   async #receive(message: KeyedMessage, from: Address): Promise<void> {
     const peer = from.host;
@@ -314,7 +322,10 @@ export class KeyedReplica<S, O> {
     }
   }
 
-  /** The peer has booted again: it may have lost what it had, and acknowledges again what somebody waits for. */
+  /**
+   * Discards a restarted peer's acknowledgements, because it may have lost those updates. Objects whose callers still
+   * wait for copies are pushed to it again.
+   */
   #forgetAcks(peer: string): void {
     for (const counts of this.#acks.values()) counts.delete(peer);
     for (const { key } of this.#waiters) this.#queues.get(peer)?.update(key);
@@ -350,8 +361,6 @@ export class KeyedReplica<S, O> {
     this.#socket.send({ host: peer, port: this.#options.port }, Object.assign(this.#peers.headerFor(peer), body));
   }
 
-  // ------------------------------------------------------------------ contents
-
   async #write(records: readonly JoinRecord[]): Promise<void> {
     await this.#store.write(records);
     for (const key of new Set(records.map((record) => record.key))) this.#observe("durable", key);
@@ -359,7 +368,7 @@ export class KeyedReplica<S, O> {
 
   #observe(cause: ReplicaRecord["cause"], key: string): void {
     observeReplica(this.#host, { mode: "keyed", key, cause }, () => {
-      const { state, seen, durable } = this.#store.get(key)!; // observed after it was set
+      const { state, seen, durable } = this.#store.get(key)!; // Only stored objects are observed.
       const { type } = this.#options;
       return {
         seen,
@@ -372,7 +381,7 @@ export class KeyedReplica<S, O> {
   }
 }
 
-/** Of a key and its digest in a message, at most. */
+/** Returns an upper bound on the encoded size in bytes of a key and its digest in a message. */
 function sizeOf({ key }: KeyDigest): number {
   return key.length * 3 + EMPTY.length / 2 + 3;
 }

@@ -6,35 +6,41 @@ import { BLOB, checked, decode, type Fields, type Shape, UINT, unionByType } fro
 import type { Clock } from "../causal/clock.ts";
 import { CLOCK } from "../causal/clock-shape.ts";
 
-/** Begins every message, and identifies the boots of its sender and its receiver. */
+/**
+ * The header of every replication message. It identifies the boots (incarnation numbers) of the sender and the
+ * receiver.
+ */
 export type Boots = {
-  /** The sender's boot. */
+  /** The sender's incarnation number. */
   readonly boot: number;
-  /** The newest boot of the receiver that the sender knows of; 0 for none. */
+  /** The receiver's newest incarnation number that the sender knows of, or 0 if it knows none. */
   readonly of: number;
 };
 
-/** The boots, and what the sender acknowledges. */
+/** The header of a message in delta replication: both boots, and a piggybacked acknowledgement. */
 export type Header = Boots & {
-  /** How many updates of that boot the sender holds durably. */
+  /** The number of updates made by the receiver's boot `of` that the sender holds durably. */
   readonly have: number;
 };
 
 export type ReplicaMessage = Header &
   (
     | { readonly type: "ack" }
-    /** What came does not follow what the receiver holds: begin again behind `have`. */
+    /** The reply to a delta that would have left a gap. It asks the delta's sender to resend from update `have` + 1. */
     | { readonly type: "gap" }
-    /** The sender's own updates `from` to `through`, joined. */
+    /** One delta that joins the sender's own updates `from` to `through`. */
     | { readonly type: "delta"; readonly from: number; readonly through: number; readonly bytes: Uint8Array }
-    /** A digest of all that the sender contains. A replica with another digest sends a `want`. */
+    /** A digest of the sender's contents. A receiver whose digest differs replies with "want". */
     | { readonly type: "digest"; readonly bytes: Uint8Array }
     | Want
     | Part
     | Report
   );
 
-/** Requests what the sender lacks. `transfer` and `offset` continue a transfer that has begun; 0 and 0 begin one. */
+/**
+ * A request for a peer's whole state. `seen` is the requester's version vector. `transfer` and `offset` ask for the
+ * next piece of a running transfer, and are both 0 to request a new one.
+ */
 export type Want = {
   readonly type: "want";
   readonly seen: Clock;
@@ -42,7 +48,7 @@ export type Want = {
   readonly offset: number;
 };
 
-/** A piece of a whole-state transfer. */
+/** A message with one piece of a state transfer: `bytes` starts at `offset` in an encoded state of `total` bytes. */
 export type Part = {
   readonly type: "part";
   readonly transfer: number;
@@ -51,13 +57,16 @@ export type Part = {
   readonly bytes: Uint8Array;
 };
 
-/** What the sender contains, for deciding what everybody has: see stability.ts. */
+/**
+ * A replica's report of the updates that it contains. Peers use reports to find the history that all replicas have, and
+ * that can be trimmed: see stability.ts.
+ */
 export type Report = {
   readonly type: "report";
   readonly seen: Clock;
-  /** The newest boot known of each host, the sender's own included. */
+  /** The newest incarnation number that the sender knows for each host, including itself. */
   readonly boots: Clock;
-  /** No update that the sender makes after this has a time at or below it. */
+  /** The sender's promise that all its future updates will have a logical time greater than this. */
   readonly time: number;
 };
 
@@ -87,7 +96,10 @@ export function checkPart({ offset, bytes, total }: Part, reader: ByteReader): v
   if (offset + bytes.length > total) reader.fail("a part extends past the end of its transfer.");
 }
 
-/** Puts each message into one frame with a checksum. `check` refuses decoded messages that are inconsistent. */
+/**
+ * Returns a codec that wraps each message in one frame with a checksum. `check` is called on each decoded message, and
+ * should fail if it is inconsistent.
+ */
 export function framedCodec<M extends { readonly type: string }>(
   shape: Shape<M>,
   check: (message: M, reader: ByteReader) => void,

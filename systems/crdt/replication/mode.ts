@@ -1,4 +1,6 @@
-/** What the two modes of a replica of one object supply, and what the replica lends them: see replica.ts. */
+/**
+ * The interface between a replica of one object (replica.ts) and its replication mode, which is deltas or operations.
+ */
 import type { Host } from "../../../sim/host.ts";
 import type { Contents, ModeName } from "./contents.ts";
 import type { Boots, Part, Report, Want } from "./message.ts";
@@ -6,26 +8,35 @@ import type { Peers } from "./peers.ts";
 import type { OperationRecord, StoreRecord } from "./record.ts";
 import type { Outbox } from "./transfer.ts";
 
-/** How updates travel: what a round sends, and what a message brings. */
+/** A replication mode: it decides what each round sends to the peers, and handles their messages. */
 export type Mode<O> = {
-  /** How many updates wait for an acknowledgement of some peer. */
+  /** The number of updates that are buffered until all peers have acknowledged them. */
   readonly unacknowledgedCount: number;
-  /** How many operations wait for what came before them. */
+  /** The number of received operations that wait for their causal dependencies. */
   readonly heldBackCount: number;
-  /** Applies the next own operation and keeps it for the peers; returns its record. */
+  /**
+   * Applies a local operation as update number `sequence`, and buffers it for the peers. Returns the record to write to
+   * the journal.
+   */
   make(op: O, sequence: number): StoreRecord;
-  /** How many peers hold this own update durably. */
+  /** Returns the number of peers that hold the local update `sequence` durably. */
   countAcked(sequence: number): number;
   beginRound(): void;
-  /** Sends updates that the peer lacks, within its budget. */
+  /** Sends the peer updates that it lacks, within the round's byte budget. */
   sendUpdates(peer: string): void;
-  /** Says what is contained, so that the peer finds out what either side lacks. */
+  /**
+   * Sends a summary of this replica's contents (a digest or a version vector), from which the peer can detect missing
+   * updates.
+   */
   sendSummary(peer: string): void;
-  /** Says what of the peer's updates is durable here, and which boot this is. */
+  /**
+   * Sends the peer an acknowledgement of its updates that are durable here. The message also announces this replica's
+   * boot.
+   */
   sendAck(peer: string): void;
-  /** Sends what is the same in both modes. */
+  /** Sends a message of a kind that both modes share: a state request, a piece of a state, or a report for trimming. */
   send(peer: string, body: Want | Part | Report): void;
-  /** The peer has booted again, and may have lost what it had. */
+  /** Discards what is known about a peer that has restarted, because it may have lost updates. */
   forget(peer: string): void;
 };
 
@@ -36,18 +47,23 @@ export type ModeParts<S, O> = {
   readonly port: number;
   readonly roundBytesMax: number;
   readonly contents: Contents<S, O>;
-  /** Operations of the journal, which peers may lack. */
+  /** The operations replayed from the journal at boot, which peers may still lack. */
   readonly loaded: readonly OperationRecord[];
   readonly peers: Peers;
   readonly outbox: Outbox;
-  /** Whether a message may be taken. One that is meant for another boot is answered. */
+  /**
+   * Returns true if a message with this header may be processed. A message addressed to another boot of this replica is
+   * rejected, and gets a reply that announces the current boot.
+   */
   admit(peer: string, boots: Boots): boolean;
-  /** A peer holds own updates up to `through` durably; before it held those up to `before`. */
+  /**
+   * Called when a peer's acknowledgement of this replica's updates advances from sequence number `before` to `through`.
+   */
   acknowledge(before: number, through: number): void;
-  /** Takes a piece of a whole state; returns the state once it is whole. */
+  /** Adds a received piece to a state transfer. Returns the state's record once it is complete, and null until then. */
   takePart(peer: string, part: Part): StoreRecord | null;
-  /** Asks for the whole state, unless one is on its way here. */
+  /** Requests the peer's whole state, unless a state transfer to this replica is already in progress. */
   askForState(peer: string): void;
-  /** Sends a piece of what `outbox` has for the peer, within its budget. */
+  /** Sends the piece at `offset` of the state that `outbox` holds for the peer, within the round's byte budget. */
   sendPiece(peer: string, transfer: number, offset: number): void;
 };

@@ -1,6 +1,6 @@
 /**
- * The objects of a keyed replica: in memory, in a journal, and in a Merkle tree that is brought up to date when it is
- * asked for.
+ * Stores the objects of a keyed replica in memory and in a journal, and maintains a Merkle tree of them that is updated
+ * on demand.
  */
 import type { Host } from "../../../sim/host.ts";
 import { Journal } from "../../kit/journal.ts";
@@ -12,7 +12,10 @@ import { digestOf, MerkleTree } from "./merkle-tree.ts";
 import { decodeRecord, encodeRecord, JOURNAL, raise, type StoreRecord } from "./record.ts";
 import type { BaseOptions } from "./options.ts";
 
-/** Invariant: the state is the join of exactly the updates in `seen`; `durable` is covered by it. */
+/**
+ * One object of a keyed replica. Invariant: `state` is the join of exactly the updates in `seen`, which include all of
+ * `durable`.
+ */
 export type StoredObject<S> = { readonly state: S; readonly seen: Clock; readonly durable: Clock };
 export type JoinRecord = StoreRecord & { readonly kind: "delta" | "state" };
 
@@ -23,11 +26,14 @@ export class ObjectStore<S, O> {
   readonly #objects: Map<string, StoredObject<S>>;
   readonly #journal: Journal;
   readonly #tree: MerkleTree = new MerkleTree();
-  /** The length of each object's encoded record. */
+  /** The cached size in bytes of each object's encoded record. */
   readonly #sizes: Map<string, number> = new Map();
-  /** Keys whose size, and whose digest in the tree, are out of date. */
+  /** The keys of objects that have changed since their size and Merkle digest were last computed. */
   readonly #changed: Set<string>;
-  /** New objects that `withObject` has handed out, and that may never be stored. */
+  /**
+   * Empty objects that `withObject` has created for new keys, kept while its callback runs. They are stored only if an
+   * update follows.
+   */
   readonly #drafts: Map<string, StoredObject<S>> = new Map();
 
   private constructor(options: ObjectStoreOptions<S, O>, journal: Journal, objects: Map<string, StoredObject<S>>) {
@@ -37,7 +43,7 @@ export class ObjectStore<S, O> {
     this.#changed = new Set(objects.keys());
   }
 
-  /** Loads what the disk holds; all of it is durable. */
+  /** Opens the journal and recovers all objects from it. Every recovered update counts as durable. */
   static async open<S, O>(host: Host, options: ObjectStoreOptions<S, O>): Promise<ObjectStore<S, O>> {
     const { type } = options;
     const objects = new Map<string, StoredObject<S>>();
@@ -58,7 +64,10 @@ export class ObjectStore<S, O> {
     return this.#objects.get(key);
   }
 
-  /** Calls `use` with the key's object, or with a new one. A nested call for that key gets the same object. */
+  /**
+   * Calls `use` with the key's object, or with an empty one if the key is new. A nested call for that key gets the same
+   * object.
+   */
   withObject<R>(key: string, use: (object: StoredObject<S>) => R): R {
     const known = this.#objects.get(key) ?? this.#drafts.get(key);
     if (known !== undefined) return use(known);
@@ -75,27 +84,27 @@ export class ObjectStore<S, O> {
     return this.#objects.size;
   }
 
-  /** The keys of all objects, in no order. */
+  /** Returns the keys of all objects, unsorted. */
   keys(): string[] {
     return [...this.#objects.keys()];
   }
 
-  /** The object is new, or has changed. */
+  /** Stores a new or modified object, and marks its size and digest as stale. */
   set(key: string, object: StoredObject<S>): void {
     this.#objects.set(key, object);
     this.#changed.add(key);
   }
 
-  /** The tree with the digests of all objects as they are. */
+  /** The Merkle tree, after updating the digests of all changed objects. */
   get tree(): MerkleTree {
     for (const key of this.#changed) this.#refresh(key);
     return this.#tree;
   }
 
-  /** The length of the encoding of `recordOf(key)`. An object is encoded for it only once after each change. */
+  /** Returns the encoded size in bytes of `recordOf(key)`. The size is cached until the object changes. */
   sizeOf(key: string): number {
     if (this.#changed.has(key)) this.#refresh(key);
-    return this.#sizes.get(key)!; // set by every refresh
+    return this.#sizes.get(key)!; // `#refresh` has set the size.
   }
 
   #refresh(key: string): void {
@@ -105,16 +114,16 @@ export class ObjectStore<S, O> {
     this.#changed.delete(key);
   }
 
-  /** An object as it is. The key must be one of `keys`. */
+  /** Returns a record with the object's current state and version vector. The key must exist. */
   recordOf(key: string): ObjectRecord {
-    const { state, seen } = this.#objects.get(key)!; // the caller knows that it is here; objects never go
+    const { state, seen } = this.#objects.get(key)!; // The key exists, and objects are never removed.
     return { kind: "state", key, seen: seen.copy(), bytes: encodeState(this.#options.type, state) };
   }
 
-  /** Resolves once the records, which were joined before, are durable. */
+  /** Appends records that were already merged into their objects to the journal. Resolves once they are durable. */
   async write(records: readonly JoinRecord[]): Promise<void> {
     await Promise.all(records.map((record) => this.#journal.append(encodeRecord(record))));
-    for (const record of records) raise(this.#objects.get(record.key)!.durable, record); // joined before, so it is here
+    for (const record of records) raise(this.#objects.get(record.key)!.durable, record); // The merge stored the object.
   }
 }
 
@@ -125,8 +134,8 @@ export function newObject<S, O>(type: CrdtType<S, O>): StoredObject<S> {
 function absorb<S, O>(type: CrdtType<S, O>, objects: Map<string, StoredObject<S>>, record: StoreRecord): boolean {
   if (record.kind === "operation") throw new RangeError("The folder belongs to an OpReplica.");
   const object = objects.get(record.key) ?? newObject(type);
-  // The rest of the file goes with a gap: what follows may stand on what is missing. The peers have what was
-  // acknowledged.
+  // After a gap, ignore the rest of the file, because later records may depend on the missing one. Peers have the
+  // updates that they acknowledged.
   if (isGap(record, object.seen)) return false;
   type.merge(object.state, decodeState(type, record.bytes));
   raise(object.seen, record);

@@ -1,24 +1,26 @@
 /**
- * What replicas of every mode tell monitors: which updates a replica contains, and how far each update has come.
+ * The observations that replicas of every mode publish for monitors: which updates a replica contains, and which stage
+ * each update has reached.
  *
- * An update is named by (key, actor, sequence). `key` is "" for a replica of one object (`Replica`, `OpReplica`) and
- * the object's key in a `KeyedReplica`. `actor` is `<host>#<incarnation>`: each boot has its own, so a name never
- * stands for two updates. `sequence` counts the updates of this actor on this object from 1 without gaps. A replica
- * always contains a gapless start of every actor's updates, so one number for each actor says exactly which ones it
- * contains.
+ * An update is identified by (key, actor, sequence). `key` is "" for a replica of one object (`Replica`, `OpReplica`),
+ * and the object's key in a `KeyedReplica`. `actor` is `<host>#<incarnation>`, which is new for each boot, so an id is
+ * never reused. `sequence` numbers the actor's updates of the object from 1 without gaps. A replica always contains a
+ * gapless prefix of every actor's updates, so one number per actor identifies them exactly.
  *
- * With these records a checker can decide:
- *   - strong eventual consistency: any two "crdt.replica" records (of any hosts, at any times) with equal `key`, equal `seen` and equal
- *     `trimmed` have equal `stateHash`. Two records of one host with equal `seen` also do.
- *   - growth: in one incarnation `seen` and `durable` never shrink, and `durable` never exceeds `seen`. The first record of an
- *     incarnation (cause "start") says what its disk gave back.
- *   - durability: update (key, actor, n) is on the disk of host h from the first record of h with `durable[actor] >= n` on, until h is
- *     wiped (or its disk otherwise harmed). One that is on a disk that is never harmed must be in `seen` of every replica after healing.
- *   - acknowledgements: `update(…, copies)` resolves only after the stage "durable", and for copies > 0 after a record of stage
- *     "copies" with at least that many.
- *   - causality: the causal past of an update is `seen` of the record with cause "update" that follows its stage "made" at once.
+ * With these records a checker can verify:
+ * - Strong eventual consistency: any two "crdt.replica" records, from any hosts and times, with equal `key`, `seen` and
+ *   `trimmed` have equal `stateHash`.
+ * - Growth: within one incarnation, `seen` and `durable` never shrink, and `durable` never exceeds `seen`. The first
+ *   record of an incarnation (cause "start") shows what was recovered from disk.
+ * - Durability: update (key, actor, n) is on the disk of host h from h's first record with `durable[actor] >= n`, until
+ *   that disk is wiped or damaged. An update on a disk that is never damaged must be in `seen` of every replica after
+ *   healing.
+ * - Acknowledgements: `update(…, copies)` resolves only after the stage "durable" and, if copies > 0, after a record of
+ *   stage "copies" with at least that many.
+ * - Causality: an update's causal past is `seen` in the record with cause "update" that directly follows its stage
+ *   "made".
  *
- * The records are made only where somebody observes; they are plain data and may be kept.
+ * Records are built only if there is an observer. They are plain data, and may be kept.
  */
 import type { Host, PlainData } from "../../../sim/host.ts";
 import type { Actor, Clock } from "../causal/clock.ts";
@@ -44,7 +46,7 @@ export type ReplicaRecord = {
   readonly seen: UpdateCounts;
   /** The subset of `seen` that would survive a power loss now. */
   readonly durable: UpdateCounts;
-  /** Identifies the trim point: equally trimmed states have equal values. "" if nothing has been trimmed. */
+  /** The logical time up to which history was trimmed, as a string, or "" if nothing has been trimmed. */
   readonly trimmed: string;
   /** A 64-bit hash of the state's canonical encoding, in hex. */
   readonly stateHash: string;
@@ -65,19 +67,25 @@ export type UpdateRecord = {
    * `copies` peers have synced it; emitted each time that number grows.
    */
   readonly stage: "made" | "durable" | "copies";
-  /** Peers that have acknowledged it, this replica not counted; 0 for "made" and "durable". */
+  /**
+   * The number of peers that have acknowledged the update, excluding this replica. It is 0 at the stages "made" and
+   * "durable".
+   */
   readonly copies: number;
   /** At the stage "made", the result of `options.describe` if that is set. Otherwise null. */
   readonly operation: PlainData;
 };
 
-/** Identifies an update. `update` resolves to it. */
+/** Identifies an update by its actor and sequence number. A replica's `update` resolves to this id. */
 export type UpdateId = { readonly actor: Actor; readonly sequence: number };
 
 export const REPLICA_KIND = "crdt.replica";
 export const UPDATE_KIND = "crdt.update";
 
-/** What a record says beyond the host's own part. Called only where somebody observes. */
+/**
+ * The data from which a "crdt.replica" observation is built, apart from the host's identity. It is computed only if
+ * there is an observer.
+ */
 export type ReplicaView = {
   readonly seen: Clock;
   readonly durable: Clock;
@@ -87,8 +95,8 @@ export type ReplicaView = {
 };
 
 /**
- * Under which a boot makes its updates. Each boot has a name of its own: it may have lost what an earlier one has
- * numbered.
+ * Returns the actor name, "host#boot", under which a boot makes its updates. Each boot needs a new name, because it may
+ * have lost the update counters of earlier boots.
  */
 export function actorName(host: string, boot: number): Actor {
   return `${host}#${boot}`;
@@ -149,7 +157,7 @@ export function countsOf(clock: Clock): UpdateCounts {
   return counts;
 }
 
-/** Two lanes of FNV-1a with different offsets, as 16 hex digits: cheap, and no checksum against malice. */
+/** Returns a fast 64-bit hash as 16 hex digits, from two variants of 32-bit FNV-1a. It is not cryptographic. */
 export function hash64(bytes: Uint8Array): string {
   let high = 0x811c9dc5;
   let low = 0x9747b28c ^ bytes.length;

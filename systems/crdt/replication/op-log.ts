@@ -1,10 +1,11 @@
 /**
- * Operations delivered here, own and foreign, kept for peers until all have acknowledged them, within bounds.
+ * A bounded buffer of the operations that a replica has applied, both its own and other actors'. It keeps each
+ * operation until all peers have acknowledged it.
  *
- * The order of the log is one in which everything can be delivered. Own operations are offered at once, foreign ones
- * only after `RELAY_ROUNDS` rounds in which the peer did not get them: normally their maker sends them, but it may be
- * gone. Sending runs ahead of acknowledgements, and goes back to them after `RETRY_ROUNDS` silent rounds or a reported
- * gap.
+ * The log is in causal order. The replica sends its own operations at once. It relays another actor's operation only if
+ * a peer still lacks it after `RELAY_ROUNDS` rounds, because the originator normally sends it but may be down. Sending
+ * is pipelined, and restarts from the last acknowledgement after `RETRY_ROUNDS` rounds without progress, or when a peer
+ * reports a gap.
  */
 import { type Actor, Clock } from "../causal/clock.ts";
 import type { OperationRecord } from "./record.ts";
@@ -15,17 +16,21 @@ const RETRY_ROUNDS = 3;
 export type OpLogOptions = {
   readonly peers: readonly string[];
   readonly own: Actor;
-  /** How many operations are kept for peers that do not answer. */
+  /** Maximum number of operations that are kept for unresponsive peers. */
   readonly countMax: number;
 };
 
 type Entry = { readonly record: OperationRecord; readonly bytes: number; readonly round: number };
-/** Invariant: what `known` covers the peer has durably; `sent` was sent since the last going back. */
+/**
+ * The progress of one peer. `known` is the version vector that it has acknowledged as durable, `sent` covers the
+ * operations sent since the last retry, and `quietRounds` counts rounds without progress.
+ */
 type Progress = { known: Clock; sent: Clock; quietRounds: number };
 
 export class OpLog {
   readonly #options: OpLogOptions;
-  // Invariant: a delivery order. Of each actor the operations from #firsts on are here, gapless up to the newest.
+  // Invariant: the entries are in causal order. For each actor, they include all operations from `first` to `last` in
+  // #firsts.
   #entries: Entry[] = [];
   readonly #firsts: Map<Actor, { first: number; last: number }> = new Map();
   readonly #peers: Map<string, Progress>;
@@ -42,18 +47,25 @@ export class OpLog {
     return this.#entries.length;
   }
 
-  /** Adds an operation that was just delivered, of `bytes` encoded bytes. The oldest goes when there are too many. */
+  /**
+   * Appends an operation that was just applied, whose encoding has `bytes` bytes. Evicts the oldest operation if the
+   * log is full.
+   */
   append(record: OperationRecord, bytes: number): void {
     this.#entries.push({ record, bytes, round: this.#round });
     const range = this.#firsts.get(record.actor);
-    // After a whole state, operations may follow that the state held and the log did not.
+    // A state transfer delivers operations without logging them, which leaves a gap. Start a new range for the actor
+    // then.
     if (range === undefined || range.last + 1 !== record.sequence)
       this.#firsts.set(record.actor, { first: record.sequence, last: record.sequence });
     else range.last = record.sequence;
     if (this.#entries.length > this.#options.countMax) this.#drop(1);
   }
 
-  /** The peer holds this durably. Returns what it was known to hold before. */
+  /**
+   * Records that the peer holds the updates in `durable` on disk. Returns the peer's previously acknowledged version
+   * vector.
+   */
   acknowledge(peer: string, durable: Clock): Clock {
     const progress = this.#peers.get(peer);
     if (progress === undefined) return durable;
@@ -65,19 +77,19 @@ export class OpLog {
     return before;
   }
 
-  /** The peer has booted again, and acknowledges again. */
+  /** Resets a peer's progress after it has restarted, because it may have lost updates that it had acknowledged. */
   forget(peer: string): void {
     const progress = this.#peers.get(peer);
     if (progress !== undefined) Object.assign(progress, { known: new Clock(), sent: new Clock(), quietRounds: 0 });
   }
 
-  /** The peer has missed something. */
+  /** Restarts sending to the peer from its last acknowledgement. Called when the peer reports a gap. */
   rewind(peer: string): void {
     const progress = this.#peers.get(peer);
     if (progress !== undefined) Object.assign(progress, { sent: new Clock(), quietRounds: 0 });
   }
 
-  /** How many peers hold the operation durably. */
+  /** Returns the number of peers that have acknowledged the operation as durable. */
   countAcked({ actor, sequence }: { readonly actor: Actor; readonly sequence: number }): number {
     let count = 0;
     for (const { known } of this.#peers.values()) if (known.get(actor) >= sequence) count += 1;
@@ -85,8 +97,8 @@ export class OpLog {
   }
 
   /**
-   * Operations that the peer lacks, in delivery order, until their encoded sizes reach the budget; one at least. Own
-   * ones only up to the number `ownMax`. They count as sent.
+   * Returns unsent operations that the peer lacks, in causal order, and marks them as sent. It takes as many as fit in
+   * `bytesMax`, but at least one. The replica's own operations are included only up to sequence number `ownMax`.
    */
   take(
     peer: string,
@@ -112,7 +124,8 @@ export class OpLog {
   }
 
   /**
-   * Whether the peer lacks something of `seen` that this log does not hold, so that only a whole state can bring it.
+   * True if the peer lacks an update in `seen` that this log cannot supply, so that it needs a transfer of the whole
+   * state.
    */
   needsState(peer: string, seen: Clock): boolean {
     const known = this.#peers.get(peer)?.known;
@@ -121,14 +134,14 @@ export class OpLog {
       const next = known.get(actor) + 1;
       if (next > count) return false;
       const range = this.#firsts.get(actor);
-      // Beyond the range lies what came here in a whole state.
+      // An update after `range.last` arrived here in a state transfer, so it is not in the log.
       return range === undefined || next < range.first || next > range.last;
     });
   }
 
   endRound(): void {
     this.#round += 1;
-    this.#dropKnown(); // peers may have acknowledged an operation before it came here
+    this.#dropKnown(); // Peers may have acknowledged an operation before it arrived here.
     for (const progress of this.#peers.values()) {
       if (progress.known.covers(progress.sent)) progress.quietRounds = 0;
       else if (++progress.quietRounds >= RETRY_ROUNDS) Object.assign(progress, { sent: new Clock(), quietRounds: 0 });
@@ -145,7 +158,7 @@ export class OpLog {
   #drop(count: number): void {
     if (count === 0) return;
     for (const { record } of this.#entries.slice(0, count)) {
-      const range = this.#firsts.get(record.actor)!; // every entry lies in or before the range of its actor
+      const range = this.#firsts.get(record.actor)!; // Every entry is in or before its actor's range.
       if (record.sequence < range.first) continue;
       if (record.sequence === range.last) this.#firsts.delete(record.actor);
       else range.first = record.sequence + 1;
@@ -154,5 +167,5 @@ export class OpLog {
   }
 }
 
-/** The protocol monitor reads them, so that it follows a change. */
+/** Exported so that the protocol monitor's deadlines follow any change of these constants. */
 export { RELAY_ROUNDS, RETRY_ROUNDS };

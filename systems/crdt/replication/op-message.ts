@@ -20,14 +20,17 @@ import { type OperationRecord, recordsOf } from "./record.ts";
 export type OpMessage = Boots &
   (
     | Operations
-    /** What the sender holds durably. `isGap`: what it was sent last does not follow that; begin again from here. */
+    /**
+     * Acknowledges the version vector that the sender holds durably. If `isGap` is true, the sender got operations that
+     * skipped some of an actor's, and asks for a resend from `durable`.
+     */
     | { readonly type: "have"; readonly durable: Clock; readonly isGap: boolean }
     | Want
     | Part
     | Report
   );
 
-/** Operations in an order in which they can be delivered, of the sender and of others. */
+/** A batch of operations in causal order. It may include operations that the sender relays for other actors. */
 export type Operations = { readonly type: "operations"; readonly entries: readonly OperationRecord[] };
 
 const MESSAGE = unionByType<OpMessage>({

@@ -1,6 +1,6 @@
 /**
- * A replica in operations mode: see replica.ts for what it shares with the other, and operations.ts for how its updates
- * travel.
+ * `OpReplica`, which replicates by operations. replica.ts has the code that it shares with delta replication, and
+ * operations.ts has its protocol.
  */
 import type { Host } from "../../../sim/host.ts";
 import type { ModeKind } from "./mode.ts";
@@ -19,7 +19,10 @@ export type OpReplicaOptions<S, O> = CommonOptions<S, O> & {
 
 /** A durable replica of one object that replicates operations in causal order. */
 export class OpReplica<S, O> extends Replica<S, O> {
-  /** Cannot be called. TypeScript demands one signature that is compatible with `Replica.start`. */
+  /**
+   * This overload cannot be called. It exists because TypeScript requires one signature that is compatible with
+   * `Replica.start`.
+   */
   static override start(host: never, options: never): never;
   /** Recovers from disk and starts replicating. */
   static override start<S, O>(

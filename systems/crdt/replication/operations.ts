@@ -1,13 +1,14 @@
 /**
- * Operations mode: causal broadcast, retransmission, and whole states for those too far behind.
+ * Operation-based replication: causal broadcast with retransmission, and state transfer for peers that are too far
+ * behind.
  *
- * - Every operation carries the vector clock of what its maker had seen. It is delivered, once, when all of that is
- *   here; until then it waits in a bounded hold-back queue. So readers never see an effect before its cause.
- * - A replica sends its own operations, and relays foreign ones to peers that go without them for some rounds, since
- *   their maker may be gone. What a peer holds durably it says in full ("have"), which acknowledges, reveals gaps, and
- *   lets the log be dropped where all peers have it.
- * - A peer that lacks what the log no longer holds (it was away too long, was wiped, or joins late) gets the whole
- *   state in pieces.
+ * - Every operation carries a vector clock of its causal dependencies. It is applied exactly once, after all of them,
+ *   and waits in a bounded hold-back queue until then. So readers never see an effect before its cause.
+ * - A replica sends its own operations. It also relays those of other actors to peers that still lack them after some
+ *   rounds, because the originator may be down. A peer reports its whole durable version vector in a "have" message.
+ *   That acknowledges operations, reveals gaps, and lets the log drop what all peers have.
+ * - A peer that lacks operations which the log no longer holds gets the whole state in pieces. This happens if it was
+ *   away too long, was wiped, or joined late.
  */
 import type { Address, DatagramSocket } from "../../../sim/host.ts";
 import { openLarge } from "../../kit/large-datagrams.ts";
@@ -35,7 +36,10 @@ export class Operations<S, O> implements Mode<O> {
   readonly #log: OpLog;
   readonly #holdBack: HoldBack;
   readonly #socket: DatagramSocket<OpMessage>;
-  /** What the last own update had seen: the next one names only what has changed. */
+  /**
+   * The version vector at this replica's previous local update. The next operation lists as dependencies only the
+   * entries that have grown since.
+   */
   #seenBefore: Clock = new Clock();
 
   constructor(parts: ModeParts<S, O>, { peers, countMax, holdBackCountMax }: OperationsOptions) {
@@ -106,7 +110,8 @@ export class Operations<S, O> implements Mode<O> {
 
   forget(peer: string): void {
     this.#log.forget(peer);
-    // Trimming relies on this: what only an ended boot has sent is not taken after its successor is known.
+    // Discard all held-back operations. Trimming requires that no operation from an ended boot's message is applied
+    // once its successor is known.
     this.#holdBack.clear();
   }
 
@@ -168,7 +173,7 @@ export class Operations<S, O> implements Mode<O> {
     sendPiece(peer, outbox.begin(peer, contents.encode()), 0);
   }
 
-  /** Keeps an operation for peers that lack it. */
+  /** Appends an operation to the log from which peers are served, and returns it. */
   #keep(record: OperationRecord): OperationRecord {
     this.#log.append(record, encodeRecord(record).length);
     return record;

@@ -1,4 +1,7 @@
-/** The options that all replica classes share: their defaults, their checks, and the claim to a folder. */
+/**
+ * The options that all replica classes share, with their defaults and validation. Starting a replica also reserves its
+ * folder.
+ */
 import type { PlainData } from "../../../sim/host.ts";
 import { shown, withFolders } from "../../kit/demands.ts";
 import type { CrdtType } from "../crdt.ts";
@@ -9,19 +12,31 @@ import type { ReplicaHost } from "./replica-host.ts";
 export type BaseOptions<S, O> = {
   /** The type of the replicated objects. */
   readonly type: CrdtType<S, O>;
-  /** The host names of the replicas. This host and repeated names are ignored. */
+  /** The host names of all replicas. The local host's name and duplicates are ignored. */
   readonly peers: readonly string[];
-  /** The datagram port, the same at every replica. */
+  /** The datagram port for replication. It must be the same on every replica. */
   readonly port: number;
-  /** A folder right below the root of the disk. Each replica on a host needs its own. Default: "/crdt". */
+  /**
+   * The folder for the replica's files, directly below the root of the disk. Each replica on a host needs its own.
+   * Default: "/crdt".
+   */
   readonly folder?: string;
-  /** The time between the rounds in which it sends to its peers. Default: 50 ms. */
+  /**
+   * The maximum time in microseconds between the rounds in which the replica sends to its peers. Each interval is
+   * random, from half of this to all of it. Default: 50 ms.
+   */
   readonly roundUs: number;
-  /** Maximum bytes per peer and round. A larger update or object is sent alone. Default: 60,000. */
+  /**
+   * Maximum number of payload bytes sent to each peer per round. A larger update or object is sent alone. Default:
+   * 60,000.
+   */
   readonly roundBytesMax: number;
-  /** A snapshot replaces a journal that exceeds both this size and that of the previous snapshot. Default: 4 MiB. */
+  /**
+   * The journal is replaced by a snapshot when it exceeds both this number of bytes and the size of the previous
+   * snapshot. Default: 4 MiB.
+   */
   readonly journalBytesMax: number;
-  /** How the operation of an update appears in observations. */
+  /** Converts an update's operation into plain data for the observation "crdt.update". */
   readonly describe?: (op: O) => PlainData;
 };
 
@@ -30,7 +45,10 @@ export const BASE_NAMES = "type peers port folder roundUs roundBytesMax journalB
 /** The options that have no default. */
 export type RequiredOptions<S, O> = Pick<BaseOptions<S, O>, "type" | "peers" | "port">;
 
-/** Calls `start` with checked options. Rejects with RangeError for an invalid option, or a folder in use. */
+/**
+ * Validates the options, fills in defaults, reserves the folder, and calls `start`. Rejects with RangeError for an
+ * invalid option, or a folder that is in use.
+ */
 export async function startWith<S, O, T, R>(
   host: ReplicaHost,
   options: T & RequiredOptions<S, O> & Partial<BaseOptions<S, O>>,
@@ -53,13 +71,16 @@ export async function startWith<S, O, T, R>(
   return await withFolders(host, [folder], () => start(resolved));
 }
 
-/** Returns a limit, which may be Infinity, rounded down. Throws RangeError. */
+/**
+ * Validates a numeric limit, which may be Infinity, and returns it rounded down. Throws RangeError unless it is a
+ * number of at least `min`.
+ */
 export function limitOf(name: string, value: number, min: number = 0): number {
   demand(typeof value === "number" && value >= min, name, value, `at least ${min}`);
   return Math.floor(value);
 }
 
-/** Returns the value. Throws RangeError unless it is an integer in the range. */
+/** Returns `value` if it is an integer from `min` to `max`. Otherwise throws a RangeError that mentions `name`. */
 export function integerOf(name: string, value: number, [min, max]: readonly [number, number]): number {
   demand(Number.isInteger(value) && value >= min && value <= max, name, value, `an integer from ${min} to ${max}`);
   return value;

@@ -1,6 +1,6 @@
 /**
- * What a replica knows of its peers, whatever it sends them: their boots, and how much of the round's budget is left
- * for each.
+ * The state that a replica keeps about its peers in every mode: each peer's newest boot, and the bytes left in its
+ * budget for this round.
  */
 import type { Host } from "../../../sim/host.ts";
 import { type Actor, Clock } from "../causal/clock.ts";
@@ -8,9 +8,11 @@ import type { Boots } from "./message.ts";
 import { actorName } from "./observation.ts";
 
 /**
- * dropped: it comes from a boot that is known to have ended, or from nobody we know. stale: it was meant for another
- * boot of this host, so its sender may have ended as well; an answer with our boot lets a living one speak to us.
- * taken: all else.
+ * The decision about an incoming message.
+ * - "dropped": it is from an unknown host, or from a boot that is known to have ended.
+ * - "stale": it is addressed to another boot of this host, so its sender may have ended too. The replica replies with
+ *   its current boot, so that a live sender can retry.
+ * - "taken": it is to be processed.
  */
 export type Admission = "dropped" | "stale" | "taken";
 
@@ -18,9 +20,9 @@ export class Peers {
   readonly names: readonly string[];
   readonly #host: Host;
   readonly #bytesMax: number;
-  /** Hears of each boot of a peer that was not known, before anything of its first message is taken. */
+  /** Called when a new boot of a peer is first seen, before that boot's first message is processed. */
   readonly #onBoot: (peer: string) => void;
-  /** The newest boot seen of each peer. */
+  /** The highest incarnation number seen from each peer. */
   readonly #boots: Map<string, number> = new Map();
   readonly #spent: Map<string, number> = new Map();
   #rounds = 0;
@@ -48,29 +50,29 @@ export class Peers {
     return "stale";
   }
 
-  /** 0 when nothing was heard of the peer. */
+  /** Returns the peer's newest known incarnation number, or 0 if no message from it has arrived. */
   bootOf(peer: string): number {
     return this.#boots.get(peer) ?? 0;
   }
 
-  /** Of what is sent to the peer now. */
+  /** Returns the header for a message to the peer: this replica's boot, and the peer's newest known boot. */
   headerFor(peer: string): Boots {
     return { boot: this.#host.boot.incarnation, of: this.bootOf(peer) };
   }
 
-  /** Under which the newest boot known of the peer makes its updates. */
+  /** Returns the actor name that the peer's newest known boot uses for its updates. */
   actorOf(peer: string): Actor {
     return actorName(peer, this.bootOf(peer));
   }
 
-  /** The newest boot known of each host, this one included. */
+  /** Returns the newest known incarnation number of each host, including this one, as a clock. */
   boots(): Clock {
     const boots = Clock.of([{ actor: this.#host.name, counter: this.#host.boot.incarnation }]);
     for (const [peer, boot] of this.#boots) boots.raise(peer, boot);
     return boots;
   }
 
-  /** Bytes that may still go to the peer in this round. */
+  /** Returns the number of bytes that may still be sent to the peer in this round. */
   bytesLeft(peer: string): number {
     return Math.max(0, this.#bytesMax - (this.#spent.get(peer) ?? 0));
   }
@@ -85,15 +87,15 @@ export class Peers {
   }
 
   /**
-   * Whether this round is for the pieces of a whole state, where one goes to a peer: every second. A single update may
-   * be larger than the budget, and would leave nothing for a piece in any round.
+   * True in every second round, in which state transfers (or tree comparisons) take priority over updates. Otherwise
+   * updates larger than the byte budget could starve them in every round.
    */
   get isForPieces(): boolean {
     return this.#rounds % 2 === 0;
   }
 }
 
-/** Calls `round` again and again, each time after half of `roundUs` to all of it. */
+/** Calls `round` repeatedly, each time after a random delay between half of `roundUs` and `roundUs`. */
 export function repeatRounds(host: Host, roundUs: number, round: () => void): void {
   const delayUs = host.random.between(Math.ceil(roundUs / 2), roundUs);
   host.timers.after(delayUs, () => {

@@ -1,9 +1,9 @@
 /**
- * Which objects have to go to one peer: those with own updates that it has not acknowledged, and those it turned out to
- * lack.
+ * The queue of objects to send to one peer. It has the objects with local updates that the peer has not acknowledged,
+ * and those that the peer was found to lack.
  *
- * The first kind is sent again every `RETRY_ROUNDS` rounds until acknowledged; the second once, since comparing will
- * find it again. Bounded by the number of objects.
+ * An unacknowledged object is resent every `RETRY_ROUNDS` rounds. An object that the peer merely lacks is sent once,
+ * because tree comparison finds it again if the message is lost. The queue has at most one entry per object.
  */
 const RETRY_ROUNDS = 3;
 
@@ -17,32 +17,35 @@ export class PushQueue {
     return this.#keys.size;
   }
 
-  /** The object has an own update that the peer has not acknowledged. */
+  /** Queues an object that has a new local update. It is resent until the peer acknowledges it. */
   update(key: string): void {
-    this.#keys.delete(key); // to the end: what has waited longest goes first
+    this.#keys.delete(key); // Deleting first moves the key to the end of the queue.
     this.#keys.set(key, { isUnacknowledged: true, dueRound: 0 });
   }
 
-  /** The peer lacks something of the object. */
+  /** Queues an object that the peer lacks or has requested, for sending at the next opportunity. */
   want(key: string): void {
     const known = this.#keys.get(key);
     if (known === undefined) this.#keys.set(key, { isUnacknowledged: false, dueRound: 0 });
     else known.dueRound = 0;
   }
 
-  /** The peer has acknowledged all own updates of the object. */
+  /** Removes an object from the queue, because the peer has acknowledged all local updates of it. */
   acknowledge(key: string): void {
     this.#keys.delete(key);
   }
 
-  /** The keys that are due, in order, until `take` says that there is no more room. */
+  /**
+   * Calls `take` for each key that is due, in queue order. Stops when `take` returns false, which means that the
+   * message is full.
+   */
   send(take: (key: string) => boolean): void {
     if (this.#keys.size === 0) return;
     for (const [key, wanted] of [...this.#keys]) {
       if (wanted.dueRound > this.#round) continue;
       if (!take(key)) return;
       this.#keys.delete(key);
-      // To the end: what the peer refuses, or never gets, must not stand in the way of the others.
+      // Requeue at the end, so that an object that the peer refuses or never receives does not block the others.
       if (wanted.isUnacknowledged)
         this.#keys.set(key, { isUnacknowledged: true, dueRound: this.#round + RETRY_ROUNDS });
     }
@@ -53,5 +56,5 @@ export class PushQueue {
   }
 }
 
-/** The protocol monitor reads it, so that it follows a change. */
+/** Exported so that the protocol monitor's deadlines follow any change of this constant. */
 export { RETRY_ROUNDS };

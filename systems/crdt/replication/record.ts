@@ -1,17 +1,24 @@
 /**
- * What replicas write into journals and whole-state transfers: contents together with the updates that they stand for.
+ * The records that replicas write to journals and send in state transfers. Each holds encoded CRDT data together with
+ * the ids of the updates in it.
  *
- * A record says which updates it brings, so that containing an update and having its effect are one thing, on disk as
- * in memory.
+ * Because a record lists its own updates, a replica counts an update as contained exactly when it has the update's
+ * effect, both on disk and in memory.
  */
 import { type ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { checked, decode, listOf, type Shape } from "../../kit/shape.ts";
 import { type Actor, Clock } from "../causal/clock.ts";
 import { noSize } from "../causal/clock-shape.ts";
 
-/** `key` is "" where a replica keeps one object. `bytes` is an encoded state, delta or operation. */
+/**
+ * A delta, state or operation with the ids of its updates. `bytes` is its encoding, and `key` is its object's key, or
+ * "" in a replica of one object.
+ */
 export type StoreRecord =
-  /** Updates `from` to `through` of one actor, joined. Follows a state that contains those before `from`. */
+  /**
+   * A delta that joins one actor's updates `from` to `through`. It may be merged only into a state that has the actor's
+   * earlier updates.
+   */
   | {
       readonly kind: "delta";
       readonly key: string;
@@ -20,13 +27,13 @@ export type StoreRecord =
       readonly through: number;
       readonly bytes: Uint8Array;
     }
-  /** Everything in `seen`. */
+  /** A whole state, which contains all updates in the version vector `seen`. */
   | { readonly kind: "state"; readonly key: string; readonly seen: Clock; readonly bytes: Uint8Array }
   | OperationRecord;
 
 /**
- * Update `sequence` of the actor. `needs` is the vector clock of what it has seen, as far as it has changed since the
- * actor's update before; what that one has seen is implied.
+ * An operation, which is update number `sequence` of `actor`. `needs` has its causal dependencies, but only the vector
+ * clock entries that grew since the actor's previous update. That update's dependencies are implied.
  */
 export type OperationRecord = {
   readonly kind: "operation";
@@ -36,14 +43,14 @@ export type OperationRecord = {
   readonly bytes: Uint8Array;
 };
 
-/** Where replicas keep their records by default. */
+/** The default folder of a replica's journal, and the name of its files. */
 export const JOURNAL = { folder: "/crdt", name: "crdt" } as const;
 
 const KINDS = ["delta", "state", "operation"] as const;
 
 const RECORD: Shape<StoreRecord> = { size: noSize, write: writeRecord, read: readRecord };
 
-/** A list in which all records must be of one kind. */
+/** Returns the encoding of a list of records. Decoding fails if any record is not of the given kind. */
 export function recordsOf<R extends StoreRecord>(kind: R["kind"]): Shape<readonly R[]> {
   const record = checked(RECORD, (found, reader) => {
     if (found.kind !== kind) reader.fail(`a list of ${kind} records holds a ${found.kind} record.`);
@@ -57,7 +64,7 @@ export function encodeRecord(record: StoreRecord): Uint8Array {
   return writer.finish();
 }
 
-/** Throws DecodeError. */
+/** Decodes a record that `encodeRecord` encoded. Throws DecodeError for malformed bytes. */
 export function decodeRecord(bytes: Uint8Array): StoreRecord {
   return decode(RECORD, bytes);
 }
@@ -98,7 +105,7 @@ function readSequence(reader: ByteReader): number {
   return sequence;
 }
 
-/** Adds the updates that a record brings. */
+/** Advances the version vector `clock` to include the updates in the record. */
 export function raise(clock: Clock, record: StoreRecord): void {
   if (record.kind === "state") clock.merge(record.seen);
   else clock.raise(record.actor, record.kind === "delta" ? record.through : record.sequence);

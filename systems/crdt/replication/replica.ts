@@ -1,19 +1,18 @@
 /**
- * A durable replica of one CRDT, which exchanges updates with its peers over datagrams. This file has what both modes
- * share; how updates travel is in deltas.ts (`Replica`) and operations.ts (`OpReplica`).
+ * A durable replica of one CRDT, which exchanges updates with its peers over datagrams. This file has the code that
+ * both modes share. Their protocols are in deltas.ts (`Replica`) and operations.ts (`OpReplica`).
  *
- * - An update is applied, made durable, and then offered to the peers in rounds until each has acknowledged it, within
- *   a budget of bytes for each peer and round. It is acknowledged to the caller when it is durable here, or at `copies`
- *   peers as well.
- * - A replica always contains a gapless start of every actor's updates. What a peer acknowledges it has made durable; a
- *   peer that boots again acknowledges again.
- * - In each round one peer, drawn at random, is sent a summary of all that is contained. Who lacks what no update on
- *   its way brings gets the whole state in pieces. This brings in late joiners, replicas whose disk went back in time,
- *   and what a crashed replica had told only some.
- * - A message names the boot that it is meant for, and no other takes anything of it: so a boot that has ended brings
- *   in nothing once its successor is known, whoever boots again in between.
- * - Every boot writes under an actor name of its own, so no dot is ever used twice, whatever the disk has lost. The
- *   price: one entry in the contexts for each boot that wrote.
+ * - An update is applied, made durable, and then sent to the peers in rounds until each has acknowledged it, within a
+ *   byte budget per peer and round. It is acknowledged to the caller once it is durable locally and on `copies` peers.
+ * - A replica always contains a gapless prefix of every actor's updates. A peer acknowledges only durable updates, and
+ *   must acknowledge them again after it restarts.
+ * - In each round, one random peer is sent a summary of the replica's contents. A replica that lacks updates which
+ *   normal sending will not deliver gets the whole state in pieces. This repairs late joiners, disks that were rolled
+ *   back, and updates that a crashed replica had sent to only some peers.
+ * - A message names the boot for which it is meant, and other boots ignore its content. So once a boot's successor is
+ *   known, no delayed message of the ended boot is accepted, even if the receiver restarts in between.
+ * - Every boot writes under a new actor name, so no dot is reused even if the disk has lost data. The cost is one entry
+ *   in the causal contexts for each boot that wrote.
  */
 import type { Host } from "../../../sim/host.ts";
 import type { Actor, Clock } from "../causal/clock.ts";
@@ -40,12 +39,12 @@ export type ReplicaOptions<S, O> = CommonOptions<S, O> & {
 
 type Waiter = { readonly sequence: number; readonly copies: number; readonly done: () => void };
 
-/** Largest whole state that is taken from a peer. */
+/** Maximum size in bytes of a state that the replica accepts in a transfer from a peer. */
 const STATE_BYTES_MAX = 1 << 30;
 
 /** A durable replica of one object that replicates deltas. */
 export class Replica<S, O> {
-  /** The name under which this boot writes. */
+  /** The actor name that this boot of the replica uses for its updates. */
   readonly actor: Actor;
   readonly #host: Host;
   readonly #options: CommonOptions<S, O>;
@@ -189,8 +188,6 @@ export class Replica<S, O> {
     for (const waiter of done) waiter.done();
   }
 
-  // Rounds
-
   #round(): void {
     const { peers } = this.#options;
     const { trimmer, seen } = this.#contents;
@@ -206,8 +203,6 @@ export class Replica<S, O> {
     if (report !== null) for (const peer of peers) this.#mode.send(peer, report);
     this.#contents.trim();
   }
-
-  // Messages
 
   #admit(peer: string, boots: Boots): boolean {
     const admission = this.#peers.admit(peer, boots);

@@ -1,34 +1,37 @@
 /**
- * What everybody has: the time below which no update can appear that this replica does not contain already.
+ * Computes the stable time T up to which history may be trimmed: no update at or below T can appear that this replica
+ * does not already contain.
  *
- * Each replica reports what it contains (S), the newest boot it knows of each host, and a time that whatever it makes
- * later lies above, even after a crash. From one report of each configured replica, all with the same boots, and our
- * own durable contents covering the union W of all S, it follows that with T the least of the reported times
+ * Each replica reports the updates that it contains (S), the newest boot that it knows of each host, and a time that
+ * all its future updates will exceed, even after a crash. Suppose that this replica has a report from every configured
+ * replica, that all reports name the same boots, and that its own durable contents cover the union W of all S. Let T be
+ * the least of the reported times. Then:
  *
- *   every update with a time <= T, now or ever, is in W, or is lost forever and seen by nobody.
+ *     every update with a time <= T, now or in future, is in W, or is lost forever and held by no replica.
  *
- * Proof. An update u was made by boot b of host h. If b is the boot in h's report: u was made before the report, and is
- * in S of h, or later, and its time is above the reported one, hence above T. If b is an older boot: each replica knew
- * of h's newer boot when it reported, and takes nothing from older boots after that, not even when it has booted again
- * and forgotten (a message is for one boot of its receiver, and the older boot of h had ended before this one began);
- * so u reached somebody before its report and is in that S, or it only travels in messages that nobody takes any more.
- * If b is a newer boot: it starts from a disk that holds at least the updates up to the reported time, so its times are
- * above; or the disk has lost something, and then it makes no update before it contains what a replica whose disk has
- * lost nothing reported to this very boot (`catchUpPeers` in trimmer.ts), whose own time had passed T by then. It may
- * have booted in between: the reported times are of durable updates, so a later boot has passed them too.
+ * Proof. Let update u be made by boot b of host h.
+ * - If b is the boot in h's report, either u was made before the report and is in h's S, or it was made later and its
+ *   time is above the reported time, and so above T.
+ * - If b is an older boot, every replica knew of h's newer boot when it reported, and accepts nothing from older boots
+ *   afterwards. This holds even if the replica restarts and forgets, because a message is addressed to one boot of its
+ *   receiver, and b had ended before the receiver's new boot began. So u either reached some replica before that
+ *   replica's report and is in its S, or exists only in messages that no replica will accept.
+ * - If b is a newer boot, it normally starts from a disk that holds the updates up to the reported time, so its times
+ *   are higher. If its disk has lost data, it makes no update until it contains what a replica with an intact disk
+ *   reported to this very boot (`catchUpPeers` in trimmer.ts). That replica's own time had passed T by then. This holds
+ *   even if that replica restarted in between, because reported times are those of durable updates.
  *
- * So the claim stands under partition (a missing report stops trimming), for late joiners (they are configured and have
- * not reported), and under wipes and rolled back disks as long as no more replicas are harmed than peers are asked in
- * catching up.
+ * So the claim holds under a partition (a missing report stops trimming) and with late joiners (they are configured but
+ * have not reported). It holds under wiped and rolled-back disks as long as at most `catchUpPeers` replicas lose data.
  */
 import type { Clock } from "../causal/clock.ts";
 
 export type StabilityReport = {
-  /** What the replica contains. */
+  /** The version vector of the updates that the reporting replica contains. */
   readonly seen: Clock;
-  /** The newest boot known of each host. */
+  /** The newest incarnation number that the reporting replica knows for each host. */
   readonly boots: Clock;
-  /** Its later updates, those after a crash included, have greater times. */
+  /** A logical time that all future updates of the reporting replica will exceed, even after a crash. */
   readonly time: number;
 };
 
@@ -41,14 +44,18 @@ export class Stability {
   }
 
   /**
-   * The newest report of a peer. Reports of one boot may come out of order: an older one says less, never something
-   * false.
+   * Stores a peer's report, replacing its previous one. Reordered reports are safe, because an older report is still
+   * true and only allows less trimming.
    */
   accept(peer: string, report: StabilityReport): void {
     this.#reports.set(peer, report);
   }
 
-  /** T above, given this replica's own report with its durable contents as `seen`; null while it cannot be known. */
+  /**
+   * Returns the logical time up to which history may be trimmed. `own` is this replica's report, with its durable
+   * updates as `seen`. Returns null if a peer's report is missing, names other boots, or has updates that are not
+   * durable here.
+   */
   stableTime(own: StabilityReport): number | null {
     let { time } = own;
     for (const peer of this.#peers) {

@@ -1,12 +1,11 @@
 /**
- * Whole states in pieces: a state larger than the budget of a round goes over several rounds, at the pace of the
- * receiver.
+ * State transfer in pieces. A state that exceeds one round's byte budget is sent over several rounds, at the receiver's
+ * pace.
  *
- * The receiver asks ("want") for the bytes from an offset on; the sender keeps one frozen encoding for each peer and
- * answers with one piece that fits the rest of its budget. Lost pieces are asked for again in the receiver's next
- * round. A transfer that nobody asks for any more is dropped after `IDLE_ROUNDS_MAX` rounds on either side. Piece by
- * piece a transfer is always of one encoding: its number is new each time, and the boots of both sides are in the
- * header of every message.
+ * The receiver sends "want" to request the bytes from an offset. The sender keeps one fixed encoding per peer, and
+ * replies with one piece that fits its remaining budget. The receiver requests a lost piece again in its next round.
+ * Either side drops a transfer after `IDLE_ROUNDS_MAX` rounds without activity. Pieces of different encodings are never
+ * mixed, because each transfer has a new number, and every message names the boots of both sides.
  */
 import { concatenate } from "../../kit/bytes.ts";
 import type { Part } from "./message.ts";
@@ -15,12 +14,14 @@ const IDLE_ROUNDS_MAX = 8;
 
 type Outgoing = { readonly transfer: number; readonly bytes: Uint8Array; idleRounds: number };
 
-/** Transfers to peers. */
+/** The outgoing state transfers of a replica, at most one per peer. */
 export class Outbox {
   readonly #transfers: Map<string, Outgoing> = new Map();
   #last = 0;
 
-  /** Starts a transfer in place of an older one to this peer; returns its number. */
+  /**
+   * Starts a transfer of `bytes` to the peer, replacing any earlier transfer to it. Returns the new transfer's number.
+   */
   begin(peer: string, bytes: Uint8Array): number {
     this.#last += 1;
     this.#transfers.set(peer, { transfer: this.#last, bytes, idleRounds: 0 });
@@ -28,8 +29,8 @@ export class Outbox {
   }
 
   /**
-   * The piece from `offset` on, of at most `bytesMax` bytes; null when there is no such transfer or the budget is
-   * spent.
+   * Returns the piece of a transfer that starts at `offset`, with at most `bytesMax` bytes. Returns null if there is no
+   * such transfer or offset, or if `bytesMax` is 0.
    */
   piece(peer: string, transfer: number, offset: number, bytesMax: number): Part | null {
     const found = this.#transfers.get(peer);
@@ -48,7 +49,7 @@ export class Outbox {
     return this.#transfers.has(peer);
   }
 
-  /** The peer has booted again. */
+  /** Cancels the transfer to a peer. Called when that peer has restarted. */
   forget(peer: string): void {
     this.#transfers.delete(peer);
   }
@@ -69,7 +70,9 @@ type Incoming = {
   idleRounds: number;
 };
 
-/** Transfers from peers, one each, of at most `bytesMax` bytes. */
+/**
+ * The incoming state transfers of a replica, at most one per peer. A transfer of more than `bytesMax` bytes is ignored.
+ */
 export class Inbox {
   readonly #transfers: Map<string, Incoming> = new Map();
   readonly #bytesMax: number;
@@ -78,7 +81,10 @@ export class Inbox {
     this.#bytesMax = bytesMax;
   }
 
-  /** Adds a piece; returns all bytes once they are whole. Pieces out of order are dropped: they will be asked for. */
+  /**
+   * Adds a received piece. Returns the whole state's bytes once the transfer is complete, and null otherwise. An
+   * out-of-order piece is dropped, and will be requested again.
+   */
   add(peer: string, part: Part): Uint8Array | null {
     if (part.total > this.#bytesMax) return null;
     let found = this.#transfers.get(peer);
@@ -95,7 +101,7 @@ export class Inbox {
     return concatenate(found.parts);
   }
 
-  /** Where to go on with each transfer that is not whole, for the next round. */
+  /** Drops the transfers that have been idle too long. For each remaining one, returns the offset to request next. */
   endRound(): { readonly peer: string; readonly transfer: number; readonly offset: number }[] {
     const unfinished: { readonly peer: string; readonly transfer: number; readonly offset: number }[] = [];
     for (const [peer, found] of this.#transfers) {
@@ -106,7 +112,7 @@ export class Inbox {
     return unfinished;
   }
 
-  /** What the transfer of a peer lacks; null when there is none. */
+  /** Returns the number and next missing offset of the transfer from the peer, or null if none is in progress. */
   next(peer: string): { readonly transfer: number; readonly offset: number } | null {
     const found = this.#transfers.get(peer);
     return found === undefined ? null : { transfer: found.transfer, offset: found.length };
@@ -121,5 +127,5 @@ export class Inbox {
   }
 }
 
-/** The protocol monitor reads it, so that it follows a change. */
+/** Exported so that the protocol monitor's deadlines follow any change of this constant. */
 export { IDLE_ROUNDS_MAX };

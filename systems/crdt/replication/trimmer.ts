@@ -1,11 +1,10 @@
 /**
- * Trimming for a replica of one object: reports to the peers, catching up after a boot, and the time up to which
- * history may go.
+ * History trimming for a replica of one object. It sends reports to the peers, catches up after a restart, and trims up
+ * to the stable time. stability.ts proves that this is safe.
  *
- * What makes it safe is argued in stability.ts. After a boot that does not form the cluster this replica may have lost
- * its disk; it makes no update until it contains durably what `catchUpPeers` peers first reported to this boot. What a
- * peer reported and lost in a crash, before it was durable anywhere, would be waited for in vain: the report of the
- * peer's next boot takes its place.
+ * After any boot except the cluster's first, the replica may have lost its disk. So it makes no update until it durably
+ * contains the updates that `catchUpPeers` peers first reported to this boot. If a peer crashes and loses updates that
+ * it had reported, waiting for them would never end, so the report of that peer's next boot replaces the first.
  */
 import type { Host } from "../../../sim/host.ts";
 import type { Clock } from "../causal/clock.ts";
@@ -25,12 +24,17 @@ export type TrimmingOptions = {
   readonly catchUpPeers: number;
 };
 
-/** `boot`: of the peer. While it lasts the peer holds, and gives away, all it has `seen`. */
+/**
+ * The updates (`seen`) that this replica must fetch to catch up with a peer. `boot` is the peer's boot that reported
+ * them, and can supply them while it runs.
+ */
 type CatchUp = { readonly boot: number; readonly seen: Clock };
 
 type TrimmableOptions<S, O> = BaseOptions<S, O> & { readonly trimming?: TrimmingOptions };
 
-/** Throws RangeError for invalid options, and where a type without history is to be trimmed. */
+/**
+ * Throws RangeError if the trimming options are invalid, or if trimming is requested for a type that keeps no history.
+ */
 export function checkTrimmable<S, O>({ type, trimming, peers }: TrimmableOptions<S, O>): void {
   if (trimming === undefined) return;
   if (type.trimming === undefined) throw new RangeError(`${type.name} keeps no history that could be trimmed`);
@@ -43,12 +47,15 @@ export class Trimmer<S> {
   readonly #options: TrimmingOptions;
   readonly #peers: Peers;
   readonly #stability: Stability;
-  /** What each peer first reported to this boot; again from the peer's next boot, unless it was contained by then. */
+  /**
+   * The catch-up target for each peer, from its first report to this boot. A report from a newer boot of the peer
+   * replaces a target that has not been reached.
+   */
   readonly #catchUps: Map<string, CatchUp> = new Map();
   #isCaughtUp: boolean;
   #onCaughtUp: () => void = () => {};
   readonly #whenCaughtUp: Promise<void>;
-  /** The greatest time of an update that is durable here. */
+  /** The greatest logical time of any update that is durable on this replica. */
   #durableTime: number;
   #rounds = 0;
 
@@ -62,7 +69,7 @@ export class Trimmer<S> {
     this.#whenCaughtUp = new Promise((done) => (this.#onCaughtUp = done));
   }
 
-  /** Null without options. `state` is what the disk gave back. */
+  /** Returns a trimmer, or null if trimming is not enabled. `state` is the state recovered from disk. */
   static create<S, O>(host: Host, options: TrimmableOptions<S, O>, peers: Peers, state: S): Trimmer<S> | null {
     const { trimming } = options.type;
     if (options.trimming === undefined || trimming === undefined) return null;
@@ -81,7 +88,10 @@ export class Trimmer<S> {
     return this.#trimming.timeOf(state);
   }
 
-  /** All updates up to this time are durable, and `durable` is contained durably. */
+  /**
+   * Records that the updates in `durable` are on disk, and raises the durable logical time to at least `time`. Unblocks
+   * local updates once the replica has caught up with enough peers.
+   */
   advance(durable: Clock, time: number): void {
     this.#durableTime = Math.max(this.#durableTime, time);
     if (this.#isCaughtUp) return;
@@ -92,14 +102,17 @@ export class Trimmer<S> {
     this.#onCaughtUp();
   }
 
-  /** The report to send to all peers in this round; null in most rounds. */
+  /**
+   * Call this once per round. Returns the report to send to all peers once in every `everyRounds` rounds, and null
+   * otherwise.
+   */
   nextReport(seen: Clock): Report | null {
     this.#rounds += 1;
     if (this.#rounds % this.#options.everyRounds !== 0) return null;
     return { type: "report", seen: seen.copy(), boots: this.#peers.boots(), time: this.#durableTime };
   }
 
-  /** The report was made for this boot. */
+  /** Processes a peer's report. The caller must have checked that the message was addressed to this boot. */
   takeReport(peer: string, report: Report, durable: Clock): void {
     this.#stability.accept(peer, report);
     this.#catchUpWith(peer, report.seen, durable);
@@ -107,13 +120,13 @@ export class Trimmer<S> {
   }
 
   #catchUpWith(peer: string, seen: Clock, durable: Clock): void {
-    const boot = this.#peers.bootOf(peer); // the reporting one: messages of ended boots are dropped
+    const boot = this.#peers.bootOf(peer); // This is the reporting boot, because messages of ended boots are dropped.
     const before = this.#catchUps.get(peer);
     if (before !== undefined && (before.boot === boot || durable.covers(before.seen))) return;
     this.#catchUps.set(peer, { boot, seen });
   }
 
-  /** Trims as far as is stable; true when something was forgotten. */
+  /** Trims the state's history up to the stable time. Returns true if the trim point advanced. */
   trim(state: S, durable: Clock): boolean {
     const own = { seen: durable, boots: this.#peers.boots(), time: this.#durableTime };
     const time = this.#stability.stableTime(own);

@@ -1,10 +1,11 @@
 /**
- * The bounded counter: never falls below zero, without coordination at the time of a decrement.
+ * The bounded counter, which never falls below zero although decrements need no coordination.
  *
- * Each increment gives its actor the right to decrement as much; rights can be handed to another actor; a decrement
- * spends rights of its own actor only. The value is increments minus decrements, and since nobody spends what it does
- * not hold, the value of every causally consistent state is at least 0. For a bound K start by incrementing, and read
- * value + K. Balegas et al. 2015, "Extending eventually consistent cloud databases for enforcing numeric invariants".
+ * Each increment gives its actor the right to decrement by the same amount. An actor can transfer rights to another,
+ * and a decrement spends only its own actor's rights. The value is increments minus decrements. No actor spends more
+ * than it holds, so every causally consistent state has a value of at least 0. For a lower bound of K, add K to the
+ * value that you read. See Balegas et al. 2015, "Extending eventually consistent cloud databases for enforcing numeric
+ * invariants".
  */
 import type { ByteReader } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
@@ -15,17 +16,17 @@ import { demandActor, validateCount } from "../arguments.ts";
 
 export type BoundedCounter = {
   /**
-   * `granted.get(a).get(b)` is the total of rights that a has transferred to b; for a = b, a's increments. Only a
-   * writes it.
+   * `granted.get(a).get(b)` is the total of the decrement rights that actor a has transferred to b. For a = b, it is
+   * the total of a's increments. Only a writes these entries.
    */
   readonly granted: Map<Actor, Clock>;
-  /** Rights spent by each actor: its decrements. */
+  /** The total of each actor's decrements, which is the amount of rights that it has spent. */
   readonly spent: Clock;
 };
 
 /**
- * An operation carries running totals, so duplicates and reordering are safe. If `to` equals `actor`, it is an
- * increment.
+ * An operation of a bounded counter. It carries a running total, so duplicates and reordering are safe. A "spend" is a
+ * decrement, and a "grant" is a transfer of rights, or an increment if `to` equals `actor`.
  */
 export type BoundedCounterOp =
   | { readonly kind: "grant"; readonly actor: Actor; readonly to: Actor; readonly total: number }
@@ -69,7 +70,7 @@ export const boundedCounter: CrdtType<BoundedCounter, BoundedCounterOp> = {
     writer.uint(actors.length);
     for (const actor of actors) {
       writer.name(actor);
-      state.granted.get(actor)!.write(writer); // actors are its keys
+      state.granted.get(actor)!.write(writer); // `actor` is a key of `granted`.
     }
     state.spent.write(writer);
   },
@@ -112,7 +113,7 @@ export function rightsOf(state: BoundedCounter, actor: Actor): number {
   return rights;
 }
 
-/** Prepares an increment. Throws CrdtError "out-of-range". */
+/** Prepares an increment. Throws CrdtError "out-of-range" unless the amount is an integer of at least 1. */
 export function boundedCounterIncrement(state: BoundedCounter, actor: Actor, amount: number): BoundedCounterOp {
   return grant(state, actor, actor, amount);
 }
@@ -124,7 +125,10 @@ export function boundedCounterDecrement(state: BoundedCounter, actor: Actor, amo
   return { kind: "spend", actor, total: state.spent.get(actor) + amount };
 }
 
-/** Prepares a transfer of rights to another actor. Throws CrdtError "insufficient-rights". */
+/**
+ * Prepares a transfer of decrement rights to another actor. Throws CrdtError "insufficient-rights" if the sender holds
+ * fewer than `amount`.
+ */
 export function boundedCounterTransfer(
   state: BoundedCounter,
   parties: { readonly from: Actor; readonly to: Actor },
@@ -152,7 +156,10 @@ function demandRights(state: BoundedCounter, actor: Actor, amount: number): void
   throw new CrdtError(violation("insufficient-rights", `"${actor}" holds ${held} rights and needs ${amount}.`));
 }
 
-/** In causal delivery the rights an operation spends have always arrived before it. */
+/**
+ * Returns a violation if the operation is malformed, or spends or transfers more rights than its actor holds in this
+ * state. With causal delivery, those rights always arrive before the operation.
+ */
 function validateOp(state: BoundedCounter, op: BoundedCounterOp): Violation | null {
   const to = op.kind === "grant" ? op.to : op.actor;
   const unfit = validateCount(op.actor, op.total, "total") ?? validateCount(to, op.total, "total");

@@ -1,8 +1,9 @@
 /**
- * Counters that only know totals: the grow-only counter, and the counter that goes both ways as two of them.
+ * Counters that store one total per actor: the grow-only counter, and the PN counter, which is a pair of them for
+ * increments and decrements.
  *
- * An operation carries the actor's new running total, not a difference, so that duplicates and reordering do no harm.
- * The value is a sum of the totals; it is exact up to 2^53 - 1.
+ * An operation carries the actor's new running total instead of a difference, so duplicates and reordering are
+ * harmless. The value is computed from the sums of the totals, and is exact up to 2^53 - 1.
  */
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { type Actor, Clock } from "../causal/clock.ts";
@@ -39,7 +40,7 @@ export function gCounterValue(state: Clock): number {
   return sum;
 }
 
-/** Prepares an increment by a whole amount of at least 1. Throws CrdtError "out-of-range". */
+/** Prepares an increment. Throws CrdtError "out-of-range" unless the amount is an integer of at least 1. */
 export function gCounterIncrement(state: Clock, actor: Actor, amount: number): GCounterOp {
   assertWhole(amount, 1, "the amount of an increment");
   const total = state.get(demandActor(actor)) + amount;
@@ -85,7 +86,7 @@ export function pnCounterValue(state: PnCounter): number {
   return gCounterValue(state.increments) - gCounterValue(state.decrements);
 }
 
-/** Prepares a change by a whole amount, positive or negative, not 0. Throws CrdtError "out-of-range". */
+/** Prepares an increment or a decrement. Throws CrdtError "out-of-range" unless the amount is a non-zero integer. */
 export function pnCounterAdd(state: PnCounter, actor: Actor, amount: number): PnCounterOp {
   assertWhole(amount, -Number.MAX_SAFE_INTEGER, "the amount");
   const sign = amount < 0 ? -1 : 1;

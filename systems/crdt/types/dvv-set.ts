@@ -1,11 +1,12 @@
 /**
- * The dotted version vector set: the sibling values of a key as a store with few servers and many clients keeps them.
+ * The dotted version vector set, which holds the concurrent values (siblings) of a key in a store with few servers and
+ * many clients.
  *
- * Each server (actor) holds a column: it has written `count` values, of which the newest are live and named by position
- * alone: value number i of the list has the dot count - i. So a dot costs nothing and the set is never larger than
- * servers plus live values. A client writes with the clock it has read; the server that takes the write gives the dot.
- * Columns join by the larger count and the larger number of discarded values. Preguiça et al. 2010; Almeida et al.
- * 2014, "Scalable and accurate causality tracking for eventually consistent stores".
+ * Each server (actor) has a column. It has written `count` values, of which the newest are live, and value i of its
+ * list has the dot count - i. So dots take no space, and the size is the number of servers plus live values. A client
+ * writes with the clock that it has read, and the server that accepts the write assigns the dot. Two columns merge by
+ * taking the larger count and the larger number of discarded values. See Preguiça et al. 2010, and Almeida et al. 2014,
+ * "Scalable and accurate causality tracking for eventually consistent stores".
  */
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
@@ -17,7 +18,10 @@ import { type Violation, violation } from "../violation.ts";
 import { missingBefore } from "../causal/version-vector.ts";
 import { codecName, demandActor } from "../arguments.ts";
 
-/** Invariant: live.length <= count; live[i] was written with counter count - i. */
+/**
+ * One server's writes: their total `count`, and the live values, newest first. Invariant: live.length <= count, and
+ * live[i] was written with counter count - i.
+ */
 type Column<T> = { count: number; live: T[] };
 export type DvvSet<T> = Map<Actor, Column<T>>;
 /** A write: discards what `context` covers, then adds a value under the server's next dot. */
@@ -79,8 +83,8 @@ export function dvvSet<T>(codec: ValueCodec<T>): DvvSetType<T> {
 }
 
 /**
- * Needs the writes of one server in order: a column cannot hold a gap. Deltas carry their whole column and may come in
- * any order.
+ * Applies a write. One server's writes must be applied in order, because its column cannot represent a gap. Deltas
+ * carry the whole column, so they may be merged in any order.
  */
 function apply<T>(state: DvvSet<T>, op: DvvSetOp<T>): void {
   op.context.forEach((actor, count) => {

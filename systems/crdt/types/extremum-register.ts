@@ -3,7 +3,7 @@ import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import { compareKeys, copyIn, validateValue, type ValueCodec } from "../value-codec.ts";
 import { codecName } from "../arguments.ts";
 
-/** `value` is undefined until the first write. */
+/** The state of a max or min register. `value` is undefined until the first write. */
 export type ExtremumRegister<T> = { value: T | undefined };
 export type ExtremumOp<T> = { readonly value: T };
 export type ExtremumRegisterType<T> = CrdtType<ExtremumRegister<T>, ExtremumOp<T>>;
@@ -21,7 +21,7 @@ export function minRegister<T>(codec: ValueCodec<T>): ExtremumRegisterType<T> {
 function extremumRegister<T>(codec: ValueCodec<T>, name: string, tag: number, sign: 1 | -1): ExtremumRegisterType<T> {
   const take = (state: ExtremumRegister<T>, value: T | undefined): void => {
     if (value === undefined) return;
-    const key = codec.keyOf(value); // the first value must be fit as well
+    const key = codec.keyOf(value); // Called first, so that even the first value is validated.
     if (state.value === undefined || sign * compareKeys(key, codec.keyOf(state.value)) > 0) state.value = value;
   };
   return {

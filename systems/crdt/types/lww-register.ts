@@ -1,11 +1,10 @@
 /**
- * The last-writer-wins register: the value with the greatest marker (time, then actor) stays.
+ * The last-writer-wins register: the write with the greatest timestamp (time, then actor) wins.
  *
- * Ties are decided: equal times by actor name, and one marker on two values (an actor that broke the contract) by the
- * encoded bytes, so that replicas converge even then; validation reports it. A write takes a time above what it
- * replaces, so a slow or backward clock never loses a write that has read the present value. A fast clock would win
- * forever: markers further ahead of the local clock than `aheadUsMax` are rejected by validation, and a write on top of
- * one is refused.
+ * If an actor breaks the contract and writes two values with the same timestamp, their encoded bytes break the tie, so
+ * replicas still converge. Validation reports that case. A write's time is always above that of the value it replaces,
+ * so a slow or backward clock cannot lose a write that has seen the current value. A fast clock would win forever, so
+ * validation rejects timestamps more than `aheadUsMax` ahead of the local clock, and `write` refuses to overwrite one.
  */
 import { ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
@@ -16,15 +15,17 @@ import { assertWhole, CrdtError, type Violation, violation } from "../violation.
 import { codecName, demandActor, validateCount } from "../arguments.ts";
 
 export type LwwOp<T> = { readonly timeUs: number; readonly actor: Actor; readonly value: T };
-/** `current` is null until the first write. */
+/** The state of a last-writer-wins register. `current` is the winning write, or null until the first write. */
 export type LwwRegister<T> = { current: LwwOp<T> | null };
 
 export type LwwOptions<T> = {
-  /** Encodes the values. */
+  /** The codec of the register's values. */
   readonly codec: ValueCodec<T>;
-  /** The local wall clock. */
+  /** Returns the local wall-clock time in microseconds. */
   readonly nowUs: () => number;
-  /** How far a write's timestamp may be ahead of the local clock. A `CrdtDocument` applies no such limit. */
+  /**
+   * How many microseconds a write's timestamp may be ahead of the local clock. A `CrdtDocument` applies no such limit.
+   */
   readonly aheadUsMax: number;
 };
 
@@ -93,7 +94,7 @@ function validate<T>(options: LwwOptions<T>, state: LwwRegister<T>, op: LwwOp<T>
   const { current } = state;
   if (current?.timeUs === op.timeUs && current.actor === op.actor && compareWrites(options.codec, current, op) !== 0)
     return violation("conflicting-marker", `"${op.actor}" wrote two values at ${op.timeUs} us.`);
-  // This check comes last, because documents ignore it.
+  // Check for a future timestamp last. Documents ignore this violation, so it must not mask another one.
   const aheadUs = op.timeUs - options.nowUs();
   if (aheadUs > options.aheadUsMax) {
     return violation(

@@ -1,11 +1,10 @@
 /**
- * The Merkle register: a register whose writes form a hash DAG, so that history cannot be forged and needs no actor
- * names.
+ * The Merkle register, whose writes form a hash DAG, so that its history cannot be forged and needs no actor names.
  *
- * A node holds a value and the hashes of the nodes it replaces; its own hash (SHA-256 over both) is its name. The
- * current values are those of the heads: nodes that nothing replaces. A node whose children have not arrived waits as
- * an orphan. Costs: history is kept, and a write must name every head it replaces. Sanjuan, Pöyhtäri, Teixeira 2020,
- * "Merkle-CRDTs".
+ * A node holds a value and the hashes of the nodes that it replaces (its children). The SHA-256 of both is the node's
+ * id. The current values are those of the heads, the nodes that no other node replaces. A node whose children have not
+ * all arrived waits as an orphan. The costs are that all history is kept, and that a write must list every head that it
+ * replaces. See Sanjuan, Pöyhtäri, Teixeira 2020, "Merkle-CRDTs".
  */
 import { type ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
@@ -17,17 +16,22 @@ import { codecName } from "../arguments.ts";
 
 /** A SHA-256 as 64 lower-case hex digits. */
 export type Hash = string;
-/** A write. `children` holds the hashes of the writes that it replaces, in ascending order. */
+/** A write to a Merkle register. `children` holds the hashes of the writes that it replaces, in ascending order. */
 export type MerkleOp<T> = { readonly children: readonly Hash[]; readonly value: T };
-/** `depth`: 1 without children, otherwise one more than the deepest child. */
+/**
+ * A write in the hash DAG. `depth` is 1 if it replaces no other write, and otherwise one more than the depth of its
+ * deepest child.
+ */
 type MerkleNode<T> = MerkleOp<T> & { readonly depth: number };
 
 export type MerkleRegister<T> = {
-  /** Invariant: contains the children of each of its nodes. */
+  /** The writes in the DAG, by hash. Invariant: every child of a node is also in this map. */
   readonly nodes: Map<Hash, MerkleNode<T>>;
   readonly heads: Set<Hash>;
   readonly orphans: Map<Hash, MerkleOp<T>>;
-  /** For each hash that is missing, the orphans that wait for it. */
+  /**
+   * For each missing node's hash, the hashes of the orphans: the writes that wait for it before they can join the DAG.
+   */
   readonly waiting: Map<Hash, Set<Hash>>;
 };
 
@@ -39,7 +43,7 @@ export type MerkleRegisterType<T> = CrdtType<MerkleRegister<T>, MerkleOp<T>> & {
    * unknown hash.
    */
   write(state: MerkleRegister<T>, value: T, children?: Iterable<Hash>): MerkleOp<T>;
-  /** The current values by hash, ascending. */
+  /** Returns the current values, those of the writes that no other write replaces, sorted by hash. */
   read(state: MerkleRegister<T>): readonly { readonly hash: Hash; readonly value: T }[];
 };
 
@@ -91,7 +95,10 @@ export function merkleRegister<T>(codec: ValueCodec<T>): MerkleRegisterType<T> {
   };
 }
 
-/** Adds a node, or keeps it as an orphan; then every orphan that was waiting for nothing else. */
+/**
+ * Adds a write to the DAG, or keeps it as an orphan if one of its children is missing. Then adds any orphans that were
+ * waiting only for it.
+ */
 function insert<T>(state: MerkleRegister<T>, hash: Hash, op: MerkleOp<T>): void {
   const queue: [Hash, MerkleOp<T>][] = [[hash, op]];
   for (let next = queue.pop(); next !== undefined; next = queue.pop()) {
@@ -116,7 +123,7 @@ function insert<T>(state: MerkleRegister<T>, hash: Hash, op: MerkleOp<T>): void 
   }
 }
 
-/** Children before parents; among equals by hash. */
+/** Returns the nodes sorted by depth and then by hash, so that children come before the nodes that replace them. */
 function byDepth<T>(state: MerkleRegister<T>): [Hash, MerkleNode<T>][] {
   return [...state.nodes].sort((a, b) => a[1].depth - b[1].depth || compareText(a[0], b[0]));
 }
@@ -138,7 +145,10 @@ function validateChildren<T>(state: MerkleRegister<T>, op: MerkleOp<T>): Violati
     : violation("missing-dots", `the node replaces ${missing}, which has not arrived.`);
 }
 
-/** Hashes are not written: a child is its number among the nodes before, and reading computes the names again. */
+/**
+ * Encodes the register. The DAG's hashes are omitted: a child is written as its distance back in the list of nodes, and
+ * the decoder recomputes the hashes.
+ */
 function write<T>(codec: ValueCodec<T>, writer: ByteWriter, state: MerkleRegister<T>): void {
   const nodes = byDepth(state);
   const numbers = new Map(nodes.map(([hash], i) => [hash, i]));

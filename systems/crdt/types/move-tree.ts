@@ -1,17 +1,18 @@
 /**
- * The movable tree: nodes are created, moved and deleted concurrently, each stays one node with one parent, and no
- * cycle appears.
+ * The movable tree. Nodes can be created, moved and deleted concurrently. Each node always has one parent, and no cycle
+ * appears.
  *
- * Every change is a move: creation from nowhere, deletion to the trash. Moves have a total order (Lamport time, then
- * actor) and count as if they had been made in it; one that would put a node below itself has no effect. A late move is
- * put in its place by undoing the later ones, doing it, and redoing them. The log of moves is the state, so its size
- * grows with history. Kleppmann et al. 2021, "A highly-available move operation for replicated trees".
+ * Every change is a move: a creation is a node's first move, and a deletion is a move to the trash. Moves are totally
+ * ordered by Lamport time and then actor, and take effect in that order. A move that would put a node below itself has
+ * no effect. To apply a late move, the tree undoes the later moves, applies it, and redoes them. The state includes the
+ * log of moves, so it grows with history. See Kleppmann et al. 2021, "A highly-available move operation for replicated
+ * trees".
  *
- * Trimming at T forgets the moves up to T and keeps the tree they made, the base. It is sound because the moves up to T
- * are final (see `Trimming` in crdt.ts): a late move is placed after all of them, so nothing is ever undone into the
- * base; a tree trimmed earlier lacks no move that the base does not hold, so taking the base over, and redoing its own
- * moves after T, loses nothing. Deleted nodes stay in the base: others may not have seen the deletion yet and move them
- * out of the trash.
+ * Trimming at time T discards the moves up to T and keeps the tree that they produced, called the base. This is sound
+ * because the moves up to T are final (see `Trimming` in crdt.ts), so a late move never requires undoing them. A tree
+ * that was trimmed earlier has no move up to T that the base lacks, so it loses nothing by adopting the base and
+ * redoing its own moves after T. Deleted nodes stay in the base, because a replica that has not seen the deletion may
+ * still move them out of the trash.
  */
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
@@ -22,9 +23,9 @@ import { CrdtError, type Violation, violation } from "../violation.ts";
 import { codecName, validateCount } from "../arguments.ts";
 
 export type NodeId = string;
-/** The root of every tree. It cannot be moved. */
+/** The id of the root node of every tree. The root cannot be moved. */
 export const TREE_ROOT: NodeId = "root";
-/** The parent of deleted nodes. It cannot be moved. */
+/** The id of the trash node, which is the parent of deleted nodes. The trash cannot be moved. */
 export const TREE_TRASH: NodeId = "trash";
 
 export type MoveOp<M> = {
@@ -35,11 +36,17 @@ export type MoveOp<M> = {
   readonly meta: M;
 };
 type NodePlace<M> = { readonly parent: NodeId; readonly meta: M };
-/** A move with what it replaced: null when the node was new. `hasEffect` is false when it would have made a cycle. */
+/**
+ * A move in the tree's log. `before` is the node's previous parent and data, or null if it was new. `hasEffect` is
+ * false if the move was skipped because it would create a cycle.
+ */
 type LogEntry<M> = { readonly op: MoveOp<M>; before: NodePlace<M> | null; hasEffect: boolean };
 
 export type MoveTree<M> = {
-  /** Invariant: sorted by (time, actor). `places` and `children` are the result of applying the log in order. */
+  /**
+   * The moves that have not been trimmed. Invariant: sorted by (time, actor). `places` and `children` are the result of
+   * applying them in order, after the trimmed moves.
+   */
   log: LogEntry<M>[];
   /** Moves up to this time have been applied and removed from the log. 0 if the log is complete. */
   trimmedAt: number;
@@ -59,9 +66,9 @@ export type MoveTreeType<M> = CrdtType<MoveTree<M>, MoveOp<M>> & {
   ): MoveOp<M>;
   /** Prepares a deletion: a move to the trash. Throws CrdtError "unknown-member" when the node is not in the tree. */
   remove(state: MoveTree<M>, actor: Actor, child: NodeId): MoveOp<M>;
-  /** The parent of a node, undefined when it was never created. */
+  /** Returns a node's parent, or undefined if the node was never created. */
   parentOf(state: MoveTree<M>, node: NodeId): NodeId | undefined;
-  /** The data that the node's latest effective move gave it. */
+  /** Returns the data set by the node's latest effective move, or undefined if the node was never created. */
   metaOf(state: MoveTree<M>, node: NodeId): M | undefined;
   /** The children of a node in the order of their ids. */
   childrenOf(state: MoveTree<M>, node: NodeId): NodeId[];
@@ -153,7 +160,7 @@ function opsOf<M>(state: MoveTree<M>): MoveOp<M>[] {
   return state.log.map((entry) => entry.op);
 }
 
-/** Where the nodes were at the time of trimming. */
+/** Returns each node's parent and data as of the trim point, by undoing all logged moves on a copy. */
 function baseOf<M>(state: MoveTree<M>): Map<NodeId, NodePlace<M>> {
   const places = new Map(state.places);
   for (let i = state.log.length - 1; i >= 0; i--) {
@@ -165,7 +172,10 @@ function baseOf<M>(state: MoveTree<M>): Map<NodeId, NodePlace<M>> {
   return places;
 }
 
-/** Begins again from the base of a tree that was trimmed later; own moves after that are redone on it. */
+/**
+ * Rebuilds `state` from the base of `other`, which was trimmed at a later time, and reapplies its own moves after that
+ * time.
+ */
 function adoptBase<M>(state: MoveTree<M>, other: MoveTree<M>): void {
   const later = opsOf(state).filter((op) => op.time > other.trimmedAt);
   state.log = [];
@@ -181,8 +191,8 @@ function compareMoves(a: MoveOp<unknown>, b: MoveOp<unknown>): number {
 }
 
 /**
- * Brings in moves that ascend, once each. Undoes what is later than the first new one, and redoes it between the
- * others.
+ * Applies the moves in `ops`, which must be sorted, and skips those already known or trimmed. It undoes all logged
+ * moves after the first new one, and then reapplies old and new moves in timestamp order.
  */
 function insertAll<M>(state: MoveTree<M>, ops: readonly MoveOp<M>[]): void {
   const isNew = ops.filter((op) => op.time > state.trimmedAt && !isKnown(state.log, op));
@@ -203,7 +213,7 @@ function isKnown<M>(log: readonly LogEntry<M>[], op: MoveOp<M>): boolean {
   return entry !== undefined && compareMoves(entry.op, op) === 0;
 }
 
-/** The index of the first entry that is not before the move. */
+/** Returns the index of the first log entry whose timestamp is not before that of `op`. */
 function slotOf<M>(log: readonly LogEntry<M>[], op: MoveOp<M>): number {
   let low = 0;
   let high = log.length;
@@ -230,7 +240,8 @@ function undo<M>(state: MoveTree<M>, entry: LogEntry<M>): void {
 function place<M>(state: MoveTree<M>, child: NodeId, to: NodePlace<M> | null): void {
   const from = state.places.get(child);
   if (from !== undefined) {
-    const siblings = state.children.get(from.parent)!; // a placed node is among the children of its parent
+    // The set exists, because a node is always listed among its parent's children.
+    const siblings = state.children.get(from.parent)!;
     siblings.delete(child);
     if (siblings.size === 0) state.children.delete(from.parent);
   }
@@ -244,7 +255,7 @@ function place<M>(state: MoveTree<M>, child: NodeId, to: NodePlace<M> | null): v
   else siblings.add(child);
 }
 
-/** True when `node` is `ancestor` or hangs below it. Ends because there are no cycles. */
+/** True if `node` is `ancestor` or one of its descendants. The loop terminates because the tree has no cycles. */
 function isBelow(state: MoveTree<unknown>, node: NodeId, ancestor: NodeId): boolean {
   for (let at: NodeId | undefined = node; at !== undefined; at = state.places.get(at)?.parent) {
     if (at === ancestor) return true;
@@ -275,7 +286,10 @@ function findConflict<M>(codec: ValueCodec<M>, state: MoveTree<M>, ops: readonly
   return null;
 }
 
-/** Trees trimmed at one time have one base: everything up to then was final. */
+/**
+ * Returns a violation if two trees were trimmed at the same time but had different shapes then. That cannot happen if
+ * all moves up to that time were final.
+ */
 function compareBases<M>(codec: ValueCodec<M>, state: MoveTree<M>, other: MoveTree<M>): Violation | null {
   if (state.trimmedAt === 0 || state.trimmedAt !== other.trimmedAt) return null;
   const mine = baseOf(state);
@@ -290,7 +304,7 @@ function compareBases<M>(codec: ValueCodec<M>, state: MoveTree<M>, other: MoveTr
     : violation("inconsistent", `two trees were trimmed at ${state.trimmedAt}, but differ below it.`);
 }
 
-/** The base, by node. */
+/** Encodes the tree as of its trim point: each node's parent and data, sorted by node id. */
 function writeBase<M>(codec: ValueCodec<M>, writer: ByteWriter, base: ReadonlyMap<NodeId, NodePlace<M>>): void {
   writer.uint(base.size);
   for (const [node, { parent, meta }] of [...base].sort((a, b) => compareText(a[0], b[0]))) {

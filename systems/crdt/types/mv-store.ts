@@ -1,9 +1,10 @@
 /**
- * The store behind registers, flags and the counter of maps: values that live until a later write has seen them.
+ * The multi-value store behind registers, flags and the counter for maps. It keeps each write until a later write
+ * supersedes it.
  *
- * A write supersedes what its clock covers. Concurrent writes stay side by side; how they are read is the reader's
- * business: all of them (MV register), any true (enable-wins), all true (disable-wins), the sum (counter, whose writes
- * supersede nothing).
+ * A write supersedes the writes that its clock covers, and concurrent writes coexist. Each type reads them in its own
+ * way: all values (multi-value register), true if any is true (enable-wins flag), true if all are true (disable-wins
+ * flag), or their sum (counter, whose writes supersede nothing).
  */
 import type { ByteReader } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
@@ -15,11 +16,17 @@ import { type Violation, violation } from "../violation.ts";
 import { isBytes } from "../arguments.ts";
 
 export type MvEntry<T> = { readonly dot: Dot; readonly value: T };
-/** Invariant: sorted by dot (actor, then counter); no entry is covered by `deferred`. */
+/**
+ * The live writes of a register, flag or counter. `deferred` covers superseded writes that have not all arrived.
+ * Invariant: `entries` is sorted by actor and counter, and `deferred` covers none of them.
+ */
 export type MvStore<T> = { readonly entries: MvEntry<T>[]; readonly deferred: Clock };
 export type MvOp<T> = { readonly dot: Dot; readonly supersedes: Clock; readonly value: T };
 
-/** So many entries are earlier visited than two contexts compared. */
+/**
+ * Up to this many entries, a merge simply scans them all, which is cheaper than first testing whether the two contexts
+ * intersect.
+ */
 const FEW = 8;
 
 export function mvStore<T>(
@@ -71,7 +78,7 @@ export function mvStore<T>(
   };
 }
 
-/** The clock of the live writes: what a write that has read them supersedes, and what a remove of them carries. */
+/** Returns the clock of the store's live writes. A write or remove that carries this clock replaces them all. */
 export function clockOf(store: MvStore<unknown>): Clock {
   const clock = new Clock();
   for (const { dot } of store.entries) clock.raiseTo(dot);
@@ -79,9 +86,9 @@ export function clockOf(store: MvStore<unknown>): Clock {
 }
 
 /**
- * What a write that is made of a read supersedes: the live writes, and all that was seen with them. The live ones alone
- * would not do: where they have not arrived themselves, what they superseded is live still, and would stay next to the
- * new write until they come.
+ * Returns the clock that a write based on a read must supersede: the live writes, and everything else that was seen.
+ * The live writes alone are not enough. A replica that has not received them still holds the values that they
+ * superseded, and would show those next to the new write.
  */
 export function readClockOf(store: MvStore<unknown>, seen: DotContext): Clock {
   const clock = seen.vector();
@@ -92,7 +99,8 @@ export function readClockOf(store: MvStore<unknown>, seen: DotContext): Clock {
 function join<T>(store: MvStore<T>, seen: DotContext, other: MvStore<T>, otherSeen: DotContext): void {
   const theirs = other.entries;
   if (store.deferred.isEmpty && other.deferred.isEmpty && haveSameDots(store.entries, theirs)) return;
-  // A delta that is new here has seen nothing that is live here: then a long list of entries needs no visit.
+  // If the contexts are disjoint, as for a new delta, the other side cannot have removed any entry, so a long list need
+  // not be scanned.
   if (store.entries.length <= FEW || seen.intersects(otherSeen)) keepLive(store.entries, theirs, otherSeen);
   for (const entry of theirs) if (!seen.has(entry.dot.actor, entry.dot.counter)) insert(store, entry);
   defer(store.deferred, other.deferred, seen, otherSeen);
@@ -100,7 +108,10 @@ function join<T>(store: MvStore<T>, seen: DotContext, other: MvStore<T>, otherSe
   reset(store, other.deferred);
 }
 
-/** Drops what the other has seen and does not hold. */
+/**
+ * Removes from `mine` each entry that the other side has seen but no longer holds, because it was superseded or removed
+ * there.
+ */
 function keepLive<T>(mine: MvEntry<T>[], theirs: readonly MvEntry<T>[], otherSeen: DotContext): void {
   let kept = 0;
   for (let i = 0; i < mine.length; i++) {
@@ -114,7 +125,7 @@ function keepLive<T>(mine: MvEntry<T>[], theirs: readonly MvEntry<T>[], otherSee
 function haveSameDots(a: readonly MvEntry<unknown>[], b: readonly MvEntry<unknown>[]): boolean {
   if (a.length !== b.length) return false;
   for (let i = 0; i < a.length; i++) {
-    if (a[i] === b[i]) continue; // entries are never changed, so merged states share them
+    if (a[i] === b[i]) continue; // Entries are immutable, so merged states often share them.
     const mine = a[i]!.dot;
     const theirs = b[i]!.dot;
     if (mine.counter !== theirs.counter || mine.actor !== theirs.actor) return false;
@@ -190,7 +201,7 @@ function find<T>(entries: readonly MvEntry<T>[], dot: Dot): MvEntry<T> | undefin
   return entry !== undefined && compareDots(entry.dot, dot) === 0 ? entry : undefined;
 }
 
-/** Where the entry of a dot is, or would be. */
+/** Returns the index of the entry with this dot, or the index at which it would be inserted. */
 function slotOf(entries: readonly MvEntry<unknown>[], dot: Dot): number {
   let low = 0;
   let high = entries.length;
@@ -206,7 +217,10 @@ function compareDots(a: Dot, b: Dot): number {
   return compareText(a.actor, b.actor) || a.counter - b.counter;
 }
 
-/** Checks a value and copies an object. `putOver` has no codec for that, and copies only bytes. */
+/**
+ * Validates a value, and returns it in a form that a store may keep. Objects are copied here, because `putOver` has no
+ * codec to do that. Byte arrays are not, because `putOver` copies them.
+ */
 export function keptBy<T>(codec: ValueCodec<T>, value: T): T {
   return isBytes(value) ? demandValue(codec, value) : copyIn(codec, value);
 }

@@ -1,10 +1,11 @@
 /**
- * The map of CRDTs with reset-remove: removing a key takes away the updates the remover saw, inside the value too.
+ * The map of CRDTs with reset-remove semantics: removing a key cancels the updates that the remover had seen, including
+ * those inside the value.
  *
- * A concurrent update of a removed key brings the key back with only what the remover had not seen. Values are dot
- * stores (set, register, flag, counter, map) that share the context of the map. A key is present while one of its
- * updates is live; removing things inside a value neither makes nor keeps a key. `touch` makes a key with an empty
- * value.
+ * A concurrent update of a removed key keeps the key, with only the updates that the remover had not seen. Values are
+ * dot stores (set, register, flag, counter or map) that share the map's causal context. A key is present while one of
+ * its updates is live. A remove inside a value neither creates the key nor keeps it alive. `touch` creates a key with
+ * an empty value.
  */
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { type Actor, Clock, type Dot, readDot, writeDot } from "../causal/clock.ts";
@@ -33,7 +34,10 @@ import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts
 import { compareKeys, copyIn, copyOut, validateValue, type ValueCodec, type ValueKey } from "../value-codec.ts";
 import { codecName } from "../arguments.ts";
 
-/** `updates`: the newest live update of each actor. Empty only while the value holds nothing but deferred removes. */
+/**
+ * A key of a map with its value. `updates` has each actor's newest live update of the key. If it is empty, the key is
+ * absent and the entry only holds deferred removes.
+ */
 type MapEntry<K, T> = { readonly key: K; readonly updates: Clock; readonly value: T };
 export type MapStore<K, T> = { readonly entries: Map<ValueKey, MapEntry<K, T>>; readonly deferred: DeferredRemoves<K> };
 export type CrdtMap<K, T> = Causal<MapStore<K, T>>;
@@ -44,19 +48,25 @@ export type MapOp<K, O> =
   | { readonly kind: "remove"; readonly clock: Clock; readonly keys: readonly K[] };
 
 export type MapType<K, T, O> = CrdtType<CrdtMap<K, T>, MapOp<K, O>> & {
-  /** Pass this to `crdtMap` for a map of such maps. */
+  /** The map's dot store. Pass it to `crdtMap` to nest such maps in another map. */
   readonly store: DotStore<MapStore<K, T>, MapOp<K, O>>;
   /** Prepares an update. `prepare` gets the key's value, empty if absent, and returns an operation or null. */
   update(map: MapStore<K, T>, key: K, prepare: (value: T) => O | null): MapOp<K, O>;
   /** Prepares an update that makes the key present, without changing its value. */
   touch(seen: DotContext, actor: Actor, key: K): MapOp<K, O>;
-  /** Prepares a remove of the key as this replica has seen it. Returns null if the key is absent. */
+  /**
+   * Prepares a remove that cancels all updates of the key that this replica has seen. Returns null if the key is
+   * absent.
+   */
   remove(map: MapStore<K, T>, key: K): MapOp<K, O> | null;
-  /** Prepares a remove of the key as it was read in `context`. Throws CrdtError "foreign-context". */
+  /**
+   * Prepares a remove of only those updates of the key that the read `context` saw. Throws CrdtError "foreign-context"
+   * if the context was read from another key.
+   */
   removeAfter(context: ReadContext<unknown>, key: K): MapOp<K, O>;
   /** Returns the key's value, or undefined if it is absent. Do not modify the value. */
   get(map: MapStore<K, T>, key: K): T | undefined;
-  /** The keys in order. */
+  /** Returns the present keys, sorted by their codec keys. */
   keys(map: MapStore<K, T>): K[];
   /** Returns the key's value, with the context to remove it. */
   readKey(state: CrdtMap<K, T>, key: K): ReadContext<T | undefined>;
@@ -226,7 +236,8 @@ function join<K, T, O>(
     mine.updates.joinLive(seen, theirs.updates, otherSeen);
     nested.join(mine.value, seen, theirs.value, otherSeen);
     nested.settle(mine.value, seen);
-    // Other keys are above their deferred clocks already.
+    // Apply this store's deferred remove to the merged key. Keys that the merge does not touch need no such check,
+    // because they gain no updates.
     const removed = store.deferred.size === 0 ? undefined : store.deferred.get(id);
     if (removed !== undefined) {
       mine.updates.resetRemove(removed.clock);
@@ -236,8 +247,8 @@ function join<K, T, O>(
     else shared += 1;
   }
   OWNERS.update(store.entries, other.entries.keys());
-  // Keys that only this store holds need a visit when the other has seen dots that it does not hold, and this one may
-  // hold such.
+  // The other side may have removed keys that only this store still holds. Scan for them only if there are such keys,
+  // the other side has removed some dot, and the two contexts overlap.
   if (store.entries.size > shared && otherSeen.count() !== live && seen.intersects(otherSeen))
     dropUnheld(nested, store, seen, other, otherSeen);
   for (const [id, { key, clock }] of other.deferred) {
@@ -246,7 +257,10 @@ function join<K, T, O>(
   }
 }
 
-/** Takes away, from the keys that the other does not hold, what it has seen: there it was removed. */
+/**
+ * For each key that `other` lacks, removes the updates that `otherSeen` contains, because the other side has seen and
+ * removed them.
+ */
 function dropUnheld<K, T, O>(
   nested: DotStore<T, O>,
   store: MapStore<K, T>,
@@ -254,8 +268,8 @@ function dropUnheld<K, T, O>(
   other: MapStore<K, T>,
   otherSeen: DotContext,
 ): void {
-  // No live dot of a value is newer than the newest update of its key, so keys older than all the other has seen are
-  // untouched.
+  // A value's live dots are never newer than its key's newest updates. So a key can be skipped if those updates are
+  // older than every dot in `otherSeen`.
   const absent = nested.create();
   const isTouched = (actor: Actor, counter: number): boolean => counter >= otherSeen.min(actor);
   for (const [id, mine] of store.entries) {
@@ -277,7 +291,8 @@ function resetKey<K, T, O>(nested: DotStore<T, O>, store: MapStore<K, T>, id: Va
   if (entry === undefined) return;
   entry.updates.resetRemove(clock);
   nested.reset(entry.value, clock);
-  // With an empty context nothing deferred counts as settled, so the entry goes only when it surely holds nothing.
+  // No context is available here, so pass an empty one. It treats every deferred remove as still needed, so the entry
+  // is deleted only if it is certainly empty.
   if (entry.updates.isEmpty && nested.isEmpty(entry.value, new DotContext())) store.entries.delete(id);
 }
 

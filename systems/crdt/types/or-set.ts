@@ -1,9 +1,9 @@
 /**
  * The observed-remove set without tombstones: an add wins over a remove that has not seen it.
  *
- * A member is present while one of its adds is live. A remove takes away the adds it has seen, by clock; what was
- * removed leaves nothing behind, since the context tells "seen and gone" from "never seen". Bieniusa et al. 2012, "An
- * optimized conflict-free replicated set"; the deferred removes follow rust-crdt's Orswot.
+ * A member is present while one of its adds is live. A remove carries a clock of the adds that it has seen. It leaves
+ * no tombstone, because the causal context distinguishes "seen and removed" from "never seen". See Bieniusa et al.
+ * 2012, "An optimized conflict-free replicated set". The deferred removes follow rust-crdt's Orswot.
  */
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { type Actor, Clock, type Dot, readDot, writeDot } from "../causal/clock.ts";
@@ -32,7 +32,7 @@ import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts
 import { compareKeys, copyIn, copyOut, validateValue, type ValueCodec, type ValueKey } from "../value-codec.ts";
 import { codecName } from "../arguments.ts";
 
-/** Invariant: `adds` holds the newest live add of each actor, and is never empty. */
+/** A member of the set. Invariant: `adds` holds each actor's newest live add of it, and is never empty. */
 type OrSetEntry<T> = { readonly value: T; readonly adds: Clock };
 export type OrSetStore<T> = { readonly entries: Map<ValueKey, OrSetEntry<T>>; readonly deferred: DeferredRemoves<T> };
 export type OrSet<T> = Causal<OrSetStore<T>>;
@@ -42,21 +42,26 @@ export type OrSetOp<T> =
   | { readonly kind: "remove"; readonly clock: Clock; readonly values: readonly T[] };
 
 export type OrSetType<T> = CrdtType<OrSet<T>, OrSetOp<T>> & {
-  /** Pass this to `crdtMap` for a map of such sets. */
+  /** The set's dot store. Pass it to `crdtMap` to get a map of such sets. */
   readonly store: DotStore<OrSetStore<T>, OrSetOp<T>>;
-  /** Prepares an add. Throws CrdtError "out-of-range". */
+  /** Prepares an add. Throws CrdtError "out-of-range" for an invalid actor, or a value that the codec cannot encode. */
   add(seen: DotContext, actor: Actor, value: T): OrSetOp<T>;
   /** Prepares a remove of the adds that this replica has seen. Returns null if the value is absent. */
   remove(store: OrSetStore<T>, value: T): OrSetOp<T> | null;
-  /** Prepares a remove of the adds that were read in `context`. Throws CrdtError "foreign-context". */
+  /**
+   * Prepares a remove of only those adds of the value that the read `context` saw. Throws CrdtError "foreign-context"
+   * if the context was read from another member.
+   */
   removeAfter(context: ReadContext<unknown>, value: T): OrSetOp<T>;
   /** Whether the value is a member. */
   has(store: OrSetStore<T>, value: T): boolean;
-  /** The members in the order of their keys. */
+  /** Returns the members, sorted by their codec keys. */
   values(store: OrSetStore<T>): T[];
-  /** Whether the value is present, with the context to remove it. */
+  /** Returns whether the value is a member, with the context that `removeAfter` needs to remove it. */
   readMember(state: OrSet<T>, value: T): ReadContext<boolean>;
-  /** Returns all members, with a context that covers each actor's gapless prefix. */
+  /**
+   * Returns all members, with a context for `removeAfter`. The context covers each actor's updates up to the first gap.
+   */
   read(state: OrSet<T>): ReadContext<readonly T[]>;
 };
 
@@ -175,15 +180,16 @@ function join<T>(store: OrSetStore<T>, seen: DotContext, other: OrSetStore<T>, o
     if (mine === undefined) store.entries.set(id, (mine = { value: theirs.value, adds: new Clock() }));
     live += theirs.adds.size;
     mine.adds.joinLive(seen, theirs.adds, otherSeen);
-    // Other members are above their deferred clocks already.
+    // Apply this set's deferred remove to the merged member. Members that the merge does not touch need no such check,
+    // because they gain no adds.
     const removed = store.deferred.size === 0 ? undefined : store.deferred.get(id);
     if (removed !== undefined) mine.adds.resetRemove(removed.clock);
     if (mine.adds.isEmpty) store.entries.delete(id);
     else shared += 1;
   }
   OWNERS.update(store.entries, other.entries.keys());
-  // Members that only this set holds need a visit when the other has seen dots that it does not hold, and this one may
-  // hold such.
+  // The other side may have removed members that only this set still holds. Scan for them only if there are such
+  // members, the other side has removed some dot, and the two contexts overlap.
   if (store.entries.size > shared && otherSeen.count() !== live && seen.intersects(otherSeen)) {
     for (const [id, mine] of store.entries) {
       if (other.entries.has(id)) continue;

@@ -1,4 +1,7 @@
-/** The product of several types: each field has a state of its own, and each operation belongs to one field. */
+/**
+ * The record type, which combines several CRDTs as named fields. Each field has its own state, and each operation
+ * applies to one field.
+ */
 import { ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
@@ -25,7 +28,8 @@ export function crdtRecord(fields: RecordFields): RecordType {
     if (typeof fields[name]?.merge !== "function")
       throw new TypeError(`The field "${name}" needs a CRDT type, such as fugueText or orSet(textCodec).`);
   }
-  // A copy of this has its own properties, so an assignment also works for a field named "__proto__".
+  // A template for states. Its copies have each field as an own property, so assignment works even for a field named
+  // "__proto__".
   const blank: RecordState = Object.fromEntries(names.map((name) => [name, null]));
   const each = (call: (type: CrdtType<unknown, unknown>, name: string) => unknown): RecordState => {
     const state = { ...blank };
@@ -63,7 +67,7 @@ export function isRecord(type: CrdtType<unknown, unknown>): type is RecordType {
   return "fields" in Object(type);
 }
 
-/** The fields must be sorted by name. */
+/** Returns the type signature of a record with these fields, which must be sorted by name. */
 export function recordSignature(
   fields: readonly [name: string, signature: Uint8Array | readonly number[]][],
 ): Uint8Array {

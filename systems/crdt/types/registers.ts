@@ -1,8 +1,8 @@
 /**
- * Types made of superseding writes: the multi-value register, the two flags, and the counter that can live in a map.
+ * The types built on the multi-value store: the multi-value register, the two flags, and the counter for maps.
  *
- * Each is given twice: as a type of its own (`mvRegister(codec)`, `enableWinsFlag`, …) and as a store to nest in a map
- * (`….store`). Mutators take the store and the context, so that they work in both places.
+ * Each is available as a standalone type (`mvRegister(codec)`, `enableWinsFlag`, …) and as a store to nest in a map
+ * (`….store`). `putOver` and `counter.add` take the causal context separately, so that they work in both cases.
  */
 import { type Actor, Clock } from "../causal/clock.ts";
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
@@ -23,13 +23,16 @@ import { codecName, unshared } from "../arguments.ts";
 
 export type MvRegister<T> = Causal<MvStore<T>>;
 export type MvRegisterType<T> = CrdtType<MvRegister<T>, MvOp<T>> & {
-  /** Pass this to `crdtMap` for a map of such registers. */
+  /** The register's dot store. Pass it to `crdtMap` to get a map of such registers. */
   readonly store: DotStore<MvStore<T>, MvOp<T>>;
-  /** Prepares a write that supersedes all values on this replica. Throws CrdtError "out-of-range". */
+  /**
+   * Prepares a write that supersedes all values on this replica. Throws CrdtError "out-of-range" if the codec cannot
+   * encode the value.
+   */
   put(state: MvRegister<T>, actor: Actor, value: T): MvOp<T>;
   /**
-   * Prepares a write that supersedes only the values that were read. Throws CrdtError "out-of-range" or
-   * "foreign-context".
+   * Prepares a write that supersedes only the values that the read `context` saw. Throws CrdtError "out-of-range" for
+   * an invalid value, and "foreign-context" for a context that was read from a key or member.
    */
   putAfter(state: MvRegister<T>, actor: Actor, context: ReadContext<unknown>, value: T): MvOp<T>;
   /** Returns the concurrent values without duplicates, sorted by their codec keys. */
@@ -74,20 +77,20 @@ export function putOver<T>(store: MvStore<T>, seen: DotContext, actor: Actor, va
 
 export type Flag = Causal<MvStore<boolean>>;
 export type FlagType = CrdtType<Flag, MvOp<boolean>> & {
-  /** Pass this to `crdtMap` for a map of such flags. */
+  /** The flag's dot store. Pass it to `crdtMap` to get a map of such flags. */
   readonly store: DotStore<MvStore<boolean>, MvOp<boolean>>;
   /** Prepares a write of the flag. */
   set(state: Flag, actor: Actor, isEnabled: boolean): MvOp<boolean>;
-  /** Reads the flag. */
+  /** Returns the flag's value, resolving concurrent writes by the flag's rule. */
   isEnabled(store: MvStore<boolean>): boolean;
 };
 
-/** Off until enabled; a concurrent enable and disable leave it enabled. */
+/** A flag that starts disabled. If an enable and a disable are concurrent, the flag is enabled. */
 export const enableWinsFlag: FlagType = flag("enable-wins-flag", TYPE_TAG.enableWinsFlag, (store) =>
   store.entries.some((entry) => entry.value),
 );
 
-/** Off until enabled; a concurrent enable and disable leave it disabled. */
+/** A flag that starts disabled. If an enable and a disable are concurrent, the flag is disabled. */
 export const disableWinsFlag: FlagType = flag(
   "disable-wins-flag",
   TYPE_TAG.disableWinsFlag,
@@ -106,9 +109,15 @@ function flag(name: string, tag: number, isEnabled: (store: MvStore<boolean>) =>
 
 export type Counter = Causal<MvStore<number>>;
 export type CounterType = CrdtType<Counter, MvOp<number>> & {
-  /** Pass this to `crdtMap` for a map of counters. `isCounter` only tells its type from a register's. */
+  /**
+   * The counter's dot store. Pass it to `crdtMap` to get a map of counters. `isCounter` exists only so that TypeScript
+   * can distinguish this store from a register's.
+   */
   readonly store: DotStore<MvStore<number> & { readonly isCounter?: never }, MvOp<number>>;
-  /** Prepares a change by a whole amount. For a counter in a map, pass the map's context. */
+  /**
+   * Prepares the addition of an integer, which may be negative. For a counter in a map, pass the map's context as
+   * `seen`.
+   */
   add(seen: DotContext, actor: Actor, amount: number): MvOp<number>;
   /** Returns the sum of the changes. */
   valueOf(store: MvStore<number>): number;

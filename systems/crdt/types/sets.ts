@@ -1,8 +1,9 @@
 /**
- * The sets that need no causality: the grow-only set, and the two-phase set whose removed members never return.
+ * The sets that need no causal context: the grow-only set, and the two-phase set, whose removed members can never be
+ * added again.
  *
- * Both are maps from the key of a member to the member, joined by union. The two-phase set keeps the keys of what was
- * removed for ever (its cost); a remove needs the member to be present where it is prepared.
+ * Both are maps from a member's key to the member, and merge by union. The two-phase set keeps removed members forever,
+ * which is its cost. A replica can prepare a remove only for a member that it holds.
  */
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
@@ -16,7 +17,7 @@ export type GSetOp<T> = { readonly add: T };
 export type GSetType<T> = CrdtType<GSet<T>, GSetOp<T>> & {
   /** Whether the value is a member. */
   has(state: GSet<T>, value: T): boolean;
-  /** The members in the order of their keys. */
+  /** Returns the members, sorted by their codec keys. */
   values(state: GSet<T>): T[];
 };
 
@@ -40,7 +41,7 @@ export function gSet<T>(codec: ValueCodec<T>): GSetType<T> {
   };
 }
 
-/** Invariant: no key is in both; `removed` wins. */
+/** The state of a two-phase set. Invariant: no key is both in `live` and in `removed`, because a remove always wins. */
 export type TwoPhaseSet<T> = { readonly live: Map<ValueKey, T>; readonly removed: Map<ValueKey, T> };
 export type TwoPhaseSetOp<T> = { readonly kind: "add" | "remove"; readonly value: T };
 

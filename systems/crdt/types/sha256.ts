@@ -1,8 +1,9 @@
 /**
- * SHA-256 (FIPS 180-4), for content addresses. Plain code, since a system may not import Node's crypto; about 100 MB/s.
+ * SHA-256 (FIPS 180-4), for content addresses and digests. It is plain TypeScript, because simulated systems may not
+ * import Node's crypto module. It hashes about 100 MB/s.
  *
- * The constants are the first 32 bits of the fractional parts of the square and cube roots of the first primes, as the
- * standard gives them.
+ * The constants are those of the standard: the first 32 bits of the fractional parts of the square and cube roots of
+ * the first primes.
  */
 import { getU32, setU32 } from "../../kit/bytes.ts";
 
@@ -22,12 +23,12 @@ const ROUND: Int32Array = new Int32Array([
 ]);
 
 const BLOCK = 64;
-/** Working memory of one call. */
+/** Scratch buffers that every call of `sha256` reuses, to avoid allocation. */
 const hash = new Int32Array(8);
 const w = new Int32Array(BLOCK);
 const tail = new Uint8Array(2 * BLOCK);
 
-/** The 32 bytes of the hash. */
+/** Returns the 32-byte SHA-256 hash of `bytes`. */
 export function sha256(bytes: Uint8Array): Uint8Array {
   const rest = bytes.length % BLOCK;
   const whole = bytes.length - rest;
@@ -95,21 +96,21 @@ function rotate(word: number, bits: number): number {
 
 const HEX = "0123456789abcdef";
 
-/** Of the first `count` bytes of a hash. */
+/** Returns the first `count` bytes as lower-case hex digits. */
 export function toHex(bytes: Uint8Array, count: number = bytes.length): string {
   const codes: number[] = [];
   for (let i = 0; i < count; i++) codes.push(HEX.charCodeAt(bytes[i]! >> 4), HEX.charCodeAt(bytes[i]! & 15));
   return String.fromCharCode(...codes);
 }
 
-/** The bytes of lower-case hex digits; the caller has checked that they are. */
+/** Converts lower-case hex digits to bytes. The caller must have validated the text. */
 export function fromHex(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length / 2);
   for (let i = 0; i < bytes.length; i++) bytes[i] = hexByteAt(text, i);
   return bytes;
 }
 
-/** One byte of `fromHex(text)`. */
+/** Returns byte number `index` of a string of lower-case hex digits. */
 export function hexByteAt(text: string, index: number): number {
   return digitOf(text.charCodeAt(2 * index)) * 16 + digitOf(text.charCodeAt(2 * index + 1));
 }

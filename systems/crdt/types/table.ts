@@ -1,9 +1,9 @@
 /**
- * The table: each key has a state of any type, and a disable-wins flag for its presence.
+ * The table CRDT: each key has a value of any CRDT type, and a disable-wins flag that says whether the key is present.
  *
- * Unlike the values of `crdtMap`, these states share no context, and a remove only hides one. A list needs both: it
- * numbers its own elements without gaps, and later inserts stand on its tombstones. All replicas start a key from the
- * same empty state, so concurrent creations of one key merge.
+ * Unlike in `crdtMap`, the values share no causal context, and a remove only hides a value. Lists need both properties,
+ * because a list numbers its own elements without gaps, and later inserts refer to its tombstones. All replicas start a
+ * key from the same empty state, so concurrent creations of one key merge.
  */
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { codecName } from "../arguments.ts";
@@ -19,7 +19,7 @@ export type StateOf<T extends AnyType> = ReturnType<T["create"]>;
 export type OpOf<T extends AnyType> = ReturnType<T["readOp"]>;
 
 export type TableEntry<K, S> = { readonly key: K; readonly presence: Flag; readonly value: S };
-/** The state of a table. It has an entry for every key that an operation has named. */
+/** The state of a table. It has an entry for every key that any operation has used, including removed keys. */
 export type CrdtTable<K, S> = Map<ValueKey, TableEntry<K, S>>;
 export type TableOp<K, O> =
   | { readonly kind: "update"; readonly key: K; readonly op: O }
@@ -32,7 +32,7 @@ export type TableType<K, T extends AnyType> = CrdtType<CrdtTable<K, StateOf<T>>,
   readonly inner: T;
   /** Prepares an operation that makes the key present. A key that was removed gets its value back. */
   add(table: CrdtTable<K, StateOf<T>>, actor: Actor, key: K): TableOp<K, OpOf<T>>;
-  /** Prepares an operation that hides the key. It wins over concurrent adds and updates. */
+  /** Prepares an operation that removes the key by hiding its value. It wins over concurrent adds and updates. */
   remove(table: CrdtTable<K, StateOf<T>>, actor: Actor, key: K): TableOp<K, OpOf<T>>;
   /** Prepares an update of the key's value, which does not change its presence. `prepare` gets that value. */
   update(table: CrdtTable<K, StateOf<T>>, key: K, prepare: (value: StateOf<T>) => OpOf<T>): TableOp<K, OpOf<T>>;
@@ -113,13 +113,13 @@ export function crdtTable(codec: ValueCodec<unknown>, inner: AnyType): TableType
   };
 }
 
-/** Throws TypeError for anything but a type. */
+/** Returns `type` if it is a CRDT type. Otherwise throws a TypeError whose message begins with `container`. */
 export function demandType<T extends AnyType>(type: T, container: string): T {
   if (typeof type?.merge === "function") return type;
   throw new TypeError(`${container} needs a CRDT type for its values, such as fugueText or crdtRecord({ … }).`);
 }
 
-/** Returns the entry of a key, which it adds if there is none. */
+/** Returns the table's entry for a key, after adding an empty one if there is none. */
 export function addEntry(inner: AnyType, table: AnyTable, id: ValueKey, key: unknown): Entry {
   let entry = table.get(id);
   if (entry === undefined) table.set(id, (entry = emptyEntry(inner, key)));
@@ -139,7 +139,8 @@ function sorted(table: AnyTable): Entry[] {
 }
 
 function validateMerge(inner: AnyType, table: AnyTable, other: AnyTable): Violation | null {
-  // A new key is validated too, because a register can refuse a timestamp without having a value.
+  // Validate new keys too, against an empty entry, because even an empty register can refuse a timestamp from the
+  // future.
   const empty = emptyEntry(inner, null);
   for (const [id, theirs] of other) {
     const { presence, value } = table.get(id) ?? empty;

@@ -1,6 +1,7 @@
 /**
- * A cell is a part of a document whose writes replace each other: a register, a set's member, the presence of a key or
- * an item, or an item's slot. Undo treats all of them alike, and recognizes whose write a cell holds by the write's name.
+ * A cell is a part of a document whose writes overwrite each other: a register, a set's member, the presence of a key
+ * or item, or an item's position. Undo handles all cells in the same way, and uses the ids of a cell's live writes to
+ * tell its own writes from those of others.
  */
 import type { Dot } from "../causal/clock.ts";
 import { tableOf } from "../document/container.ts";
@@ -12,21 +13,27 @@ import type { LwwRegister } from "../types/lww-register.ts";
 import type { MvEntry, MvStore } from "../types/mv-store.ts";
 import type { OrSetStore } from "../types/or-set.ts";
 
-/** For all but a register, the place is that of the container, and `key` selects a part of it. */
+/**
+ * Identifies a cell. For a register, `place` is the register itself. Otherwise it is the container, and `key` selects
+ * the member, key or item.
+ */
 export type CellTarget = {
   readonly aspect: "register" | "member" | "presence" | "slot";
   readonly place: Place;
   readonly key?: unknown;
 };
 
-/** A cell as it is at one moment. */
+/** A snapshot of a cell (a register, set member, presence flag or item position), with a function to overwrite it. */
 export type Cell = {
-  /** The names of its live writes. Without any, it has one empty name. */
+  /** The ids of the cell's live writes. If there are none, it is [""]. */
   readonly writes: readonly string[];
   readonly value: unknown;
-  /** Its value without some of its writes, of which at least one must be left. */
+  /** Returns the value that the cell would have without the given writes. At least one other write must remain. */
   valueWithout(writes: ReadonlySet<string>): unknown;
-  /** Returns whether `read` changes, unless a container is hidden. Returns null if no operation can write the value. */
+  /**
+   * Sets the cell to `value`. Returns true if that changes its visible value, ignoring whether an enclosing container
+   * is hidden. Returns null if no operation can write that value.
+   */
   write(value: unknown): boolean | null;
 };
 
@@ -44,7 +51,7 @@ function registerCell(place: Place): Cell {
   const shape = place.shape as RegisterShape;
   const state = place.get<MvStore<unknown> & LwwRegister<unknown>>();
   const dots = shape.readAll === null ? lwwDots(state) : state.entries.map(({ dot }) => dot);
-  // In a map, a register without a write is an absent key, even if it is a flag.
+  // In a map, a register or flag without any write is an absent key, so its value is undefined.
   const isInMap = place.parent!.shape.kind === "map";
   const value = isInMap && dots.length === 0 ? undefined : shape.read(state);
   return {
@@ -95,7 +102,7 @@ function presenceCell(place: Place, key: string): Cell {
 }
 
 function slotCell(place: Place, id: string): Cell {
-  // An operation can replace the state by a copy.
+  // Look the state up on each use, because applying an operation can replace it by a copy.
   const list = (): MovableList<unknown> => place.get();
   const { dot } = list().slotOf(id)!;
   return {

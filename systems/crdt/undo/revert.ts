@@ -1,4 +1,4 @@
-/** Takes a step back with ordinary operations, so that any peer can receive them. */
+/** Reverts an undo step by making ordinary operations, so that any peer can receive the undo like any other edit. */
 import { visibleSpans } from "../document/list-patches.ts";
 import type { Place } from "../document/place.ts";
 import { type Content, type CounterShape, type ListShape, type MapShape, plainOf } from "../document/shape.ts";
@@ -10,20 +10,27 @@ import { cellOf, nameOf } from "./cell.ts";
 import type { CellEntry, CounterEntry, Entry, KeyEntry, ListEntry, Renaming, Step } from "./step.ts";
 import { isCreatedBy, liveSum } from "./step.ts";
 
-/** Whether a value has changed, or why its type cannot go back. */
+/**
+ * The result of reverting one part of a step: whether its value changed, or the reason why its type cannot be reverted.
+ */
 type Outcome = boolean | { readonly obstacle: string };
-/** `place` is the entry's place in the draft, and `part` its key in the step. */
+/**
+ * The context for reverting one entry of an undo step: its `place` in the document's draft, its key `part` in the step,
+ * and the list that collects renamed dots.
+ */
 type Site = { readonly place: Place; readonly part: string; readonly renamings: Renaming[] };
 
 /**
- * Must be called inside an update, because it throws TypeError only after it has tried all parts. Hidden values go back
- * too, or a later restore would bring the step's edits back. `isVisible` says whether `read` has changed.
+ * Makes the operations that undo `step`. `isVisible` in the result is true if the document's `read()` value changed. It
+ * must be called inside an update, because it throws TypeError for an irreversible edit only after changing the other
+ * parts. Hidden values are reverted too, or restoring them later would bring the step's edits back.
  */
 export function revert(step: Step, root: Place): { readonly isVisible: boolean; readonly renamings: Renaming[] } {
   const renamings: Renaming[] = [];
   const obstacles: { readonly place: Place; readonly obstacle: string }[] = [];
   let isVisible = false;
-  // A key of a map goes last, and an inner key before its outer one, because it depends on what is left in its value.
+  // Revert the presence of map keys last, and inner keys before outer ones, because a key is removed only if its value
+  // has become empty.
   const depthOf = ({ aspect, place }: Entry): number => (aspect === "key" ? place.names().length : Infinity);
   const entries = [...step].sort(([, a], [, b]) => Math.sign(depthOf(b) - depthOf(a)) || 0);
   for (const [part, entry] of entries) {
@@ -32,7 +39,8 @@ export function revert(step: Step, root: Place): { readonly isVisible: boolean; 
     if (typeof outcome !== "boolean") obstacles.push({ place, ...outcome });
     else if (outcome && place.isShown()) isVisible = true;
   }
-  // A new item has no earlier value. It is hidden now, unless a peer has kept it, which must not make the undo fail.
+  // Ignore irreversible edits inside an item that this step created, because it has no earlier value. The item is
+  // normally hidden now, but a peer may have kept it visible.
   const blocked = obstacles.find(({ place }) => place.isShown() && !isCreatedBy(step, place));
   if (blocked === undefined) return { isVisible, renamings };
   throw new TypeError(
@@ -50,14 +58,15 @@ function revertEntry(entry: Entry, site: Site): Outcome {
 function revertList({ inserted, deleted }: ListEntry, { place, part, renamings }: Site): Outcome {
   const { family, type } = place.shape as ListShape;
   if (family !== "origin") return { obstacle: `the type ${type.name} keeps no place for deleted elements` };
-  // An operation can replace the state by a copy.
+  // Look the state up on each use, because applying an operation can replace it by a copy.
   const list = (): OriginList<Content> => place.get();
   const own: DotRange[] = [];
   inserted.forEachRange((actor, low, high) => own.push({ actor, counter: low, length: high - low + 1 }));
   const ranges = visibleSpans(list(), own);
   if (ranges.length > 0) place.emit({ kind: "delete", ranges });
   for (const piece of deleted) {
-    // A peer may have inserted between these tombstones, so each span goes behind its own.
+    // A peer may have inserted between the deleted elements, so each contiguous span is reinserted directly after its
+    // own tombstones.
     for (const range of list().spansOf(piece)) {
       const start = range.counter - piece.counter;
       const last = { actor: range.actor, counter: range.counter + range.length - 1 };
@@ -84,7 +93,7 @@ function revertCounter(entry: CounterEntry, { place, part, renamings }: Site): O
   const { name, add } = place.shape as CounterShape;
   if (name === gCounter.name) return { obstacle: `the type ${name} cannot be lowered` };
   const amount = entry.amount - liveSum(entry, place);
-  // Erased additions need a new dot for the earlier steps, even if their sum is 0.
+  // Restored additions need a new dot even if they sum to 0, so that earlier undo steps can still refer to them.
   if (amount === 0 && entry.erased.length === 0) return false;
   const before = isPresent(place);
   const op = add(place, amount);
@@ -106,7 +115,7 @@ function revertKey({ wasPresent }: KeyEntry, { place }: Site): Outcome {
   return isEmpty;
 }
 
-/** False only for an absent key of a map. */
+/** Returns false if the place is an absent key of a map, and true for every other place. */
 function isPresent({ parent, key }: Place): boolean {
   return parent!.shape.kind !== "map" || parent!.shape.type.get(parent!.get(), key) !== undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * One step of an undo history: for each part of the document that its updates have touched, what it takes to go back.
- * A step sums up its operations, so a value that a part had only in the middle of the step never returns.
+ * One step of an undo history. For each part of the document that its updates touched, it records how to revert that
+ * part. It keeps only the net effect, so an undo never restores a value from the middle of the step.
  */
 import { DotContext } from "../causal/dot-context.ts";
 import { visibleSpans } from "../document/list-patches.ts";
@@ -19,43 +19,55 @@ export type ListEntry = {
   readonly aspect: "list";
   readonly place: Place;
   readonly inserted: DotContext;
-  /** Older elements that the step has deleted. Their tombstones have no content. */
+  /** The elements from before the step that it deleted. Their content is saved here, because tombstones keep none. */
   readonly deleted: (DotRange & { readonly content: Content })[];
 };
 export type CellEntry = CellTarget & {
-  /** The cell's value before the step, and the writes that it held then. */
+  /** The cell's value before the step. `replaced` has the ids of the writes that it held then. */
   readonly value: unknown;
   readonly replaced: readonly string[];
-  /** The writes that the step has left in the cell, and those with which an undo has restored them. */
+  /** The ids of the writes that this step left in the cell, and of later writes with which an undo restored them. */
   own: Set<string>;
-  /** True for the presence of a key or an item that was absent before the step. */
+  /** True if this entry is for the presence of a key or item that was absent before the step. */
   readonly isCreation: boolean;
 };
 export type CounterEntry = {
   readonly aspect: "counter";
   readonly place: Place;
-  /** What an undo adds in any case. */
+  /** The amount that an undo adds to the counter, before it subtracts the `parts` that are still live. */
   amount: number;
-  /** The step's additions to a `counter`. A peer may erase one with its key, and it must then not be subtracted. */
+  /**
+   * The step's individual additions to a `counter`, each with the ids of its writes. An undo skips an addition that a
+   * peer has already erased by removing the counter's key.
+   */
   parts: { readonly amount: number; readonly own: Set<string> }[];
-  /** The additions that the step has erased with their key. */
+  /** The ids of the additions that this step erased by removing the counter's map key. */
   readonly erased: string[];
 };
-/** The place is that of a value in a map. */
+/** Records whether a map's key was present before the undo step. `place` is the place of that key's value. */
 export type KeyEntry = { readonly aspect: "key"; readonly place: Place; readonly wasPresent: boolean };
 export type Entry = ListEntry | CellEntry | CounterEntry | KeyEntry;
 
-/** By aspect and path, which identify a part in all steps. */
+/**
+ * An undo step: one entry for each part of the document that it changed. The map's keys encode the part's aspect and
+ * path, so they are the same in all steps.
+ */
 export type Step = Map<string, Entry>;
 
-/** An undo restores elements and writes under new dots. Other steps know them by their old ones. */
+/**
+ * A mapping from old dots to new ones. An undo restores list elements and writes under new dots, while other undo steps
+ * still refer to the old dots.
+ */
 export type Renaming =
   | { readonly part: string; readonly range: DotRange; readonly counter: number }
   | { readonly part: string; readonly from: readonly string[]; readonly to: readonly string[] };
 
 const NOTHING = (): void => {};
 
-/** Adds an operation to the step. Call it before the operation is applied at the place, and its result afterwards. */
+/**
+ * Records an operation in an undo step. Call this before applying the operation at `place`, and call the returned
+ * function afterwards.
+ */
 export function record(step: Step, place: Place, op: unknown): () => void {
   switch (place.shape.kind) {
     case "record":
@@ -80,7 +92,10 @@ export function record(step: Step, place: Place, op: unknown): () => void {
   }
 }
 
-/** `actor` has made the new dots. */
+/**
+ * Makes an undo step also recognize the new dots under which another undo restored its elements or writes. `actor` is
+ * the actor of those new dots.
+ */
 export function rename(step: Step, renaming: Renaming, actor: string): void {
   const entry = step.get(renaming.part);
   if (entry?.aspect === "list" && "range" in renaming) {
@@ -98,14 +113,14 @@ export function rename(step: Step, renaming: Renaming, actor: string): void {
   for (const { own } of owners) if (isRestored(own)) for (const name of to) own.add(name);
 }
 
-/** True if the step has created the key or item at this place, or one around it. */
+/** True if the step created the table key or list item at this place, or one that encloses it. */
 export function isCreatedBy(step: Step, { parent, key }: Place): boolean {
   if (parent === null) return false;
   const entry = step.get(partOf({ aspect: "presence", place: parent, key }));
   return (entry?.aspect === "presence" && entry.isCreation) || isCreatedBy(step, parent);
 }
 
-/** The sum of the step's additions that the `counter` still has. */
+/** Returns the sum of the step's additions that are still live in the `counter`. */
 export function liveSum({ parts }: CounterEntry, place: Place): number {
   if (parts.length === 0) return 0;
   const live = new Set(place.get<MvStore<number>>().entries.map(({ dot }) => nameOf(dot)));
@@ -126,7 +141,10 @@ function recordKey(step: Step, place: Place, op: MapOp<unknown, unknown>): () =>
   return op.kind === "update" ? record(step, value, op.op) : NOTHING;
 }
 
-/** A map erases the value of a removed key, so the step keeps every part of it. */
+/**
+ * Records the removal of a map's key. A map erases a removed value instead of hiding it, so the step saves every part
+ * of that value.
+ */
 function recordErasure(step: Step, place: Place): () => void {
   const { shape } = place;
   recordPresence(step, place, true);
@@ -142,7 +160,10 @@ function recordErasure(step: Step, place: Place): () => void {
   return NOTHING;
 }
 
-/** The cell of a register covers the presence of its key. */
+/**
+ * Records whether a map's key was present before the step. A register needs no such entry, because its cell's value is
+ * undefined while the key is absent.
+ */
 function recordPresence(step: Step, place: Place, wasPresent: boolean): void {
   if (place.shape.kind !== "register") entryOf(step, { aspect: "key", place, wasPresent });
 }
@@ -151,7 +172,8 @@ function recordCell(step: Step, target: CellTarget): () => void {
   const { value, writes } = cellOf(target);
   const part = partOf(target);
   const earlier = step.get(part) as CellEntry | undefined;
-  // If a peer has written since the step's earlier write, an undo goes back only to the peer's value.
+  // If a peer has written the cell since this step's earlier write, start a new entry, so that an undo goes back only
+  // to the peer's value.
   const isContinued = earlier !== undefined && writes.every((name) => earlier.own.has(name));
   const isCreation = earlier?.isCreation ?? (target.aspect === "presence" && value === false);
   const entry = isContinued ? earlier : { ...target, value, replaced: writes, own: new Set<string>(), isCreation };
@@ -187,7 +209,8 @@ function recordList(step: Step, place: Place, op: ListOp): void {
     return;
   }
   for (const { actor, counter, length, content } of visibleSpans(place.get<ListState>(), op.ranges)) {
-    // Each pair of bounds encloses a gap between the step's own elements.
+    // Save only elements that this step did not insert itself. Each pair of bounds encloses, exclusively, a range of
+    // such elements.
     const bounds = [counter - 1, ...inserted.within(actor, counter, counter + length - 1), counter + length];
     for (let i = 0; i < bounds.length; i += 2) {
       const first = bounds[i]! + 1;
@@ -201,7 +224,9 @@ function counterEntry(step: Step, place: Place): CounterEntry {
   return entryOf<CounterEntry>(step, { aspect: "counter", place, amount: 0, parts: [], erased: [] });
 }
 
-/** Returns the step's entry for the same part, or adds this one. */
+/**
+ * Returns the step's entry for the same part of the document as `first`. If there is none, adds `first` and returns it.
+ */
 function entryOf<E extends Entry>(step: Step, first: E): E {
   const part = partOf(first);
   if (!step.has(part)) step.set(part, first);

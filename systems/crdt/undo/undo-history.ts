@@ -1,4 +1,4 @@
-/** Undo and redo of one user's edits. The history lives in memory, and is no part of the document. */
+/** Undo and redo of one user's edits. The history is kept in memory, and is not saved with the document. */
 import type { CrdtDocument } from "../document/document.ts";
 import { type Internals, internalsOf, type Recorder } from "../document/internals.ts";
 import type { RecordFields } from "../types/record.ts";
@@ -9,11 +9,11 @@ import { record, rename, type Step } from "./step.ts";
 export type UndoOptions = {
   /** Only local updates with one of these origins are recorded. Default: all local updates. */
   readonly origins?: readonly unknown[];
-  /** How many steps are kept. The oldest ones are forgotten. Default: 100. */
+  /** Maximum number of steps that can be undone. The oldest steps are discarded. Default: 100. */
   readonly stepsMax?: number;
 };
 
-/** Records the local updates of a document, and takes them back without touching the edits of others. */
+/** Records the local updates of a document, and undoes them without affecting other users' edits. */
 export class UndoHistory<F extends RecordFields = RecordFields> {
   readonly #document: Internals;
   readonly #recorder: Recorder;
@@ -21,12 +21,15 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
   readonly #stepsMax: number;
   readonly #undos: Step[] = [];
   readonly #redos: Step[] = [];
-  /** Whether the next update joins the last step. */
+  /** True if the next recorded update is added to the latest undo step, instead of starting a new one. */
   #isOpen = false;
-  /** The stack that gets the inverse of the undo or redo that is about to commit. */
+  /**
+   * While an undo or redo is about to commit, the stack (redo or undo) on which its inverse is recorded. Otherwise
+   * null.
+   */
   #inverseTo: Step[] | null = null;
 
-  /** Starts to record. Updates form one step until `endStep`, `undo` or `redo` is called. */
+  /** Starts recording the document's local updates. They form one step until `endStep`, `undo` or `redo` is called. */
   constructor(document: CrdtDocument<F>, { origins, stepsMax = 100, ...rest }: UndoOptions = {}) {
     const internals = internalsOf(document);
     if (internals === undefined) throw new TypeError("An undo history needs a CrdtDocument.");
@@ -49,20 +52,25 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
   }
 
   /**
-   * Takes back the last step, in an update whose origin is this history. It skips steps that no longer change what
-   * `read` returns, and returns false if none does. If a type cannot be undone, it throws TypeError with the type's
-   * name, leaves the document unchanged, and drops that step.
+   * Undoes the last step, in an update whose origin is this history. It skips steps whose undo no longer changes the
+   * document's value, and returns false if no step does. If the step edited a type that cannot be undone, it throws
+   * TypeError with the type's name, leaves the document unchanged, and drops that step.
    */
   undo(): boolean {
     return this.#travel(this.#undos, this.#redos);
   }
 
-  /** Takes back the last undo, in the same way. A newly recorded update discards all steps that could be redone. */
+  /**
+   * Reverts the last undo, with the same rules and result as `undo`. A newly recorded update discards all steps that
+   * could be redone.
+   */
   redo(): boolean {
     return this.#travel(this.#redos, this.#undos);
   }
 
-  /** Whether there is a step to undo. The edits of others may have left it without effect. */
+  /**
+   * True if there is a step to undo. Undoing it may still have no effect, if other users have overwritten its edits.
+   */
   canUndo(): boolean {
     return this.#undos.length > 0;
   }
@@ -72,12 +80,12 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
     return this.#redos.length > 0;
   }
 
-  /** Lets the next update begin a new step. */
+  /** Ends the current undo step, so that the next update begins a new one. */
   endStep(): void {
     this.#isOpen = false;
   }
 
-  /** Forgets all steps, and records no more. */
+  /** Stops recording, and discards all undo and redo steps. */
   stop(): void {
     this.#document.recorders.delete(this.#recorder);
     this.#undos.length = 0;
@@ -92,12 +100,13 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
       this.endStep();
       const isVisible = this.#document.update((root) => {
         const { isVisible, renamings } = revert(step, root);
-        // Nothing can fail from here on, and listeners, which may undo again, have not run yet.
+        // Apply the renamed dots to all histories now. The update can no longer fail, and its listeners, which may undo
+        // again, have not run yet.
         for (const recorder of this.#document.recorders) recorder.rename(renamings, root.actor);
         this.#inverseTo = to;
         return isVisible;
       }, this);
-      // An update without operations does not commit.
+      // Reset this here too, because an update without operations never commits, so `#stepFor` has not cleared it.
       this.#inverseTo = null;
       if (isVisible) return true;
     }
