@@ -1,6 +1,6 @@
 /**
- * How the first complaint of a zod schema is put in words: the place, what was expected, what was found. Used for plans
- * and scenarios.
+ * Formats zod validation issues as messages that give the location, the expected value and the value found. Used for
+ * plans and scenarios.
  */
 import type { z } from "zod";
 import { nearest } from "./suggest.ts";
@@ -17,7 +17,7 @@ const EXPECTED: Readonly<Record<string, string>> = {
   function: "a function",
 };
 
-/** "faults[2].hosts[0]" */
+/** Formats a path of keys and indexes as text, such as "faults[2].hosts[0]". */
 export function formatPath(path: readonly PropertyKey[]): string {
   let text = "";
   for (const part of path)
@@ -34,7 +34,7 @@ export function valueAt(root: unknown, path: readonly PropertyKey[]): unknown {
   return value;
 }
 
-/** Any value as it appears in messages: JSON where it is JSON, cut at 80 characters; never throws. */
+/** Formats any value for an error message: as JSON where possible, cut at 80 characters. Never throws. */
 export function showValue(value: unknown): string {
   if (value === undefined) return "nothing";
   if (typeof value === "function") return value.name === "" ? "a function" : `the function ${value.name}`;
@@ -48,7 +48,7 @@ export function showValue(value: unknown): string {
     const text = JSON.stringify(value) ?? "nothing";
     return text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX - 1)}…` : text;
   } catch {
-    // Too deep for the stack, circular, or with a toJSON of its own that throws.
+    // The value is circular, too deep for the stack, or has a `toJSON` that throws.
     return Array.isArray(value) ? "a list that cannot be shown" : "an object that cannot be shown";
   }
 }
@@ -61,15 +61,15 @@ export function isThenable(value: unknown): value is PromiseLike<unknown> {
   );
 }
 
-/** "Did you mean …?", or all that there are. */
+/** Returns "Did you mean …?" with the known word closest to `word`, or a list of all known words if none is close. */
 export function suggestion(word: string, known: readonly string[], what: string): string {
   const guess = nearest(word, known);
   return guess === null ? `${what} are ${known.join(", ")}.` : `Did you mean ${JSON.stringify(guess)}?`;
 }
 
 /**
- * What is wrong, in one sentence, for every code but unrecognized_keys and invalid_union, whose answer depends on the
- * document.
+ * Describes a zod issue in one sentence. The caller must handle the codes unrecognized_keys and invalid_union, whose
+ * explanations depend on the document.
  */
 export function describeIssue(issue: z.core.$ZodIssue, found: unknown): string {
   const shown = showValue(found);

@@ -1,7 +1,7 @@
 /**
- * From JSON to a plan that the scenario can execute, or an error that says what to change. Nothing in a plan is ever
- * silently ignored: an unknown kind, field, host, group or target is an error, and so is a kind that the scenario
- * cannot execute.
+ * Parses JSON into a plan that the scenario can execute, or throws an error that says what to change. Nothing in a plan
+ * is silently ignored. An unknown kind, field, host, group or target is an error, and so is a kind that the scenario
+ * does not allow.
  */
 import type { z } from "zod";
 import { hostsOf } from "./reach.ts";
@@ -21,15 +21,15 @@ export type PlanContext = {
   readonly groups: readonly string[];
   /** Targets that the scenario resolves, besides the built-in ones. */
   readonly targets: readonly string[];
-  /** The kinds that the scenario can execute. */
+  /** The fault kinds that the scenario allows. */
   readonly kinds: readonly FaultKind[];
-  /** What upgrades may do. Default: anything. */
+  /** The nodes that may be upgraded, and whether rollbacks are allowed. Default: no restriction. */
   readonly versions?: Versions;
   /** The scenario's name, for error messages. */
   readonly scenario?: string;
   /** Returns the setting that would add this host, such as "nodes=3"; null if there is none. */
   readonly settingFor?: (host: string) => string | null;
-  /** The declared bound on drift; 200 if absent. clock-drift stays within it. */
+  /** The declared bound on clock drift, which a `clock-drift` fault must not exceed. Default: 200. */
   readonly driftPpmMax?: number;
   /** Where the plan came from, for messages; "plan.json" if absent. */
   readonly source?: string;
@@ -37,11 +37,14 @@ export type PlanContext = {
 
 /** An invalid plan. The message gives the location, the problem and a suggested fix. */
 export class PlanError extends Error {
-  /** "faults[2].hosts[0]"; empty for the plan itself. */
+  /**
+   * The location of the problem in the plan, such as "faults[2].hosts[0]". Empty if the problem concerns the whole
+   * plan.
+   */
   readonly path: string;
   /** Where the plan came from, such as its file. */
   readonly source: string;
-  /** What is wrong there, and on a second line what to do. */
+  /** A description of the problem, followed on a second line by a suggested fix. */
   readonly problem: string;
   constructor(source: string, path: string, what: string, next: string) {
     super(`${source}: ${path === "" ? "" : `${path}: `}${what}\n${next}`);
@@ -60,7 +63,7 @@ export function parsePlan(json: unknown, context: PlanContext): Plan {
     throw new PlanError(context.source ?? "plan.json", path, what, next);
   };
   const result = planSchema.safeParse(json);
-  if (!result.success) return complainAbout(result.error.issues[0]!, json, complain); // a failure has an issue
+  if (!result.success) return complainAbout(result.error.issues[0]!, json, complain); // A failure has an issue.
   result.data.faults.forEach((fault, index) => {
     checkFault(fault, `faults[${index}]`, context, complain);
   });
@@ -87,7 +90,7 @@ export function undeclaredTriggers(plan: Plan, points: DeclaredPoints): string[]
   });
 }
 
-/** The bound on drift where the scenario declares none. */
+/** The bound on clock drift if the scenario declares none. */
 const DRIFT_PPM_MAX = 200;
 
 const UNIT = "Times are in microseconds: a second is 1000000.";
@@ -100,7 +103,7 @@ function complainAbout(issue: z.core.$ZodIssue, json: unknown, complain: Complai
   const found = at(json, issue.path);
   switch (issue.code) {
     case "unrecognized_keys": {
-      const key = issue.keys[0]!; // the issue is about at least one key
+      const key = issue.keys[0]!; // This issue always names at least one key.
       const kind = at(json, [...issue.path.slice(0, 2), "kind"]);
       const fields = issue.path.length === 2 ? fieldsOf(kind) : ["format", "faults"];
       const of = issue.path.length === 2 ? ` of ${show(kind)}` : "";
@@ -144,7 +147,7 @@ function checkFault(fault: Fault, path: string, context: PlanContext, complain: 
   checkFields(fault.kind, fault, complainOf, { driftPpmMax: context.driftPpmMax ?? DRIFT_PPM_MAX });
 }
 
-/** What a trigger on a disk can wait for: an operation, or the moment after it. */
+/** The valid names for a disk trigger: an operation, or with "-done", the moment after that operation. */
 const DISK_POINTS: readonly string[] = OPERATIONS.flatMap((name) => [name, `${name}-done`]);
 
 function checkNames(fault: Fault, path: string, context: PlanContext, complain: Complain): void {
@@ -227,7 +230,7 @@ function checkStruck(fault: Fault, path: string, context: PlanContext, complain:
 }
 
 function checkTargets(fault: Fault, path: string, complain: Complain): void {
-  // What a partition needs depends on its shape: its record checks that.
+  // The targets that a partition needs depend on its shape, so kinds/partition.ts checks them.
   if (fault.kind === "partition") return;
   const hasHosts = ("hosts" in fault && fault.hosts !== undefined) || fault.groups !== undefined;
   const links = "links" in fault ? fault.links : undefined;

@@ -1,19 +1,22 @@
 /**
- * The schema of a plan, made of the records of the kinds. Objects are strict: a field that nobody reads would make a
- * plan look as if it did something. Only the first plan that is parsed pays for building it.
+ * Builds the schema of a plan from the definitions of the fault kinds. Unknown fields are rejected, because an ignored
+ * field would make a plan appear to do something that it does not. The schema is built when the first plan is parsed.
  */
 import { z } from "zod";
 import { type FaultKind, PLAN_KINDS, isFaultKind, KINDS } from "./kinds/registry.ts";
 import type { Fault, Plan } from "./plan.ts";
 
-/** A drawn plan has some tens; one of this size keeps a run busy for its whole time. */
+/**
+ * Maximum number of faults in a plan. A generated plan has a few dozen, and this many would keep a run busy for its
+ * whole duration.
+ */
 const FAULTS_MAX = 10_000;
 
 const faultSchema = z.lazy((): z.ZodType<Fault> => {
   const [first, ...others] = PLAN_KINDS.map((kind) =>
     z.strictObject({ kind: z.literal(kind), ...KINDS[kind].fields() }),
   );
-  // Each schema is held to the type of its field where it is written (SchemasOf); here they are put together.
+  // The cast is safe, because `SchemasOf` checks each field's schema against its type where the fault kind is defined.
   return z.discriminatedUnion("kind", [first!, ...others]) as unknown as z.ZodType<Fault>;
 });
 
@@ -22,12 +25,15 @@ export const planSchema: z.ZodType<Plan> = z.strictObject({
   faults: z.array(faultSchema).max(FAULTS_MAX),
 });
 
-/** The fields of a kind, for suggestions; empty for an unknown kind. */
+/** Returns the field names of a fault kind, for suggestions in error messages. Returns none for an unknown kind. */
 export function fieldsOf(kind: unknown): readonly string[] {
   return typeof kind === "string" && isFaultKind(kind) ? ["kind", ...Object.keys(KINDS[kind].fields())] : [];
 }
 
-/** The fields of a kind that say where and how it acts. An optional field ends with "?". */
+/**
+ * Returns the names of a fault kind's fields, without the common fields for its start and for bookkeeping. The name of
+ * an optional field ends with "?".
+ */
 export function ownFieldsOf(kind: FaultKind): string[] {
   return Object.entries<z.ZodType>(KINDS[kind].fields())
     .filter(([name]) => !["atUs", "when", "struck", "isDummy", "layer", "step"].includes(name))

@@ -1,9 +1,15 @@
-/** Which hosts the faults of a scenario may hit: the kinds that reach its clients, and the hosts that it spares. */
+/**
+ * Determines which hosts a scenario's faults may target, given the fault kinds allowed for clients and the hosts that
+ * are spared.
+ */
 import { BUSIEST } from "./execute/busiest.ts";
 import { type FaultKind, KNOWN_KINDS } from "./kinds/registry.ts";
 import type { Fault } from "./plan.ts";
 
-/** Hosts that no fault targets, or for each host the kinds that do not target it. */
+/**
+ * The hosts that faults must not target: either a list of hosts that are spared from all faults, or for each host the
+ * fault kinds from which it is spared.
+ */
 export type Spared = readonly string[] | { readonly [host: string]: readonly FaultKind[] };
 
 export type Reach = {
@@ -12,12 +18,15 @@ export type Reach = {
   readonly spared?: Spared;
 };
 
-/** The kinds that reach a node or a client. */
+/** Returns the fault kinds that are allowed on nodes or on clients. */
 export function allKindsOf({ kinds, clientKinds }: Reach): readonly FaultKind[] {
   return clientKinds === undefined ? kinds : [...new Set([...kinds, ...clientKinds])];
 }
 
-/** The kinds that a plan may have. */
+/**
+ * Returns the fault kinds that a plan may contain: those allowed on nodes or clients, plus "action" if `hasActions` is
+ * set.
+ */
 export function planKindsOf(reach: Reach & { readonly hasActions?: boolean }): readonly FaultKind[] {
   return reach.hasActions === true ? [...allKindsOf(reach), "action"] : allKindsOf(reach);
 }
@@ -31,7 +40,7 @@ export function isSpared(spared: Spared | undefined, kind: FaultKind, host: stri
   return isList(spared) ? spared.includes(host) : Object.hasOwn(spared, host) && spared[host]!.includes(kind);
 }
 
-/** `spared`, and these hosts from one more kind. */
+/** Returns a copy of `spared` in which the given hosts are also spared from `kind`. */
 export function sparingAlso(spared: Spared | undefined, kind: FaultKind, hosts: readonly string[]): Spared {
   const kindsOf = (host: string): FaultKind[] =>
     KNOWN_KINDS.filter((each) => isSpared(spared, each, host) || (each === kind && hosts.includes(host)));
@@ -52,7 +61,10 @@ export function hostsOf(fault: Fault): readonly string[] | undefined {
 
 const NODE_TARGETS: readonly string[] = ["all", "majority", "minority", "one", "another", BUSIEST];
 
-/** The same fault on one host: partitions isolate it, network faults are on all of its links. */
+/**
+ * Returns the fault retargeted at one host. A partition then isolates that host, and another network fault applies to
+ * that host's links.
+ */
 export function onHost(fault: Fault, host: string): Fault {
   const { atUs, when, forUs } = fault;
   const time = { ...(atUs === undefined ? {} : { atUs }), ...(when === undefined ? {} : { when }), forUs };
@@ -64,7 +76,10 @@ export function onHost(fault: Fault, host: string): Fault {
   return { ...fault, hosts: [host] } as Fault;
 }
 
-/** Like `onHost`, but a partition cuts the host off from clients too, and one that is one-way stays so. */
+/**
+ * Retargets a fault at one host, like `onHost`. A partition also cuts the host off from clients, and a one-way
+ * partition stays one-way.
+ */
 export function onHostAlone(fault: Fault, host: string): Fault {
   if (fault.kind !== "partition") return onHost(fault, host);
   return { ...(fault.shape === "one-way" ? fault : onHost(fault, host)), hosts: [host], cutClients: true } as Fault;

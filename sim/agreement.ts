@@ -1,4 +1,7 @@
-/** `host.agree`: the first value of each key, which all later ones must equal. */
+/**
+ * Implements `host.agree`. It stores the first value reported for each key, and every later value for that key must
+ * equal the first.
+ */
 import type { PlainData } from "./host.ts";
 import { dataIn, type Loss } from "./plain-data.ts";
 
@@ -6,14 +9,17 @@ export const AGREE = "agree";
 const SHOWN_MAX = 80;
 
 export class Agreement {
-  /** How many values were compared with an earlier one. */
+  /** The number of values that were compared with an earlier value for the same key. */
   compared = 0;
   readonly firsts: Map<string, { readonly text: string; readonly origin: string }> = new Map();
 
-  /** Gets the first value of each key, as JSON. */
+  /** Called with the JSON text of the first value that is reported for each key. */
   onFirst: ((text: string, key?: string) => void) | null = null;
 
-  /** Returns the details of a violation, or null. */
+  /**
+   * Records a host's value for a key. Returns the details of the conflict if the value differs from the key's first
+   * value, and null otherwise.
+   */
   conflictOf(key: string | number, value: unknown, host: string, timeUs: number): PlainData {
     if (typeof key !== "string" && typeof key !== "number")
       throw new TypeError(`agree(key, value): the key must be a string or a number, and is of type ${typeof key}.`);
@@ -33,9 +39,9 @@ export class Agreement {
   }
 }
 
-/** JSON in which fields, and the entries of maps and sets, are sorted. */
+/** Serializes a value as canonical JSON, with object fields and the entries of maps and sets sorted. */
 function textOf(given: unknown): string {
-  // The items of any kind of map or set have no order, whatever its `toJSON` returns.
+  // Treat anything like a map or a set as unordered, regardless of what its `toJSON` returns.
   const isUnordered = Object(given).has && Object(given)[Symbol.iterator];
   if (isUnordered) return `[${Array.from(given as Iterable<unknown>, textOf).sort()}]`;
   const value = dataIn(given, refuse);
@@ -47,7 +53,10 @@ function textOf(given: unknown): string {
   return `{${fields.map(([name, each]) => `${textOf(name)}:${textOf(each)}`).sort()}}`;
 }
 
-/** Any two objects that hide their content would agree. */
+/**
+ * Throws a TypeError for a value that has no data to compare (a function, a promise, an object without public fields).
+ * Any two such values would otherwise count as equal.
+ */
 function refuse({ kind, name }: Loss): void {
   if (kind === "code") throw new TypeError("agree(key, value): the value must be data, without functions or promises.");
   if (kind === "all fields")

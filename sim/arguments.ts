@@ -1,9 +1,15 @@
-/** Checks of arguments. The simulated and the production host share them, so that both refuse the same mistakes. */
+/**
+ * Validates the arguments of `Host` methods. The simulated host and the production host share these checks, so that
+ * both reject the same mistakes.
+ */
 import type { Connection, File, Net, PlainData } from "./host.ts";
 
 const PORT_MAX = 65_535;
 
-/** Throws a RangeError that names the field, the bounds and what was found. */
+/**
+ * Throws a RangeError unless `value` is an integer from `min` to `max`. The message gives `name`, the bounds and the
+ * value.
+ */
 export function assertInteger(value: number, min: number, max: number, name: string): void {
   if (Number.isInteger(value) && value >= min && value <= max) return;
   throw new RangeError(`${name} must be an integer from ${min} to ${max}; found ${value}.`);
@@ -22,7 +28,10 @@ export function assertBytes(value: unknown, name: string): void {
   if (!isBytes(value)) throw bytesError(value, name);
 }
 
-/** The details of a log record. The simulator reads them only for a trace, so they must not crash production either. */
+/**
+ * Evaluates the details of a log record, and catches errors. The simulator evaluates details only in traced runs, so an
+ * error in them can go unnoticed and must not crash production.
+ */
 export function logDetails(details: (() => PlainData) | undefined): PlainData | undefined {
   try {
     return typeof details === "function" ? details() : details;
@@ -31,7 +40,10 @@ export function logDetails(details: (() => PlainData) | undefined): PlainData | 
   }
 }
 
-/** Like the other wrappers here, it returns plain functions, which a program may spread or pass as callbacks. */
+/**
+ * Wraps a `Net` with argument checks. The wrapper's methods do not use `this`, so a program may spread them or pass
+ * them as callbacks.
+ */
 export function checkedNet(net: Net): Net {
   return {
     open: (options) => {
@@ -64,7 +76,10 @@ export function checkedConnection(connection: Connection): Connection {
   };
 }
 
-/** `mustCopy`: a write would read its bytes only later, when the caller may have reused them. */
+/**
+ * Wraps a `File` with checks of the data that is written. `mustCopy` returns true if a write must copy its bytes first,
+ * because it would read them only later, when the caller may have reused the buffer.
+ */
 export function checkedFile(file: File, mustCopy: () => boolean): File {
   const own = (bytes: Uint8Array): Uint8Array => (mustCopy() ? new Uint8Array(bytes) : bytes);
   const refuse = (value: unknown): Promise<never> => Promise.reject(bytesError(value, `The data for ${file.path}`));
@@ -76,7 +91,10 @@ export function checkedFile(file: File, mustCopy: () => boolean): File {
   };
 }
 
-/** The named options must be positive. Fractions are rounded up, and Infinity becomes the largest integer. */
+/**
+ * Returns the options with the named ones converted to positive integers, or throws a RangeError. Fractions are rounded
+ * up, and Infinity becomes the largest safe integer.
+ */
 function withCounts<T extends object>(options: T, required: (keyof T)[], optional: (keyof T)[] = []): T {
   const counts = [...required, ...optional.filter((name) => (options[name] ?? null) !== null)].map((name) => {
     const count = Math.min(Math.ceil(options[name] as number), Number.MAX_SAFE_INTEGER);
@@ -88,7 +106,10 @@ function withCounts<T extends object>(options: T, required: (keyof T)[], optiona
 
 const tagOf = (value: unknown): string => Object.prototype.toString.call(value).slice("[object ".length, -1);
 
-/** An array from another realm is no instance of this one's class. */
+/**
+ * True if the value is a Uint8Array. The tag is checked too, because `instanceof` fails for an array from another
+ * realm.
+ */
 const isBytes = (value: unknown): boolean => value instanceof Uint8Array || tagOf(value) === "Uint8Array";
 
 function bytesError(value: unknown, name: string): TypeError {

@@ -1,16 +1,17 @@
 /**
- * The record of old behaviour. A correction that changes a run must stay off in the repros of earlier releases, so a
- * repro stores settings that say which corrections it has. This file lists those settings. Other code asks the record
- * for one behaviour by its name.
+ * Lists the behaviours that differ between releases. A fix that changes runs must stay off when a repro from an earlier
+ * release is replayed, so each repro stores settings that say which fixes it has. This file maps those settings to
+ * named behaviours, which other code tests individually.
  *
- * To add a behaviour, list it under the newest setting. Only what a user's scenario or a lesson can reach needs one: a
- * stored repro of a built-in system runs with today's system, scenario and monitors.
+ * To add a behaviour, list it under the newest setting. Only changes that can affect a user's scenario or a lesson need
+ * one. A stored repro of a built-in system runs with the current system, scenario and monitors.
  */
 import { CARRIED } from "./library-behaviours.ts";
 
 /**
- * Each setting, oldest first, with the release that introduced it and the behaviours that it switches on. Every
- * scenario has the common ones. The others exist only in the scenarios that declare them with `settingFor`.
+ * The compatibility settings, oldest first, each with the release that introduced it and the behaviours that it
+ * enables. Every scenario has the settings marked `isCommon`. The others exist only in scenarios that declare them with
+ * `settingFor`.
  */
 const CORRECTIONS = {
   acceptsInOrder: {
@@ -62,7 +63,7 @@ const CORRECTIONS = {
     release: "0.7.0",
     isCommon: true,
     behaviours: {
-      // The simulator.
+      // Behaviours of the simulator.
       copiesBuffers: "Datagrams, streams and files copy their data at the call.",
       checksArguments: "Sockets and files refuse the arguments that the production host refuses.",
       catchesSpawnErrors: "A task of `spawn` that throws at once crashes the host, and one without a promise works.",
@@ -70,20 +71,20 @@ const CORRECTIONS = {
       closesAsInProduction: "A connection of a `Host` program ends as one of the production host does.",
       variesPorts: "In some runs, port 0 reuses a port.",
       avoidsSelfConnections: "A connection to its own host never gets the remote port as its local one.",
-      // Runs and scripts.
+      // Behaviours of runs and scripts.
       shortensThinkTime: "A client's think time cannot use up a deadline of the system.",
       keepsDownOnlyCrashable: "Healing keeps a node down only if the scenario lets it crash.",
       replacesDownClients: "A client whose host stays down hands its operations to another.",
       keepsPartContexts: "Each part of a composition has one context for the whole run.",
       scriptsGetExports: "In a script, the exports of a guest or participant are its handle.",
       scriptsMayRace: "A step of a script may lose a `Promise.race`, and may be awaited through a chain.",
-      // The libraries for users' programs, which read these through library-behaviours.ts.
+      // Behaviours of the libraries for users' programs, which read them through library-behaviours.ts.
       sealsJournals: "`openJournal` writes the format that distinguishes damage from a crash.",
       guardsJournalCallbacks: "`openJournal` checks what `apply` and `snapshot` return.",
       limitsJsonDepth: "`rpc` and journals refuse values with more than 1,000 levels of nesting.",
       separatesRpcClients: "`rpc` distinguishes the successive owners of a port.",
       backsOffRpc: "The pauses between the retries of an `rpc` call grow.",
-      // Workloads.
+      // Behaviours of workloads.
       injectsNamedDamage: "Disk damage that a workload names is injected, and a damaged host may refuse to start.",
       movesRefusedWork: "Work that a participant refuses moves on to another.",
       countsAttemptsPerRun: "The attempts of an operation are counted over all boots of its participant.",
@@ -97,23 +98,23 @@ const CORRECTIONS = {
     release: "0.8.0",
     isCommon: true,
     behaviours: {
-      // Models, states and journals.
+      // Behaviours of models, state comparisons and journals.
       convertsStrictly: "Results and states show their errors and buffers, and only a null state means removed.",
       checksModelsStrictly: "A model's sets have no order, and its echoes, predicates and lost keys are checked.",
       copiesGenerators: "A copy of fast-check's generator draws the same numbers as its original.",
       ignoresForeignState: "A `state` that is evidently not meant for Seedbed is not compared.",
       awaitsJournalApply: "The `apply` of `openJournal` may return a promise.",
-      // Guests.
+      // Behaviours of guests (unmodified Node programs).
       servesBackEnds: "Guests can compress, make key pairs, sign and replace members, and get one type of refusal.",
-      // Runs.
+      // Behaviours of runs.
       separatesParts: "Each part of a composition has its own actions and `state`, and its clients share its `agree`.",
       groupsStatesByProgram: "The `state` of a server is compared only with those of the same program.",
       excusesDamagedMembers: "A damaged node that refuses to start need not serve as a client, or report its state.",
       hastensImmediates:
         "Time passes in a `Host` program's chain of immediates, and ever faster in a guest's long one.",
-      // Monitors.
+      // Behaviours of monitors.
       separatesDesignRules: "A run goes on after a design rule is broken.",
-      // Workloads.
+      // Behaviours of workloads.
       accountsForCalls: "With an edition, a call that throws or never returns fails a run without faults.",
       repeatsWrites: "Each kind of write must get a response once more after the final reads.",
     },
@@ -122,19 +123,19 @@ const CORRECTIONS = {
     release: "0.9.0",
     isCommon: true,
     behaviours: {
-      // Guests.
+      // Behaviours of guests (unmodified Node programs).
       containsCrypto: "More of node:crypto is seeded, and its jobs report results and errors in an event.",
       hidesEventTimes: "A printed `Event` shows the time of its host.",
       skipsLoaderHooks: "A guest goes on after `module.register`, without the hooks.",
       linksAsCompiled: "TypeScript that mixes `export` with CommonJS has the live exports that `tsc` gives it.",
       findsFormOwners: "A flow takes a form's hidden inputs by the rules of HTML.",
-      // Runs.
+      // Behaviours of runs.
       countsAllTraffic: "Costs include requests over TLS, and the writes of each connection that is not decoded.",
       sharesEvents: "With an edition, the chance of each class of runs follows from its share of the events.",
       delaysRetries: 'The condition "late-messages" delays a datagram together with its retries.',
-      // Monitors.
+      // Behaviours of monitors.
       warnsOfDesign: "A departure from a design rule is a warning, unless the input asks for the rules.",
-      // Workloads.
+      // Behaviours of workloads.
       checksBeforeLastWrites: "The checks of a history do not see the effects of the writes after the final reads.",
       confirmsHastenedRuns: "A run that hastened a chain of immediates and did not hold is repeated at an even pace.",
       ignoresForwardedState: "Without an edition, a `state(...args)` that yields nothing on any host is not compared.",
@@ -150,11 +151,11 @@ const CORRECTIONS = {
     release: "0.10.0",
     isCommon: true,
     behaviours: {
-      // Draws.
+      // Behaviours of the random draws of a run's input.
       drawsByName: "A scenario with `drawsIndependently` mixes its name into the draws of its input.",
-      // Guests.
+      // Behaviours of guests (unmodified Node programs).
       followsThreadPool: "Started file calls take effect at an exit, and the pool's size is read when Node reads it.",
-      // Workloads.
+      // Behaviours of workloads.
       classifiesByFacts: "A call's own timer shows a timeout, and a server's last reply shows a conflict.",
       triesOtherWrites: "After healing, an expected error leads to the other writes, and to reruns without faults.",
       refusesCallsAfterExit: "A participant gets no call in the tick in which its process has exited.",
@@ -169,7 +170,10 @@ type Release = Corrections[SettingName]["release"];
 
 export type Behaviour = { [Name in SettingName]: keyof Corrections[Name]["behaviours"] }[SettingName];
 
-/** A field is false only in a stored repro of an earlier release, or where the scenario lacks its setting. */
+/**
+ * Says which release-dependent behaviours are on in a run. A behaviour is off only in a stored repro from an earlier
+ * release, or if the scenario does not declare its setting.
+ */
 export type Behaviours = { readonly [Name in Behaviour]: boolean };
 
 /** The declarations of settings that are true in every new run, and false in a stored repro that lacks them. */
@@ -184,61 +188,80 @@ type Declarations = {
 
 const NAMES = Object.keys(CORRECTIONS) as readonly SettingName[];
 
-/** The settings that every scenario has. */
+/** The declarations of the compatibility settings that every scenario has. */
 export const COMMON_CORRECTIONS: Declarations = declare(NAMES.filter((name) => CORRECTIONS[name].isCommon));
 
-/** The setting of this release. A baseline records it. */
+/** The name of the newest compatibility setting. Baselines record it, to show which fixes their runs had. */
 export const NEWEST_CORRECTION: string = NAMES.at(-1)!;
 
-/** The settings that a release did not have, given its newest one. Baselines of 0.8.0 record none. */
+/**
+ * Returns the compatibility settings that were introduced after the setting `newest`. The default is for baselines from
+ * 0.8.0, which do not record their newest setting.
+ */
 export function correctionsAfter(newest: string = "hasFixes08"): string[] {
   const index = NAMES.indexOf(newest as SettingName);
   return index < 0 ? [] : NAMES.slice(index + 1);
 }
 
-/** The newest setting that a release introduced. A stored input or baseline that lacks it is older than that release. */
+/**
+ * Returns the newest compatibility setting that a release introduced. A stored input or baseline without that setting
+ * predates the release.
+ */
 export function settingOfRelease(release: Release): string {
-  return NAMES.findLast((name) => CORRECTIONS[name].release === release)!; // the type has only listed releases
+  return NAMES.findLast((name) => CORRECTIONS[name].release === release)!; // `Release` is always listed.
 }
 
-/** The behaviours of a run with these settings. */
+/** Returns which release-dependent behaviours are on in a run with these settings. */
 export function behavioursOf(settings: { readonly [name: string]: unknown }): Behaviours {
   return derive((name) => settings[name] === true);
 }
 
-/** Declares the setting of a behaviour that only some scenarios have. */
+/**
+ * Returns the declaration of the compatibility setting that enables this behaviour. Use it for settings that only some
+ * scenarios have.
+ */
 export function settingFor(behaviour: Behaviour): Declarations {
   return declare(NAMES.filter((name) => behaviour in CORRECTIONS[name].behaviours));
 }
 
-/** For the `requires` of a feature that a seed may draw only with this behaviour. */
+/** Returns the `requires` clause for a scenario's feature that may be enabled only in runs that have this behaviour. */
 export function requiring(behaviour: Behaviour): { readonly [name: string]: readonly boolean[] } {
   return Object.fromEntries(Object.keys(settingFor(behaviour)).map((name) => [name, [true]]));
 }
 
-/** Whether a setting is one of this file's. `isStrict` counts only if it is known to be declared as they are. */
+/**
+ * True if `name` is one of the compatibility settings. `isStrict` counts only if `isDeclaredAlike`, which says that the
+ * scenario declares it in the form of a compatibility setting.
+ */
 export function isCorrectionName(name: string, isDeclaredAlike: boolean): boolean {
-  // A user's own setting may well have this name.
+  // `isStrict` needs the extra condition, because a user's own setting may have that name.
   return Object.hasOwn(CORRECTIONS, name) && (isDeclaredAlike || name !== "isStrict");
 }
 
-/** By the values of the settings. Some callers ask for each operation. */
+/**
+ * Cache of `Behaviours` objects, keyed by the settings' values as a bit mask. Some callers look one up for every
+ * operation.
+ */
 const derived = new Map<number, Behaviours>();
 const NEWEST = derive(() => true);
 const BEFORE_07 = derive((name) => NAMES.indexOf(name) < NAMES.indexOf("hasFixes07"));
 
 /**
- * The properties with which a world, a host or a host's globals carry the record. They include the deprecated one,
- * whose value every behaviour of its setting has.
+ * Returns the properties that attach a `Behaviours` object to a world, a host or a host's globals. They include the
+ * deprecated property `hasFixes07`, which is set to false if the behaviours of that setting are off.
  */
 export function carrying(behaviours: Behaviours): { readonly hasFixes07?: false } {
   return { ...{ [CARRIED]: behaviours }, ...(!behaviours.copiesBuffers && { hasFixes07: false }) };
 }
 
-/** The record of a world, a host or a host's globals. Outside of a run, as in production, every behaviour is on. */
+/**
+ * Returns the `Behaviours` attached to a world, a host or a host's globals. If none are attached, as in production,
+ * every behaviour is on.
+ */
 export function behavioursOn(carrier: object): Behaviours {
   const { [CARRIED]: carried = NEWEST, hasFixes07 } = carrier as { [CARRIED]?: Behaviours; hasFixes07?: boolean };
-  // A program of 0.7.0 may set the released property itself, on a world or on its own wrapper of a host.
+  // A program written for 0.7.0 may set the public property `hasFixes07` itself, on a world or on its own wrapper of a
+  // host.
   return hasFixes07 === false && carried.copiesBuffers ? BEFORE_07 : carried;
 }
 

@@ -1,4 +1,4 @@
-/** The decisions of `host.buggify` for one boot. */
+/** Implements `host.buggify`, which makes a program take rare code paths at random, for one boot of a host. */
 import { scale } from "./hash.ts";
 import { PURPOSE } from "./kernel.ts";
 import type { World } from "./world.ts";

@@ -1,18 +1,16 @@
 /**
- * Which event scheduled which: the happens-before relation of a traced run (Lamport, CACM 21(7), 1978), but for the
- * order of events on one host.
+ * Tracks which event scheduled which in a traced run. This is the happens-before relation (Lamport, CACM 21(7), 1978),
+ * without the order of events on the same host.
  *
- * Events without a record in the trace (a hop inside the network, say) are passed over, so that every cause can be
- * looked up there.
+ * Events that have no record in the trace (such as a hop inside the network) are skipped, so that every cause can be
+ * looked up in the trace.
  */
 import type { EventId } from "./kernel.ts";
 
 export class Causes {
-  /** Pending events: the event during which each was scheduled. */
+  /** For each pending event, the number of the event during which it was scheduled. */
   readonly #schedulers: Map<EventId, number> = new Map();
-  /**
-   * By event number: the nearest event before it in its chain of causes that has a record; 0 is the scenario itself.
-   */
+  /** For each event number, the event's nearest ancestor that has a trace record. 0 stands for the scenario itself. */
   readonly #causes: number[] = [0];
   readonly #isRecorded: boolean[] = [true];
 
@@ -20,7 +18,7 @@ export class Causes {
     this.#schedulers.set(id, during);
   }
 
-  /** The event will never run. */
+  /** Forgets a scheduled event that will never run. */
   dropped(id: EventId): void {
     this.#schedulers.delete(id);
   }
@@ -32,7 +30,7 @@ export class Causes {
     this.#isRecorded[event] = false;
   }
 
-  /** The event gets a record. Returns its cause. */
+  /** Notes that the event has a trace record, and returns the number of the event that caused it. */
   recorded(event: number): number {
     this.#isRecorded[event] = true;
     return this.#causes[event]!;

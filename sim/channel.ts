@@ -1,16 +1,21 @@
-/** Observations of one kind: who listens, and the end of it that one boot of a host holds. */
+/**
+ * Implements observation channels. A `Topic` holds the observers of one kind of observation, and a `HostChannel` lets
+ * one boot of a host publish to it.
+ */
 import type { Channel } from "./host.ts";
 import type { Incarnation, Kernel } from "./kernel.ts";
 
-/** `hostIndex` is the place of the host among those of the run. */
+/**
+ * Called with each observation that a host publishes. `hostIndex` is the position of that host among the run's hosts.
+ */
 export type Observer = (host: string, incarnation: number, data: unknown, hostIndex: number) => void;
 
 export type Topic = {
   readonly kind: string;
   readonly observers: Observer[];
-  /** By an observer, or by the trace. */
+  /** True if an observer or the trace consumes observations of this kind. */
   isHeard: boolean;
-  /** Set once its observers have got a record. */
+  /** True once an observation of this kind has been delivered to the observers. */
   hasRecords?: boolean;
 };
 

@@ -1,10 +1,10 @@
 /**
- * The clocks of one host. True time goes in, what the host may see comes out.
+ * Simulates the clocks of one host, by converting true time into the times that the host reads.
  *
- * The monotonic clock starts again with each boot, only drifts, and never runs back. The wall clock is offset from
- * true time, drifts with the same oscillator, and is what the clock faults move: steps, strobing, freezing, running
- * backwards. Under a declared bound on the offset it stays in a band around true time, which only an offset fault
- * leaves. All arithmetic is on whole microseconds; a product stays below 2^53 for runs of a hundred days.
+ * The monotonic clock restarts with each boot, and can drift but never runs backwards. The wall clock has an offset
+ * from true time and drifts at the same rate. Clock faults can also step it, strobe it, freeze it or run it backwards.
+ * If the scenario declares a bound on the offset, the wall clock stays within a band around true time, except during an
+ * offset fault. All arithmetic uses whole microseconds, and products stay below 2^53 for runs of up to a hundred days.
  */
 import type { Clock } from "./host.ts";
 import type { ActiveFault } from "./kernel.ts";
@@ -12,12 +12,15 @@ import type { ActiveFault } from "./kernel.ts";
 /** An active wall-clock fault. The offsets of several faults add up. */
 export type WallFault =
   | { readonly kind: "step"; readonly byUs: number; readonly fault: ActiveFault }
-  /** The clock jumps by byUs and back, every periodUs. */
+  /** The clock is alternately shifted by `byUs` and correct, switching every `periodUs`. */
   | { readonly kind: "strobe"; readonly byUs: number; readonly periodUs: number; readonly fault: ActiveFault }
   | { readonly kind: "freeze"; readonly fault: ActiveFault }
   /** The clock runs backwards at its normal rate. */
   | { readonly kind: "backward"; readonly fault: ActiveFault }
-  /** The clock is byUs above the band, or below it if byUs is negative. Without a band this is a step. */
+  /**
+   * Sets the clock `byUs` above the declared band around true time, or below the band if `byUs` is negative. If no band
+   * is declared, this acts like a step.
+   */
   | { readonly kind: "offset"; readonly byUs: number; readonly fault: ActiveFault };
 
 type ActiveWallFault = { readonly spec: WallFault; readonly sinceUs: number };
@@ -32,7 +35,7 @@ export type HostClockOptions = {
   readonly offsetUsMax?: number | undefined;
 };
 
-/** How far a wall clock starts from true time, by default. */
+/** Default bound on the initial offset of a wall clock from true time. */
 export const WALL_OFFSET_US_MAX = 50_000;
 
 const MILLION = 1_000_000;
@@ -41,17 +44,23 @@ function drifted(durationUs: number, driftPpm: number): number {
   return durationUs + Math.floor((durationUs * driftPpm) / MILLION);
 }
 
-/** The smallest true delay in which a clock that has drifted since `sinceUs` ago advances by at least `delayUs`. */
+/**
+ * Returns the smallest true delay in which a drifting clock advances by at least `delayUs`. `sinceUs` is how long the
+ * clock has already had this drift.
+ */
 function trueDurationUs(sinceUs: number, delayUs: number, driftPpm: number): number {
   const target = drifted(sinceUs, driftPpm) + delayUs;
   let trueUs = Math.max(0, Math.floor((delayUs * MILLION) / (MILLION + driftPpm)) - 1);
-  // Such a timer never fires, and adding 1 may no longer change the number.
+  // Skip the loop for a huge delay: the timer never fires, and adding 1 might no longer change the number.
   if (trueUs > Number.MAX_SAFE_INTEGER / 2) return Math.min(trueUs, Number.MAX_VALUE);
   while (drifted(sinceUs + trueUs, driftPpm) < target) trueUs++;
   return trueUs;
 }
 
-/** The wall clock without rounding, for a program that stands for a native server, or that measures for a test. */
+/**
+ * Returns the wall-clock time without the rounding to milliseconds that some runs apply. It is for programs that
+ * emulate a native server, or that take measurements for a test.
+ */
 export function fineWallUs(clock: Pick<Clock, "wallUs"> & { fineUs?(): number }): number {
   return clock.fineUs?.() ?? clock.wallUs();
 }
@@ -63,7 +72,8 @@ export class HostClock {
   readonly #offsetUsMax: number | undefined;
   readonly #naturalDriftPpm: number;
   #driftPpm: number;
-  // Where the present drift began; readings before it are part of the bases.
+  // The true time at which the current drift rate began. Time and drift before that are accumulated in
+  // `#monotonicBaseUs` and `#wallDriftUs`.
   #sinceUs = 0;
   #monotonicBaseUs = 0;
   #wallDriftUs = 0;
@@ -114,7 +124,10 @@ export class HostClock {
     return shown;
   }
 
-  /** The wall clock in whole milliseconds. Rounding never takes it into or out of a declared band. */
+  /**
+   * Returns the wall-clock time rounded to whole milliseconds. If the scenario declares a bound on the clock's offset,
+   * rounding never moves the time across that bound.
+   */
   coarseWallUs(nowUs: number): number {
     const fineUs = this.wallUs(nowUs);
     const coarseUs = Math.floor(fineUs / 1_000) * 1_000;
@@ -124,16 +137,21 @@ export class HostClock {
     return coarseUs < lowUs ? coarseUs + 1_000 : coarseUs;
   }
 
-  /** The smallest true delay after which monotonicUs will have advanced by at least `delayUs`. */
+  /**
+   * Returns the smallest delay in true time after which the monotonic clock will have advanced by at least `delayUs`.
+   */
   trueDelayUs(nowUs: number, delayUs: number): number {
     return trueDurationUs(nowUs - this.#sinceUs, delayUs, this.#driftPpm);
   }
 
-  /** Sets the drift; null restores the original. If it returns true, the caller must reschedule pending timers. */
+  /**
+   * Sets the clock's drift, or restores its original drift if `driftPpm` is null. Returns true if the drift changed, in
+   * which case the caller must reschedule pending timers.
+   */
   setDrift(nowUs: number, driftPpm: number | null, fault: ActiveFault | null): boolean {
     this.#driftFault = fault;
     const wantedPpm = driftPpm ?? this.#naturalDriftPpm;
-    // A new base rounds again, which alone could move a reading by a microsecond.
+    // Do not rebase if the drift is unchanged, because the rounding in a rebase could shift readings by a microsecond.
     if (wantedPpm === this.#driftPpm) return false;
     this.#rebase(nowUs);
     this.#driftPpm = wantedPpm;

@@ -19,11 +19,11 @@ export type ControlOptions = WorldOptions & {
   readonly clocks?: {
     /** The wall-clock time at the start of the run, in microseconds since 1970. */
     readonly epochUs?: number;
-    /** What a monotonic clock reads at each boot. Default: 0. */
+    /** The value of a host's monotonic clock at each boot. Default: 0. */
     readonly bootUs?: number;
     /** The maximum initial offset of a host's wall clock, in either direction. */
     readonly wallOffsetUsMax?: number;
-    /** The declared drift bound (rho). Each host gets a constant drift within it. */
+    /** The declared bound on clock drift (rho), in parts per million. Each host gets a constant drift within it. */
     readonly driftPpmMax?: number;
     /**
      * The declared bound on the difference between any two wall clocks. It replaces `wallOffsetUsMax`, and limits all
@@ -45,7 +45,10 @@ export type ControlOptions = WorldOptions & {
 export type HostSpec = {
   readonly name: string;
   readonly program: Program;
-  /** The host boots this in place of `program` until `Machine.install` selects the new version. */
+  /**
+   * The old version of the program, for upgrade tests. The host boots it instead of `program` until `Machine.install`
+   * selects the new version.
+   */
   readonly oldProgram?: Program | undefined;
   /** The groups, such as racks or zones, that this host belongs to. A group's members can fail together. */
   readonly groups?: readonly string[];
@@ -161,7 +164,7 @@ export class Control {
     return this.#machines;
   }
 
-  /** Throws RangeError for an unknown name. */
+  /** Returns the machine with this name. Throws RangeError if there is none. */
   host(name: string): Machine {
     const machine = this.#byName.get(name);
     if (machine === undefined) {
@@ -171,7 +174,10 @@ export class Control {
     return machine;
   }
 
-  /** Calls `listener` when a machine boots, stops, pauses, resumes or is wiped. It must not change the simulation. */
+  /**
+   * Calls `listener` when a machine boots, stops, pauses, resumes or is wiped. The listener must not change the
+   * simulation.
+   */
   onLifecycle(listener: (host: string, change: LifecycleChange) => void): void {
     this.#lifecycleListeners.push(listener);
   }
@@ -219,7 +225,7 @@ export class Control {
     machine.wipe();
   }
 
-  /** The machines that are members of a group. */
+  /** Returns the machines that are members of the named group. */
   group(name: string): readonly Machine[] {
     return this.#machines.filter((machine) => machine.groups.includes(name));
   }
@@ -254,13 +260,13 @@ export class Control {
     return { host: this.host(name).name, port };
   }
 
-  /** Keeps an event of a paused host until the host resumes. */
+  /** Queues an event of a paused host until the host resumes. */
   #park(event: QueuedEvent<EventKind, Incarnation | null>): void {
     const machine = this.#machines[event.owner!.hostIndex]!;
     if (!machine.park(event)) this.world.mark("host.parked-overflow");
   }
 
-  /** Ends an incarnation after an error that its program did not catch. */
+  /** Kills the running program of a host after an error that it did not catch, and records the error. */
   #crash(incarnation: Incarnation, error: unknown): void {
     const { world } = this;
     const event = { timeUs: world.nowUs, eventIndex: world.eventCount };

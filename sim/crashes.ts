@@ -1,47 +1,76 @@
-/** The crashes of one machine since its program last ran soundly: how soon it is restarted, and whether it is in a loop. */
+/** Tracks the consecutive crashes of one machine's program, to compute its restart delay and to detect crash loops. */
 import type { Output } from "./loops.ts";
 
-/** A program that has run for this long has come back, whatever happens to it later. */
+/**
+ * A program that has run for this long counts as recovered. A later crash does not continue the earlier series of
+ * crashes.
+ */
 const SOUND_US = 10_000_000;
 const LOOP_CRASHES = 3;
-/** After this many crashes in a row, each further one doubles the delay of the restart. Healing resets it. */
+/**
+ * Number of consecutive crashes after which a program is still restarted without back-off. Each further crash doubles
+ * the restart delay. Healing resets a service's back-off.
+ */
 const PROMPT_RESTARTS = 4;
 export const RESTART_US_MAX = 30_000_000;
 
-/** How guests and Go programs end. */
+/**
+ * Extracts the exit status from the exit reason of a Node guest ("process.exit(1)") or a Go program ("exit status 1").
+ */
 const STATUS = /^(?:process\.exit\(|exit status )(-?\d+)/;
 
-/** A service that ends with status 0 has crashed if its first boot lived this many times longer. */
+/**
+ * A service's exit with status 0 counts as a crash if its first boot ran more than this many times as long as the boot
+ * that exited.
+ */
 const CLEAN_EXIT_RATIO = 10;
 
 export class Crashes {
-  /** What the last boot ran. Null for other programs than guests, and unless the run looks for stuck guests. */
+  /**
+   * The kind of guest (unmodified program) that the last boot ran. Null if it was not a guest, or if the run does not
+   * check for stuck guests.
+   */
   guest: "service" | "script" | null = null;
-  /** Limits the back-off of a service. Null: it backs off only after crashes during loading, as other programs do. */
+  /**
+   * Maximum restart delay of a service. If null, the service backs off only after crashes during loading, as other
+   * programs do.
+   */
   backOffUsMax: number | null = null;
-  /** Whether the program is entitled to refuse to run. Its uncaught errors are then no failure, and it backs off. */
+  /**
+   * Returns true if the program is allowed to refuse to run, for example after disk damage. Its uncaught errors are
+   * then not failures, and its restarts back off.
+   */
   mayRefuse: () => boolean = () => false;
-  /** Whether any early exit of such a program is a refusal, such as that of a participant whose `start` threw. */
+  /**
+   * If true, any early exit counts as a refusal to run while `mayRefuse` returns true. An example is the exit of a
+   * workload participant whose `start` threw.
+   */
   refusesByAnyExit = false;
-  /** The crashes in a row. */
+  /** The number of consecutive crashes. */
   count = 0;
-  /** The error or the reason of the last one. */
+  /** The uncaught error of the last exit, or its reason if there was no error. */
   cause = "";
-  /** The last one had the status 0. */
+  /** True if the last exit had status 0. */
   isClean = false;
   lastOutput: Output | null = null;
-  /** When the first of them happened. */
+  /** The time of the first of the consecutive crashes. */
   firstUs = 0;
-  /** Those in a row since anything but the supervisor last booted it, and since healing. */
+  /** The number of consecutive crashes since healing, or since the last boot that the supervisor did not initiate. */
   #sinceFault = 0;
-  /** Those in a row that came at the very time of the boot, since anything but the supervisor last booted it. */
+  /**
+   * The number of consecutive crashes at the instant of booting, since the last boot that the supervisor did not
+   * initiate.
+   */
   #whileLoading = 0;
   #livedUsMax = 0;
-  /** Null while the machine is down. */
+  /** The time of the current boot. Null while the machine is down. */
   #bootedUs: number | null = null;
   #livedUs = 0;
   #endedUs = 0;
-  /** Zero once the program has ended as a script does. */
+  /**
+   * How long the first boot ran; null until it ends. Set to 0 once the program has exited normally, as a script does,
+   * so that later clean exits do not count as crashes.
+   */
   #firstLivedUs: number | null = null;
 
   booted(nowUs: number, isBySupervisor: boolean): void {
@@ -49,12 +78,12 @@ export class Crashes {
     if (!isBySupervisor) [this.#whileLoading, this.#sinceFault] = [0, 0];
   }
 
-  /** Starts the back-off of a service afresh. */
+  /** Called at healing. Resets the restart back-off of a service. */
   healed(): void {
     this.#sinceFault = 0;
   }
 
-  /** The boot has ended, in whatever way. */
+  /** Called whenever a boot ends, by a fault or by the program's own exit. */
   ended(nowUs: number): void {
     if (this.#hasComeBack(nowUs)) [this.count, this.#sinceFault, this.#livedUsMax] = [0, 0, 0];
     this.#livedUs = nowUs - (this.#bootedUs ?? nowUs);
@@ -63,7 +92,10 @@ export class Crashes {
     this.#endedUs = nowUs;
   }
 
-  /** The boot that has just ended did so by itself. An exit without a status may be deliberate, unless it is immediate. */
+  /**
+   * Called after `ended` if the program exited by itself. Decides whether the exit counts as a crash. An exit without a
+   * status may be deliberate, so it counts only if it happened at the instant of booting.
+   */
   exited(reason: string, uncaught?: string, output?: Output): void {
     const status = STATUS.exec(reason)?.[1];
     const isImmediate = this.#livedUs === 0;
@@ -82,7 +114,10 @@ export class Crashes {
     this.cause = uncaught ?? reason;
   }
 
-  /** Loading takes real time and no virtual time, so a run would spend most of its time on such a program. */
+  /**
+   * Returns the delay before the next restart, with exponential back-off after repeated crashes. Loading a program
+   * takes real time but no virtual time, so without back-off a crash loop would dominate the run's real time.
+   */
   restartDelayUs(usualUs: number): number {
     const usMax = this.guest === "service" || this.mayRefuse() ? this.backOffUsMax : null;
     const crashes = usMax === null ? this.#whileLoading : this.#sinceFault;
@@ -90,12 +125,15 @@ export class Crashes {
     return Math.max(usualUs, Math.min(usualUs * (1 << doublings), usMax ?? RESTART_US_MAX));
   }
 
-  /** Whether it has crashed several times in a row, and has not yet run for clearly longer than it did then. */
+  /**
+   * True if the program is in a crash loop: it crashed at least `countMin` times in a row, and has not yet run for
+   * clearly longer than those boots did.
+   */
   isLooping(nowUs: number, countMin: number = LOOP_CRASHES): boolean {
     return this.count >= countMin && !this.#hasComeBack(nowUs);
   }
 
-  /** Whether it is in a crash loop to which it is entitled. */
+  /** True if the program is in a crash loop while it is allowed to refuse to run. */
   isRefusing(nowUs: number): boolean {
     return this.mayRefuse() && this.isLooping(nowUs);
   }

@@ -1,6 +1,6 @@
 /**
- * The fields through which programs configured a World before it took options and hooks. They were released, so each
- * can still be read and assigned. Seedbed itself uses none of them, and this file can be skipped.
+ * Keeps the deprecated fields of `World` working. They are public, so programs can still read and assign them instead
+ * of passing options and hooks. Seedbed itself uses none of them, so readers can skip this file.
  */
 import { type Behaviours, behavioursOn, carrying } from "./behaviours.ts";
 import type { HostGlobals } from "./engine.ts";
@@ -66,9 +66,9 @@ export abstract class DeprecatedFields {
   declare follower: Hooks["follower"];
   /** @deprecated Pass the option `hooks`. */
   declare onObserverError: Hooks["onObserverError"];
-  /** @deprecated Pass it in the constructor's second argument. */
+  /** @deprecated Pass `onUncaught` in the second argument of the `World` constructor. */
   declare onUncaught: Hooks["onUncaught"];
-  /** @deprecated Pass it in the constructor's second argument. */
+  /** @deprecated Pass `onPaused` in the second argument of the `World` constructor. */
   declare onPaused: Hooks["onPaused"];
 
   static {
@@ -76,11 +76,14 @@ export abstract class DeprecatedFields {
     for (const name of HOOK_FIELDS) forward(DeprecatedFields.prototype, name, "hooks");
   }
 
-  /** The world's behaviours before `hasFixes07` is applied to them. Null until a field below is assigned. */
+  /**
+   * The world's behaviours as modified through the deprecated setters below, before `hasFixes07` is applied. Null until
+   * one of those setters is called.
+   */
   #assigned: Behaviours | null = null;
   #hasFixes07 = true;
 
-  /** @deprecated False in repros of 0.4.0. Seedbed reads the behaviour of this name. */
+  /** @deprecated Seedbed reads the behaviour `followsLinux` (behaviours.ts) instead. False in repros of 0.4.0. */
   get followsLinux(): boolean {
     return behavioursOn(this).followsLinux;
   }
@@ -89,7 +92,10 @@ export abstract class DeprecatedFields {
     this.#change({ followsLinux });
   }
 
-  /** @deprecated False in repros of 0.5.0 and earlier. Seedbed reads the behaviour of this name. */
+  /**
+   * @deprecated Seedbed reads the behaviour `spreadsStalls` (behaviours.ts) instead. False in repros of 0.5.0 and
+   * earlier.
+   */
   get spreadsStalls(): boolean {
     return behavioursOn(this).spreadsStalls;
   }
@@ -98,7 +104,10 @@ export abstract class DeprecatedFields {
     this.#change({ spreadsStalls });
   }
 
-  /** @deprecated Null in repros of 0.5.0 and earlier. Seedbed reads `config.stableSeed` and `followsRedis`. */
+  /**
+   * @deprecated Seedbed reads `config.stableSeed` and the behaviour `followsRedis` instead. Null in repros of 0.5.0 and
+   * earlier.
+   */
   get redisSeed(): string | null {
     return behavioursOn(this).followsRedis ? this.config.stableSeed : null;
   }
@@ -108,7 +117,9 @@ export abstract class DeprecatedFields {
     this.#change({ followsRedis: stableSeed !== null });
   }
 
-  /** @deprecated False in repros of 0.6.0 and earlier. Seedbed reads the behaviours instead. */
+  /**
+   * @deprecated Seedbed reads the individual behaviours (behaviours.ts) instead. False in repros of 0.6.0 and earlier.
+   */
   get hasFixes07(): boolean {
     return this.#hasFixes07;
   }
@@ -117,13 +128,16 @@ export abstract class DeprecatedFields {
     this.#change({}, value);
   }
 
-  /** Replaces the behaviours that the world carries. `hasFixes07` has no effect on the other three fields. */
+  /**
+   * Applies `changes` to the behaviours attached to this world. Setting `hasFixes07` to false does not affect
+   * `followsLinux`, `spreadsStalls` or `followsRedis`.
+   */
   #change(changes: Partial<Behaviours>, hasFixes07: boolean = this.#hasFixes07): void {
     this.#assigned = { ...(this.#assigned ?? behavioursOn(this)), ...changes };
     this.#hasFixes07 = hasFixes07;
     const { followsLinux, spreadsStalls, followsRedis } = this.#assigned;
     const limited = behavioursOn({ ...carrying(this.#assigned), hasFixes07 });
-    // Assigning the carrier's own `hasFixes07` would call the setter again.
+    // Omit `hasFixes07` from the assignment, because assigning it would call its setter and recurse.
     const { hasFixes07: _, ...carrier } = carrying({ ...limited, followsLinux, spreadsStalls, followsRedis });
     Object.assign(this, carrier);
   }
@@ -141,12 +155,15 @@ function forward(prototype: DeprecatedFields, name: string, record: "config" | "
   });
 }
 
-/** The deprecated members of a host's globals, which repeat those of its world. */
+/** Returns the deprecated members of a host's globals, which are copies of the world's deprecated fields. */
 export function deprecatedGlobals(world: DeprecatedFields): Partial<HostGlobals> {
   return { followsLinux: world.followsLinux, spreadsStalls: world.spreadsStalls, redisSeed: world.redisSeed };
 }
 
-/** The members that a program's own Kernel, which it may pass to `Network`, has in place of `config` and `hooks`. */
+/**
+ * Deprecated members of `Kernel`. A user's own `Kernel`, such as one passed to `Network`, may have these instead of
+ * `config` and `hooks`.
+ */
 export type DeprecatedKernelFields = {
   /** @deprecated Use `hooks`. */
   readonly tap?: Hooks["tap"];
@@ -154,8 +171,10 @@ export type DeprecatedKernelFields = {
   readonly hasCommandPoints?: boolean;
   /** @deprecated Use `config`. */
   readonly isCopying?: boolean;
-  /** @deprecated False in repros of 0.4.0. Seedbed reads the behaviour of this name. */
+  /** @deprecated Seedbed reads the behaviour `followsLinux` (behaviours.ts) instead. False in repros of 0.4.0. */
   readonly followsLinux?: boolean;
-  /** @deprecated False in repros of 0.6.0 and earlier. Seedbed reads the behaviours instead. */
+  /**
+   * @deprecated Seedbed reads the individual behaviours (behaviours.ts) instead. False in repros of 0.6.0 and earlier.
+   */
   readonly hasFixes07?: boolean;
 };

@@ -10,7 +10,7 @@ export class Digest {
   #b = 0x85a308d3 | 0;
   #length = 0;
 
-  /** Mixes one 32-bit integer. */
+  /** Mixes one 32-bit integer into the digest. */
   word(value: number): void {
     const w = value | 0;
     const a = Math.imul(this.#a ^ w, 0x9e3779b1);
@@ -20,7 +20,7 @@ export class Digest {
     this.#length = (this.#length + 1) | 0;
   }
 
-  /** Mixes an integer of up to 53 bits. */
+  /** Mixes an integer of up to 53 bits into the digest. */
   wide(value: number): void {
     this.word(value | 0);
     this.word((value / 4294967296) | 0);
@@ -31,7 +31,7 @@ export class Digest {
     for (let i = 0; i < value.length; i++) this.word(value.charCodeAt(i));
   }
 
-  /** 16 hexadecimal digits of all that was mixed so far. */
+  /** Returns the current digest as 16 hexadecimal digits. */
   hex(): string {
     const a = avalanche(this.#a ^ this.#length);
     const b = avalanche(this.#b ^ a);

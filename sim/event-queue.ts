@@ -1,17 +1,20 @@
 /**
- * The event queue: a binary heap on (timeUs, tie order, sequence) in typed arrays, with positions, so that a cancelled
- * event leaves it at once.
+ * The event queue: a binary heap ordered by (time, tie order, sequence number), stored in typed arrays. It tracks each
+ * event's position in the heap, so a cancelled event is removed immediately.
  *
- * The tie order is not stored but asked for when two times are equal, which is rare: it is a pure function of what the
- * event is, decided by the strategy of the run. When the strategy changes, `rebuild` restores the heap.
+ * The tie order is not stored. It is a pure function of the event, set by the run's strategy, and is computed only when
+ * two times are equal, which is rare. If the function changes, `rebuild` restores the heap.
  */
 
 import { assertInvariant } from "./invariant.ts";
 
-/** Says where an event goes among those at the same time; smaller runs first, equal means by sequence. */
+/**
+ * Returns the rank of an event among the events at the same time. Smaller ranks run first, and equal ranks run in the
+ * order of scheduling.
+ */
 export type TieOrder = (tieKey: number, timeUs: number) => number;
 
-/** What the queue keeps for an event; the queue owns these objects and uses them again. */
+/** The fields of a queued event. `pop` overwrites an existing object of this type, so copy it to keep it. */
 export type QueuedEvent<K, O> = {
   id: number;
   timeUs: number;
@@ -26,7 +29,10 @@ export type QueuedEvent<K, O> = {
 
 const SLOTS_MAX = 1 << 22;
 
-/** An integer out of a Float64Array is a float to V8, which then boxes every field that it, or a sum with it, is put in. */
+/**
+ * Converts an integer read from a Float64Array to a small integer if it fits. V8 treats the value as a float otherwise,
+ * and boxes every field in which it, or a sum with it, is stored.
+ */
 function unboxed(integer: number): number {
   return integer < 0x8000_0000 ? integer | 0 : integer;
 }
@@ -35,7 +41,7 @@ export class EventQueue<K, O> {
   #tieOrder: TieOrder;
   #size = 0;
   #sequence = 0;
-  // By slot.
+  // The following arrays are indexed by slot. Each pending event occupies one slot.
   #seq: Float64Array;
   #tie: Int32Array;
   #sync: Uint8Array;
@@ -48,13 +54,17 @@ export class EventQueue<K, O> {
   #free: Int32Array;
   #freeCount = 0;
   #slotCount = 0;
-  // By place in the heap: the slot. Invariant: #position[#heap[i]] === i.
+  // The slot of the event at each position of the heap. Invariant: #position[#heap[i]] === i.
   #heap: Int32Array;
-  /** By place too: a comparison then reads two neighbours. */
+  /**
+   * The time of the event at each position of the heap. It is indexed by position, not by slot, so that comparing
+   * siblings reads adjacent memory.
+   */
   #time: Float64Array;
   /**
-   * Place 0 was popped, and still counts in #size. Most events schedule one that is due soon: it sinks from there by a step
-   * or two, where the last one would sink through the whole heap, and the new one rise again.
+   * True if the root was popped and not yet refilled; it still counts in `#size`. Most events schedule another that is
+   * due soon. That event can take the root and sink a level or two. Refilling at once would sink the last event through
+   * the whole heap, and then raise the new one.
    */
   #isRootVacant = false;
 
@@ -74,13 +84,13 @@ export class EventQueue<K, O> {
     return this.#isRootVacant ? this.#size - 1 : this.#size;
   }
 
-  /** The time of the next event; Infinity when there is none. */
+  /** The time of the next event, or Infinity if the queue is empty. */
   get nextTimeUs(): number {
     this.#fillRoot();
     return this.#size === 0 ? Number.POSITIVE_INFINITY : this.#time[0]!;
   }
 
-  /** Whose the next event is; null when there is none. */
+  /** The owner of the next event, or null if the queue is empty. */
   get nextOwner(): O | null {
     this.#fillRoot();
     return this.#size === 0 ? null : this.#owner[this.#heap[0]!]!;
@@ -91,10 +101,13 @@ export class EventQueue<K, O> {
     return this.#size === 0 ? null : this.#kind[this.#heap[0]!]!;
   }
 
-  /** Gives the next event a later time, behind what was put off to it before; it keeps its id. */
+  /**
+   * Moves the next event to a later time, and gives it a new sequence number, so that it follows events postponed to
+   * that time earlier. The event keeps its ID.
+   */
   postponeNext(timeUs: number): void {
     this.#fillRoot();
-    const slot = this.#heap[0]!; // there is one
+    const slot = this.#heap[0]!; // The caller has checked that the queue is not empty.
     this.#seq[slot] = this.#sequence++;
     this.#down(0, slot, timeUs);
   }
@@ -115,7 +128,7 @@ export class EventQueue<K, O> {
     return this.#generation[slot]! * SLOTS_MAX + slot;
   }
 
-  /** Takes the next event into `into`; false when there is none. */
+  /** Removes the next event and copies its fields into `into`. Returns false if the queue is empty. */
   pop(into: QueuedEvent<K, O>): boolean {
     this.#fillRoot();
     if (this.#size === 0) return false;
@@ -138,7 +151,7 @@ export class EventQueue<K, O> {
     return this.#slotOf(id) >= 0;
   }
 
-  /** Removes a pending event; false when it is not pending. */
+  /** Removes a pending event. Returns false if the event is not pending. */
   cancel(id: number): boolean {
     this.#fillRoot();
     const slot = this.#slotOf(id);
@@ -148,7 +161,9 @@ export class EventQueue<K, O> {
     return true;
   }
 
-  /** Gives a pending event another time; it keeps its sequence. False when it is not pending. */
+  /**
+   * Changes the time of a pending event, which keeps its sequence number. Returns false if the event is not pending.
+   */
   move(id: number, timeUs: number): boolean {
     this.#fillRoot();
     const slot = this.#slotOf(id);
@@ -157,20 +172,21 @@ export class EventQueue<K, O> {
     return true;
   }
 
-  /** Restores the heap after the tie order has changed its mind. */
+  /** Replaces the function that orders simultaneous events, and restores the heap order. */
   rebuild(tieOrder: TieOrder): void {
     this.#fillRoot();
     this.#tieOrder = tieOrder;
     for (let i = (this.#size >> 1) - 1; i >= 0; i--) this.#down(i, this.#heap[i]!, this.#time[i]!);
   }
 
-  /** Throws when the heap does not hold together. */
+  /** Throws if the heap's invariants are violated. */
   assertSound(): void {
     this.#fillRoot();
     for (let i = 0; i < this.#size; i++) {
       const slot = this.#heap[i]!;
       assertInvariant(this.#position[slot] === i, `event ${slot} is at place ${i} of the queue`);
-      // Ties are left out: to ask for their order is a draw, which `choices` would count.
+      // Do not check the order of simultaneous events: computing it is a random draw, which would be recorded among the
+      // run's choices.
       const parentUs = this.#time[(i - 1) >> 1] ?? 0;
       assertInvariant(parentUs <= this.#time[i]!, `event ${slot} is not earlier than the one above it`);
     }
@@ -212,7 +228,7 @@ export class EventQueue<K, O> {
   #release(slot: number): void {
     this.#position[slot] = -1;
     this.#generation[slot] = (this.#generation[slot]! + 1) & 0x7fffffff;
-    // Payloads are dropped at once: a dead host's memory must not hang on a free slot.
+    // Clear the references immediately, so that a free slot does not keep a dead host's memory alive.
     this.#kind[slot] = null;
     this.#owner[slot] = null;
     this.#a[slot] = undefined;
@@ -226,19 +242,22 @@ export class EventQueue<K, O> {
     this.#fill(0);
   }
 
-  /** The last event of the heap takes the place of one that has left. */
+  /** Fills a vacated position of the heap with the heap's last event. */
   #fill(place: number): void {
     const last = --this.#size;
     if (place < last) this.#settle(place, this.#heap[last]!, this.#time[last]!);
   }
 
-  /** Is the event in slot `x`, due at `timeUs`, ahead of that at this place of the heap? */
+  /** True if the event in slot `x`, due at `timeUs`, must run before the event at heap position `place`. */
   #isBefore(x: number, timeUs: number, place: number): boolean {
     const otherUs = this.#time[place]!;
     return timeUs === otherUs ? this.#winsTie(x, this.#heap[place]!, timeUs) : timeUs < otherUs;
   }
 
-  /** Apart from #isBefore, which is then small enough to be inlined. */
+  /**
+   * True if the event in slot `x` must run before the simultaneous event in slot `y`. This is separate from
+   * `#isBefore`, so that that method is small enough to be inlined.
+   */
   #winsTie(x: number, y: number, timeUs: number): boolean {
     const kx = this.#tie[x]!;
     const ky = this.#tie[y]!;
@@ -275,7 +294,8 @@ export class EventQueue<K, O> {
       if (child + 1 < size) {
         const leftUs = time[child]!;
         const rightUs = time[child + 1]!;
-        // As a sum, without a branch: no processor predicts which child is due first.
+        // Select the earlier child by addition instead of a branch, because the processor cannot predict this
+        // comparison.
         child += +(leftUs === rightUs ? this.#winsTie(heap[child + 1]!, heap[child]!, leftUs) : false);
         child += +(rightUs < leftUs);
       }

@@ -1,16 +1,22 @@
 /**
- * The fate of a single packet, held by a choice: it is lost, or takes a given time. Nothing is ever drawn at such an
- * address. What faults do to packets is noted in the same form, so that a few choices can stand in for a fault.
+ * Records the fates of single packets. A fate says that a packet is lost or takes a given time to arrive. It has the
+ * form of a `Choice`, at an address that is never drawn at random. The effects of faults on packets are recorded as
+ * fates, so that a few choices can replace a whole fault.
  */
 import { type Choice, PURPOSE } from "./kernel.ts";
 
-/** The bits of a packet that is lost. Any others are the microseconds from its sending to its arrival. */
+/**
+ * The value of a `Choice` that makes a packet get lost. Any other value is the packet's transit time in microseconds.
+ */
 export const FATE_LOST = 0xffffffff;
 
-/** A fault that touches more packets than this is not about single ones. */
+/**
+ * Maximum number of packet fates recorded per fault. A fault that affects more packets is not worth replacing by
+ * individual choices.
+ */
 const FATES_MAX = 256;
 
-/** The packets that one fault lost or made late. `fault` is its place in the plan. */
+/** The packets that one fault dropped or delayed. `fault` is the fault's index in the plan. */
 export type FaultFates = { readonly fault: number; readonly choices: readonly Choice[] };
 
 export function isFate({ at }: Choice): boolean {
@@ -26,7 +32,10 @@ export class FateLog {
     else if (choices.length <= FATES_MAX) choices.push(choice);
   }
 
-  /** Of the faults whose packets are all known. A packet may be there twice: its later fate counts. */
+  /**
+   * Returns the packets that each fault affected, omitting faults that affected more than `FATES_MAX`. If a packet is
+   * listed twice, its later entry applies.
+   */
   complete(): readonly FaultFates[] {
     return [...this.#byFault].flatMap(([fault, choices]) => (choices.length > FATES_MAX ? [] : [{ fault, choices }]));
   }

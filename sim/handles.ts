@@ -1,46 +1,61 @@
-/** The functions that one boot of a program offers to the test side, which finds them in `Machine.handle`. */
+/** Holds the functions that one boot of a program exposes to the test, which reads them from `Machine.handle`. */
 import type { Host } from "./host.ts";
 
 export type Handle = {
-  /** Returns a module's exports, or what a program has returned. Call its functions only in an event of the host. */
+  /**
+   * Returns a module's exports, or the value that a program returned. Call the functions in it only during an event of
+   * the host.
+   */
   read?: () => unknown;
-  /** What each `read` so far offers, since the parts of a composition share a boot. */
+  /**
+   * A reader for each handle that was offered during this boot. There are several if the program is composed of parts.
+   */
   readonly all: (() => Offer)[];
-  /** `read` will follow once the program has started. */
+  /** True if `read` will be set once the program has started. */
   isExpected?: boolean;
-  /** A script may call it, so the program need not listen to anything. */
+  /** True if a script may call the handle's functions, so the program need not listen on any port. */
   isScripted?: boolean;
 };
 
-/** A symbol, so that no export of a program is taken for it. */
+/**
+ * The key under which an `Offer` stores the name prefix of its part. It is a symbol, so that it cannot collide with a
+ * program's exports.
+ */
 export const PART_PREFIX: unique symbol = Symbol("part");
 
-/** What Seedbed calls of a handle by itself. */
+/**
+ * The members of a program's handle that Seedbed calls automatically, namely `actions` and `state`, with metadata about
+ * them.
+ */
 export type Offer = {
   readonly [name: string]: unknown;
   readonly actions?: unknown;
   readonly state?: unknown;
   /**
-   * Absent if the test has declared that the actions are meant for Seedbed. Otherwise "presumed", or "foreign" if they
-   * are evidently not. Only a given plan calls foreign ones.
+   * Says whether `actions` is meant for Seedbed. Absent if the test has declared that it is. Otherwise "presumed", or
+   * "foreign" if it evidently has another purpose. Generated plans never call foreign actions; only a plan that the
+   * user supplies does.
    */
   readonly actionsAre?: "presumed" | "foreign";
-  /** The test has not declared that `state` is meant for Seedbed. */
+  /** Set if Seedbed only presumes that `state` is meant for it, because the test has not declared so. */
   readonly isStatePresumed?: true;
-  /** Its `state` passes on any arguments, as the client of an API does, so it may need some. */
+  /**
+   * Set if the function `state` forwards whatever arguments it gets, as the client of an API does, so it may require
+   * arguments.
+   */
   readonly isStateForwarded?: true;
-  /** In a composition, the prefix of the program's part, such as "store/". */
+  /** If the program is one part of a composition, the name prefix of that part, such as "store/". */
   readonly [PART_PREFIX]?: string;
 };
 
-/** Handles whose actions and state were registered with Seedbed, as those of Go programs are. */
+/** The handles whose `actions` and `state` were explicitly registered with Seedbed, as those of Go programs are. */
 export const registeredOffers: WeakSet<object> = new WeakSet();
 
 type View = (offer: Offer) => Offer;
 
 const VIEW = Symbol("view");
 
-/** Wrappers copy a Host, but keep its `boot`. */
+/** The handle of each boot. The key is `host.boot`, because wrappers copy a `Host` but keep its `boot` object. */
 const handles: WeakMap<Host["boot"], Handle> = new WeakMap();
 
 export function handleOf({ boot }: Pick<Host, "boot">): Handle {
@@ -48,7 +63,7 @@ export function handleOf({ boot }: Pick<Host, "boot">): Handle {
   return handles.get(boot)!;
 }
 
-/** Makes `functions` the handle of this boot, unless it is undefined, and returns it. */
+/** Makes `functions` the handle of the host's current boot, unless `functions` is undefined. Returns `functions`. */
 export function offerHandle<T>(host: Host, functions: T): T {
   if (functions !== undefined) offerLazily(host, () => functions);
   return functions;
@@ -59,7 +74,10 @@ export function offerLazily(host: Host, read: () => unknown): void {
   Object.assign(handleOf(host), { read }).all.push(() => view(Object(read())));
 }
 
-/** A copy of the host, whose program's offers pass through `view`, and then through any view that the host has. */
+/**
+ * Returns a copy of the host that transforms every handle offered through it: first with `view`, and then with any view
+ * that `host` already has.
+ */
 export function withView(host: Host, view: View): Host {
   const outer = viewOn(host);
   return { ...host, ...{ [VIEW]: (offer: Offer) => outer(view(offer)) } };

@@ -1,9 +1,9 @@
 /**
- * The hashes of the simulator: integer arithmetic only, the same on every engine.
+ * The simulator's hash functions. They use only integer arithmetic, so results are the same on every engine.
  *
- * `hashText` names things once (streams, consumers, kinds). `keyed` decides single outcomes: a counter-based
- * generator, so that each outcome has an address and adding one moves no other (Salmon et al., "Parallel random
- * numbers: as easy as 1, 2, 3", SC 2011, for the idea; the mixing steps are MurmurHash3's, which are public domain).
+ * `hashText` hashes names (of streams, consumers and event kinds). `keyed` is a counter-based random generator: each
+ * outcome has an address, so adding one outcome changes no other. The idea is from Salmon et al., "Parallel random
+ * numbers: as easy as 1, 2, 3" (SC 2011). The mixing steps are MurmurHash3's, which are in the public domain.
  */
 
 export type Hash64 = { readonly lo: number; readonly hi: number };
@@ -32,12 +32,12 @@ function absorb(before: number, text: string, mask: number): number {
 
 const TEXT_SEED = 0x9747b28c | 0;
 
-/** 32 bits of a text, over its UTF-16 units; unsigned. */
+/** Returns an unsigned 32-bit hash of a string's UTF-16 code units. */
 export function hashText32(text: string): number {
   return avalanche(absorb(TEXT_SEED, text, 0) ^ text.length);
 }
 
-/** The hashText32 of these texts with blanks between them, which are not put together for that. */
+/** Returns `hashText32(words.join(" "))` without building the joined string. */
 export function hashWords(words: readonly string[]): number {
   let state = TEXT_SEED;
   let length = -1;
@@ -48,13 +48,13 @@ export function hashWords(words: readonly string[]): number {
   return avalanche(state ^ Math.max(0, length));
 }
 
-/** 64 bits of a text; `lo` is its hashText32. */
+/** Returns a 64-bit hash of a string. Its `lo` half equals `hashText32(text)`. */
 export function hashText(text: string): Hash64 {
   const lo = hashText32(text);
   return { lo, hi: avalanche(absorb(0x3c6ef372, text, 0x5bd1e995) ^ lo) };
 }
 
-/** 32 uniform bits for (seed, consumer, ordinal, purpose). */
+/** Returns 32 uniform random bits that depend only on the seed, the consumer, the ordinal and the purpose. */
 export function keyed(seed: Hash64, consumer: Hash64, ordinal: number, purpose: number): number {
   let h = rounds(seed.lo | 0, consumer.lo | 0);
   h = rounds(h, ordinal | 0);
@@ -65,7 +65,7 @@ export function keyed(seed: Hash64, consumer: Hash64, ordinal: number, purpose: 
   return avalanche(h);
 }
 
-/** A value from 0 to bound - 1 out of 32 uniform bits. The bias is below bound / 2^32. */
+/** Maps 32 uniform bits to an integer from 0 to `bound` - 1. The bias is below bound / 2^32. */
 export function scale(bits: number, bound: number): number {
   return Math.floor((bits / 4294967296) * bound);
 }

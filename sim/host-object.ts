@@ -1,6 +1,6 @@
 /**
- * The Host of one incarnation, as its program sees it, over the kernel. Every call first passes the gate: inert after
- * the end, an error outside an event of its own.
+ * Implements the `Host` API for one boot of a program, on top of the kernel. Calls are guarded by `Kernel.enter`: they
+ * do nothing after the boot has ended, and throw outside the boot's own events.
  */
 import { AGREE } from "./agreement.ts";
 import { assertDelay, logDetails } from "./arguments.ts";
@@ -54,7 +54,7 @@ export class SimulatedHost {
     };
   }
 
-  /** The delays with which the pending timers were set. */
+  /** Returns the original delays of all pending timers, including those that a guest's runtime manages. */
   timerDelaysUs(): number[] {
     return [...this.#timers.list().map(({ delayUs }) => delayUs), ...this.#guestDelaysUs()];
   }
@@ -64,8 +64,8 @@ export class SimulatedHost {
   }
 
   /**
-   * After a change of the drift: pending timers move to where the clock now reaches them. Calls back for each that
-   * fires at another time.
+   * Reschedules the pending timers after the clock's drift has changed. Calls `onMoved` for each timer whose true
+   * firing time changes.
    */
   moveTimers(onMoved: () => void): void {
     const { clock } = this.#parts;
@@ -83,7 +83,10 @@ export class SimulatedHost {
     return this.#world.enter(this.incarnation);
   }
 
-  /** What the program is given. It has no accessors: with them the engine would keep it as a dictionary. */
+  /**
+   * Creates the `Host` object that the program receives. The object has no getters, because V8 would then store it as a
+   * slow dictionary.
+   */
   face(net: Net, disk: Disk, exit: (reason: string) => void): Host {
     const world = this.#world;
     const { name, offsetUsMax } = this.#parts;
@@ -157,7 +160,10 @@ export class SimulatedHost {
     return this.#parts.clock.monotonicUs(this.#threadUs());
   }
 
-  /** True time as the thread of the program has it: a call that blocked has taken its time. */
+  /**
+   * Returns the true time as the program's thread sees it. After a blocking call, this is the time at which that call
+   * ends.
+   */
   #threadUs(): number {
     return Math.max(this.#world.nowUs, this.incarnation.busyUntilUs ?? 0);
   }
@@ -208,7 +214,7 @@ export class SimulatedHost {
   #violate(property: string, details?: () => PlainData): void {
     const { world, name } = this.#parts;
     const event = { host: name, timeUs: world.nowUs, eventIndex: world.eventCount };
-    // A program without types may pass the values themselves.
+    // A JavaScript caller may pass the details themselves instead of a function.
     const shown = (typeof details === "function" ? details() : details) ?? null;
     world.trace("property.violated", name, { property, details: shown });
     world.properties.violate({ property, ...event, details: shown });
@@ -216,7 +222,7 @@ export class SimulatedHost {
 
   #gatedRandom(): HostRandom {
     const random = this.#random;
-    // An ended incarnation draws from a stream that nobody else has, so that the draw touches nothing.
+    // After the boot has ended, draws use a private stream, so that they cannot affect the run.
     const inert = new Random(`inert/${hashText(this.#parts.name).lo}`, "inert");
     const stream = (): Random => (this.#enter() ? random : inert);
     return {
@@ -287,7 +293,8 @@ export class SimulatedHost {
 const TIMER: EventKind = {
   name: "timer",
   sync: null,
-  // One that waited for a paused host is not in the queue, and may be cancelled all the same.
+  // A timer that was deferred while its host was paused can be cancelled after it left the event queue, so check that
+  // it is still pending.
   run: (timer: PendingTimer, timers: PendingTimers) => (timers.delete(timer) ? timer.callback() : undefined),
 };
 

@@ -7,7 +7,7 @@
  * After an incarnation ends, calls on its Host have no effect, and the promises that they return never settle.
  */
 
-/** JSON-like values and byte arrays: what may cross between hosts and into traces. */
+/** JSON-like values and byte arrays, which can be passed between hosts and recorded in traces. */
 export type PlainData =
   | null
   | boolean
@@ -18,8 +18,8 @@ export type PlainData =
   | { readonly [key: string]: PlainData | undefined };
 
 /**
- * The code that a host runs. It is called with a new Host at every boot; only the disk survives a restart. By the second
- * signature, it may return any value, such as a handle for scripts.
+ * The code that a host runs. It is called with a new Host at every boot; only the disk survives a restart. The second
+ * signature allows it to return any value, such as a handle for scripts.
  */
 export type Program = ((host: Host) => void | Promise<void>) | ((host: Host) => void);
 
@@ -81,22 +81,26 @@ export type Host = {
    */
   agree?(key: string | number, value: unknown): void;
   /**
-   * Declares a reachability property: the condition should be true in at least one run of a campaign. `distance` is how
-   * far it is from true, in any unit. If no run reaches it, `campaign --verbose` lists `name` with the closest run.
+   * Declares a reachability property: the condition should be true in at least one run of a campaign. `distance`
+   * measures how far the condition is from being true, in any unit. If it is never true, `campaign --verbose` lists
+   * `name` with the closest run.
    */
   sometimes(condition: boolean, name: string, distance?: number): void;
   /** Same as `sometimes(true, name)`. Call `sometimes(false, name)` at boot to declare it. */
   reachable(name: string): void;
   /**
-   * Occasionally returns true, so that the program can force a rare code path. Requires the setting `isBuggified`; one
-   * name in four is enabled in a run.
+   * Occasionally returns true, so that the program can force a rare code path. Requires the setting `isBuggified`. Each
+   * run enables about a quarter of the names.
    */
   buggify(name: string): boolean;
 };
 
 /** Publishes observations of one kind, like `node:diagnostics_channel`. */
 export type Channel<Data> = {
-  /** Use this only to skip building data for `publish`. No other behavior may depend on it. */
+  /**
+   * True if any listener would receive the data. Use this only to skip building data for `publish`. No other behavior
+   * may depend on it.
+   */
   readonly hasSubscribers: boolean;
   /** Passes the data to the monitors that listen to this kind. */
   publish(data: Data): void;
@@ -130,14 +134,14 @@ export type Clock = {
 
 /** The options of `timers.after`. */
 export type TimerOptions = {
-  /** Declares that the callback queues no microtasks, so the simulator can skip the barrier after it. */
+  /** Declares that the callback queues no microtasks, so the simulator need not drain the microtask queue after it. */
   readonly sync?: boolean;
 };
 
 /** A pending callback of `timers.after`. */
 export type Timer = { cancel(): void };
 
-/** The timers of one boot. They end with it. */
+/** The timers of one boot. Pending timers are cancelled when the boot ends. */
 export type Timers = {
   /** Calls back after `delayUs` of this host's monotonic clock; 0 means the next event. */
   after(delayUs: number, callback: () => void | Promise<void>, options?: TimerOptions): Timer;
@@ -147,31 +151,36 @@ export type Timers = {
 
 /** A seeded random stream, separate for each host and boot. */
 export type HostRandom = {
-  /** An integer from 0 to 2^32 - 1. */
+  /** Returns a random integer from 0 to 2^32 - 1. */
   uint32(): number;
-  /** An integer from 0 to bound - 1. */
+  /** Returns a random integer from 0 to `bound` - 1. */
   below(bound: number): number;
-  /** An integer from min to max, both included. */
+  /** Returns a random integer from `min` to `max`, inclusive. */
   between(min: number, max: number): number;
-  /** True with a probability in parts per million: 500_000 is one half. */
+  /** Returns true with the given probability in parts per million: 500_000 is one half. */
   chance(perMillion: number): boolean;
-  /** One of the items, each equally likely. The list must not be empty. */
+  /** Returns one of the items, each equally likely. The list must not be empty. */
   pick<T>(items: readonly T[]): T;
 };
 
-/** A port on a host, which is given by its name. */
+/** A network address: the name of a host, and a port. */
 export type Address = { readonly host: string; readonly port: number };
 
 /**
- * Converts a protocol's messages to and from bytes. A receiver gets what its `decode` makes of the sender's `encode`, on
- * both hosts. To survive corruption, add a checksum in `encode` and verify it in `decode`.
+ * Converts a protocol's messages to and from bytes. In simulation and in production, the receiver gets the result of
+ * its `decode` applied to the output of the sender's `encode`. To survive corruption, add a checksum in `encode` and
+ * verify it in `decode`.
  */
 export type Codec<M> = {
-  /** The type of a message, for traces and for triggers ("append", "vote"); from a small fixed set. */
+  /**
+   * Returns the type of a message, such as "append" or "vote", for traces and triggers. Types must come from a small
+   * fixed set.
+   */
   typeOf(message: M): string;
   /**
-   * For a codec of bytes or text: the message as one line for traces, and a name that replaces its type there.
-   * Triggers match both the name and the type. Neither enters the digest.
+   * Describes a message of raw bytes or text for traces. Returns a one-line `text`, and optionally a `name` that is
+   * shown instead of the message's type. Triggers match both the name and the type. The description does not affect the
+   * digest.
    */
   describe?(message: M): { readonly text: string; readonly name?: string | undefined };
   /** Returns exactly `encode(message).length`, without encoding. If absent, `encode` is called. */
@@ -182,7 +191,10 @@ export type Codec<M> = {
   decode(bytes: Uint8Array): M;
 };
 
-/** What `openJournal` observes. In a simulation only explanations get it, since a new trigger would change plans. */
+/**
+ * The kind of observation that `openJournal` publishes. In a simulation, only explanations of runs receive it, because
+ * a new trigger point would change generated plans.
+ */
 export const JOURNAL_STEP = "seedbed.journal";
 
 /** The largest payload of a UDP datagram. The production host drops a larger message. */
@@ -190,19 +202,19 @@ export const DATAGRAM_BYTES_MAX = 65_507;
 
 /** The options of `net.open`. */
 export type DatagramOptions<M> = {
-  /** The port to bind, or 0 for a free one, which an earlier socket may have had. */
+  /** The port to bind. With 0, a free port is chosen, which an earlier socket may have used. */
   readonly port: number;
-  /** Converts the messages. `jsonCodec()` suits most protocols. */
+  /** Encodes and decodes the messages. `jsonCodec()` suits most protocols. */
   readonly codec: Codec<M>;
   /** Called for each message that arrives, with its sender. */
   readonly onMessage: (message: M, from: Address) => void | Promise<void>;
-  /** onMessage is synchronous; see TimerOptions.sync. */
+  /** Declares that `onMessage` queues no microtasks, which lets the simulator run faster. See `TimerOptions.sync`. */
   readonly sync?: boolean;
 };
 
 /** An unreliable datagram socket: messages may be lost, duplicated, reordered, delayed or corrupted. */
 export type DatagramSocket<M> = {
-  /** The address that it is bound to. */
+  /** The address to which the socket is bound. */
   readonly address: Address;
   /** Sends a copy of the message as it is now. An unreachable destination is not an error. */
   send(to: Address, message: M): void;
@@ -222,10 +234,11 @@ export type NetErrorCode =
 
 /** The error of a socket or a connection. */
 export class NetError extends Error {
-  /** The cause, as Node names it. */
+  /** The error code, such as "ECONNRESET", with the same meaning as in Node. */
   readonly code: NetErrorCode;
   constructor(code: NetErrorCode, message: string) {
-    // Such errors are answers, not accidents: a protocol meets thousands of them, and a stack costs more than all else.
+    // Do not capture a stack trace. These errors are expected results, a run can have thousands, and the stack is their
+    // main cost.
     const limit = Error.stackTraceLimit;
     Error.stackTraceLimit = 0;
     super(`${code}: ${message}`);
@@ -239,17 +252,28 @@ export class NetError extends Error {
 export type ConnectionHandlers = {
   /** Called with the next bytes of the stream. */
   onData(bytes: Uint8Array): void | Promise<void>;
-  /** The send buffer fell below the high-water mark again after write returned false. */
+  /** Called when the send buffer has room again after `write` returned false. */
   onDrain?(): void | Promise<void>;
-  /** The peer has finished sending (FIN). This side can still write, and only a write reveals a later reset. */
+  /**
+   * Called when the peer has finished sending (FIN). This side can still write, and only a write reveals a later reset.
+   */
   onEnd?(): void | Promise<void>;
-  /** Called once, last; error is null after an orderly end of both directions, which does not prove delivery. */
+  /**
+   * Called once, as the connection's last event. `error` is null if both directions ended normally, which does not
+   * prove that the data was delivered.
+   */
   onClose?(error: NetError | null): void | Promise<void>;
-  /** All of these handlers are synchronous; see TimerOptions.sync. */
+  /**
+   * Declares that none of these handlers queues microtasks, which lets the simulator run faster. See
+   * `TimerOptions.sync`.
+   */
   readonly sync?: boolean;
 };
 
-/** Sends a probe after `idleUs` of silence from the peer, then one every `intervalUs` until it responds. */
+/**
+ * Configures TCP keep-alive. A probe is sent after `idleUs` of silence from the peer, and then every `intervalUs` until
+ * the peer responds or `probesMax` probes are unanswered.
+ */
 export type KeepAliveOptions = { readonly idleUs: number; readonly intervalUs: number; readonly probesMax: number };
 
 /** An ordered byte stream, like TCP. Chunk boundaries are not preserved. */
@@ -269,7 +293,7 @@ export type Connection = {
   reset(): void;
   /** Stops delivering the peer's data and events until `resume`. The peer blocks once the receive buffer is full. */
   pause(): void;
-  /** Continues the delivery after `pause`. */
+  /** Resumes delivering the peer's data and events after `pause`. */
   resume(): void;
   /**
    * Enables keep-alive probes, or disables them with null (the default). The connection fails with ECONNRESET if the
@@ -300,9 +324,9 @@ export type Net = {
   /** Opens a datagram socket. Throws NetError EADDRINUSE when the port is taken. Port 0 chooses a free one. */
   open<M>(options: DatagramOptions<M>): DatagramSocket<M>;
   /**
-   * Throws NetError EADDRINUSE if the port is taken. `accept` returns the handlers for each new connection.
-   * `backlogMax` (default 128) limits the connections waiting to be accepted. The network option `stream.backlogMax`,
-   * if set, is both its default and its maximum.
+   * Listens for connections on a port. Throws NetError EADDRINUSE if the port is taken. `accept` returns the handlers
+   * for each new connection. `backlogMax` (default 128) limits the connections waiting to be accepted. The network
+   * option `stream.backlogMax`, if set, is both its default and its maximum.
    */
   listen(
     port: number,
@@ -331,10 +355,11 @@ export type DiskErrorCode =
 
 /** The error of a call on a disk or a file. */
 export class DiskError extends Error {
-  /** The cause, as Node names it. */
+  /** The error code, such as "ENOENT", with the same meaning as in Node. */
   readonly code: DiskErrorCode;
   constructor(code: DiskErrorCode, message: string) {
-    // Such errors are answers, not accidents: a protocol meets thousands of them, and a stack costs more than all else.
+    // Do not capture a stack trace. These errors are expected results, a run can have thousands, and the stack is their
+    // main cost.
     const limit = Error.stackTraceLimit;
     Error.stackTraceLimit = 0;
     super(`${code}: ${message}`);
@@ -351,7 +376,10 @@ export class DiskError extends Error {
 export type Disk = {
   /** Opens a file. `create` creates it if it is missing; with `exclusive`, an existing file is EEXIST. */
   open(path: string, options?: { readonly create?: boolean; readonly exclusive?: boolean }): Promise<File>;
-  /** Replaces `to` if it is a file. Atomic, and durable only after the directories are synced. */
+  /**
+   * Renames a file or directory, replacing `to` if it is a file. The rename is atomic, but durable only after both
+   * parent directories are synced.
+   */
   rename(from: string, to: string): Promise<void>;
   /** Removes a file. */
   unlink(path: string): Promise<void>;
@@ -359,24 +387,30 @@ export type Disk = {
   mkdir(path: string): Promise<void>;
   /** Removes an empty directory. */
   rmdir(path: string): Promise<void>;
-  /** Names in a directory, in code point order. */
+  /** Returns the names in a directory, in code point order. */
   list(path: string): Promise<readonly string[]>;
   /** Makes the names in this directory durable. */
   syncDir(path: string): Promise<void>;
   /**
-   * Reads a part of a file at once, ahead of pending operations, and blocks the thread meanwhile. It may return fewer
-   * bytes, as `File.read` does. Throws DiskError. The simulated and the production host have it.
+   * Reads part of a file synchronously, ahead of pending operations, and blocks the thread meanwhile. It may return
+   * fewer bytes, as `File.read` does. Throws DiskError. Both the simulated and the production host implement it.
    */
   readonly readSync?: (path: string, range: { readonly offset: number; readonly length: number }) => Uint8Array;
-  /** The free space of the file system. Only a production host with the option `hasFreeBytes` has it. */
+  /**
+   * Returns the free space of the file system, in bytes. Only a production host with the option `hasFreeBytes`
+   * implements it.
+   */
   readonly freeBytes?: () => number;
 };
 
 /** An open file. It has no position: reads and writes name their offset. */
 export type File = {
-  /** The path with which it was opened. */
+  /** The path with which the file was opened. */
   readonly path: string;
-  /** May return fewer bytes than requested, at the end of the file or under `disk-short-read`. Read in a loop. */
+  /**
+   * Reads a range of the file. It may return fewer bytes than requested, at the end of the file or under a
+   * `disk-short-read` fault, so read in a loop.
+   */
   read(range: { readonly offset: number; readonly length: number }): Promise<Uint8Array>;
   /**
    * Writes all bytes at the offset (a hole reads as zeros), or rejects; after ENOSPC or EIO a prefix may have been

@@ -19,9 +19,15 @@ export type Incarnation = {
   readonly number: number;
   isAlive: boolean;
   isPaused: boolean;
-  /** The true time until which a blocking call occupies its thread. Earlier events are deferred. */
+  /**
+   * The true time until which a blocking call occupies the program's thread. The program's events are deferred until
+   * then.
+   */
   busyUntilUs?: number;
-  /** If a pause began inside a callback, this holds the observations that the rest of the callback made. */
+  /**
+   * While a pause that began inside a callback lasts, this holds the observations that the rest of the callback made.
+   * They are published when the pause ends.
+   */
   deferred?: (() => void)[] | undefined;
   /** True if the incarnation's sockets behave as on Linux, rather than as those of the production Host. */
   followsLinux?: boolean;
@@ -29,11 +35,14 @@ export type Incarnation = {
   onUncaught?: UncaughtHandler | null;
   /** Called on SIGTERM. Returns false if the program does not handle it. */
   onStop?: (() => boolean) | null;
-  /** The state that the guarded globals use during this incarnation's events. */
+  /** The state that the intercepted globals (Date, timers, …) use during this incarnation's events. */
   readonly globals?: HostGlobals;
 };
 
-/** `rejected` is the promise of an unhandled rejection. It is absent for a thrown error. */
+/**
+ * Handles an uncaught error of a program, and returns true to prevent the crash. `rejected` is the promise of an
+ * unhandled rejection, and is absent for a thrown error.
+ */
 export type UncaughtHandler = (error: unknown, rejected?: Promise<unknown>) => boolean;
 
 /**
@@ -43,20 +52,31 @@ export type UncaughtHandler = (error: unknown, rejected?: Promise<unknown>) => b
 export type EventKind = {
   readonly name: string;
   readonly run: (a: never, b: never) => void | Promise<void>;
-  /** True if the handler leaves no promise jobs, so that no barrier follows it. Null defers to `Schedule.isSync`. */
+  /**
+   * True if the handler queues no microtasks, so the simulator need not drain the microtask queue after it. If null,
+   * each event's `isSync` decides.
+   */
   readonly sync: boolean | null;
-  /** True for work of the owner's operating system, which goes on while the process is paused or blocked. */
+  /**
+   * True if the event is work of the host's operating system, which continues while the process is paused or blocked.
+   */
   readonly isKernelWork?: boolean;
-  /** The kernel caches the hash of `name` here. It does not depend on the seed, so worlds can share a kind. */
+  /**
+   * A cache for the hash of `name`, which the kernel fills in. The hash does not depend on the seed, so several
+   * simulations can share an event kind.
+   */
   hash?: number;
 };
 
 export type EventId = number;
 
-/** A pre-hashed name that keys outcomes, such as "net/n1>n2" or "disk/n1". */
+/**
+ * A named source of random decisions, such as the link "net/n1>n2" or the disk "disk/n1". `lo` and `hi` are the hash of
+ * its name, which keys its draws.
+ */
 export type Consumer = { readonly name: string; readonly lo: number; readonly hi: number };
 
-/** Fixes one keyed outcome: its address and its 32-bit value. */
+/** Overrides one random decision: the draw at the address `at` returns the 32-bit value `bits`. */
 export type Choice = { readonly at: string; readonly bits: number };
 
 /** An active fault. The component that observes an effect of it calls `kernel.effect`. */
@@ -67,21 +87,30 @@ export type ActiveFault = {
   effects: number;
 };
 
-/** An event to schedule. The simulator uses four sets of these fields: a fifth would make `at` megamorphic. */
+/**
+ * An event to schedule. The simulator's callers use only four object shapes for it, because a fifth would make `at`
+ * megamorphic in V8.
+ */
 export type Schedule = {
-  /** Null for an event that belongs to no host. */
+  /** The boot of a host to which the event belongs, or null if it belongs to no host. */
   readonly owner: Incarnation | null;
   readonly kind: EventKind;
   /** `a` and `b` are the arguments of the kind's `run`. Passing them saves a closure for each event. */
   readonly a?: unknown;
   readonly b?: unknown;
-  /** Replaces the kind's `sync` if that is null. Default: false. */
+  /** True if the handler queues no microtasks. Used only if the kind's `sync` is null. Default: false. */
   readonly isSync?: boolean;
-  /** Distinguishes events of the same owner and kind when ordering ties. Default: 0. */
+  /**
+   * A key that distinguishes simultaneous events of the same owner and kind, so that the seed can order them
+   * independently. Default: 0.
+   */
   readonly tieKey?: number;
 };
 
-/** Decodes the messages that a write completes, for the trace. Both ends of a connection have the same `id`. */
+/**
+ * Decodes, for the trace, the protocol messages that a write to a connection completes. Both ends of a connection have
+ * the same `id`.
+ */
 export type DescribeWrite = (
   id: string,
   from: Address,
@@ -90,7 +119,10 @@ export type DescribeWrite = (
 ) => { readonly [key: string]: PlainData } | null;
 
 export type Kernel = DeprecatedKernelFields & {
-  /** Read these two records with `configOf` and `hooksOf` (world-options.ts). */
+  /**
+   * The kernel's configuration. Read `config` and `hooks` through `configOf` and `hooksOf` (world-options.ts), which
+   * also support kernels that lack them.
+   */
   readonly config?: KernelConfig;
   readonly hooks?: KernelHooks;
 
@@ -106,7 +138,7 @@ export type Kernel = DeprecatedKernelFields & {
   at(timeUs: number, event: Schedule): EventId;
   /** Removes a pending event. Returns false if the event has already run or been removed. */
   cancel(id: EventId): boolean;
-  /** Moves a pending event to another time, keeping its place among equals. Returns its id. */
+  /** Moves a pending event to another time, keeping its order relative to simultaneous events. Returns its ID. */
   move(id: EventId, timeUs: number): EventId;
 
   /**
@@ -116,7 +148,10 @@ export type Kernel = DeprecatedKernelFields & {
   enter(incarnation: Incarnation): boolean;
   /** Records an error that code under test did not catch, and crashes its host. */
   uncaught(incarnation: Incarnation, error: unknown): void;
-  /** Requests a barrier after the current event, which was scheduled as synchronous but settles a promise. */
+  /**
+   * Makes the simulator drain the microtask queue after the current event, which was scheduled as synchronous but
+   * settles a promise.
+   */
   requireBarrier(): void;
   /** Blocks the incarnation's thread for this long after the current event, deferring its other events. */
   block(incarnation: Incarnation, forUs: number): void;
@@ -124,17 +159,22 @@ export type Kernel = DeprecatedKernelFields & {
   /** Binds the callback to the current async context; see `Engine.bindContext`. */
   bindContext<F extends (...args: never[]) => unknown>(callback: F): F;
 
-  /** The outcomes of an earlier run, if this run reuses them (tape.ts). */
+  /** The recorded random choices of an earlier run, if this run reuses them (tape.ts). */
   readonly tape?: Tape | undefined;
-  /** Returns the consumer of this name, with which to ask for keyed outcomes. */
+  /** Returns the named source of random decisions, which is passed to `outcome` and `chance`. */
   consumer(name: string): Consumer;
   /** Returns 32 uniform bits that depend only on (seed, consumer, ordinal, purpose). `choices` can override them. */
   outcome(consumer: Consumer, ordinal: number, purpose: number): number;
-  /** Returns the bits that a choice fixes at this address, or null. */
+  /** Returns the value that one of the run's `choices` fixes for this random decision, or null if none does. */
   held(consumer: Consumer, ordinal: number, purpose: number): number | null;
-  /** Records what a fault did to a packet, as the choice that would have the same effect (fates.ts). */
+  /**
+   * Records that a fault dropped or delayed a packet, in the form of a `Choice` that would have the same effect
+   * (fates.ts).
+   */
   noteFate(fault: ActiveFault, consumer: Consumer, ordinal: number, bits: number): void;
-  /** Returns true with the given probability, as decided by the keyed outcome. */
+  /**
+   * Returns true with the given probability. The result depends only on the seed, `consumer`, `ordinal` and `purpose`.
+   */
   chance(perMillion: number, consumer: Consumer, ordinal: number, purpose: number): boolean;
 
   /** Mixes one 32-bit integer into the digest of the run. */
@@ -150,22 +190,31 @@ export type Kernel = DeprecatedKernelFields & {
   readonly describeWrite?: DescribeWrite;
   trace(action: string, host: string | null, data?: { readonly [key: string]: PlainData | undefined }): void;
 
-  /** Records that a fault made an observed difference. */
+  /** Records that a fault had an observable effect. */
   effect(fault: ActiveFault): void;
-  /** Counts that a named situation was reached, and offers it as a point. */
+  /** Counts an occurrence of the named mark, and reports it as a trigger point. */
   mark(name: string): void;
-  /** Offers a named moment to the triggers of faults, which may crash the host before this call returns. */
+  /**
+   * Reports a trigger point, such as a disk operation or a message. A fault that waits for it may crash the host before
+   * this call returns.
+   */
   point(
     on: "disk" | "message" | "mark" | "state" | "command",
     name: string,
     incarnation: Incarnation | null,
     sender?: string,
   ): void;
-  /** True in the sampled runs that check the sizes that codecs declare, and the claims of synchronous handlers. */
+  /**
+   * True in the sample of runs that perform costly checks: that codecs declare correct sizes, and that handlers
+   * declared as synchronous queue no microtasks.
+   */
   readonly isDeepChecking: boolean;
 };
 
-/** Each use of keyed outcomes has its own purpose. Never renumber one, because stored seeds would run differently. */
+/**
+ * Numbers that distinguish the kinds of random decision in a draw's key. Never renumber an entry, because stored seeds
+ * would then run differently.
+ */
 export const PURPOSE = {
   tie: 1,
   netLoss: 10,

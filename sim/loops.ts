@@ -1,13 +1,16 @@
-/** Loops that never wait. The runtime of a guest counts its steps and reports here; run/stuck/endless-loops.ts decides. */
+/**
+ * Types for detecting loops that never wait. A guest's runtime counts steps and reports suspicious loops, and
+ * run/stuck/endless-loops.ts decides whether they fail the run.
+ */
 
 export type LoopSighting = {
-  /** The innermost calls of the program, such as "main.follow (example/main.go:20)". */
+  /** The innermost stack frames of the program, such as "main.follow (example/main.go:20)". */
   readonly frames: readonly string[];
-  /** The function that stands for the loop in every run: the outermost one of the program. */
+  /** The outermost function of the program on the loop's stack. It identifies the loop across runs. */
   readonly place: string;
-  /** Nothing else of its process can run, as in Node. */
+  /** True if the loop keeps all other code of its process from running, as in Node. */
   readonly isBlocking: boolean;
-  /** How long ago it began, in microseconds. */
+  /** The time since the loop began, in microseconds. */
   readonly ageUs: number;
 };
 
@@ -15,18 +18,21 @@ export type Loop = Omit<LoopSighting, "ageUs"> & {
   readonly host: string;
   readonly output: Output;
   readonly sinceUs: number;
-  /** When it was last known to run. */
+  /** The last time at which the loop was seen running. */
   lastUs: number;
-  /** How long a goroutine pauses between two turns of it. */
+  /** How long the looping goroutine is paused between two iterations. */
   pauseUs: number;
 };
 
-/** What the runtime of a guest needs of its boot to find loops. */
+/** The interface through which a guest's runtime reports loops that never wait. */
 export type LoopWatch = {
   readonly stepsMax: number;
-  /** Returns the function to call at each turn of the loop, which returns its pause. A blocking loop ends `World.run`. */
+  /**
+   * Reports a loop. Returns a function to call at each further iteration, which returns how long to pause. If the loop
+   * is blocking, `World.run` returns after this event.
+   */
   report(sighting: LoopSighting): () => number;
-  /** Lets time pass within the present event. */
+  /** Blocks the program's thread for `forUs` of virtual time, within the current event. */
   block(forUs: number): void;
 };
 
@@ -36,7 +42,7 @@ const CHUNKS_MAX = 32;
 const REPEATS_MIN = 4;
 const LINE_MAX = 300;
 
-/** The end of what one boot has printed. */
+/** Keeps the most recent output that one boot of a program has printed. */
 export class Output {
   readonly #chunks: { readonly timeUs: number; readonly text: string }[] = [];
 
@@ -44,14 +50,20 @@ export class Output {
     if (this.#chunks.push({ timeUs, text }) > CHUNKS_MAX) this.#chunks.shift();
   }
 
-  /** Without empty lines, and without Seedbed's own. With `atUs`, only those of that instant. */
+  /**
+   * Returns the retained lines of output, without empty lines and Seedbed's own messages. With `atUs`, returns only the
+   * lines printed at that time.
+   */
   lines(atUs?: number): string[] {
     const text = this.#chunks.map(({ timeUs, text }) => ((atUs ?? timeUs) === timeUs ? text : "")).join("");
     const lines = text.split("\n").map((line) => line.trimEnd().slice(0, LINE_MAX));
     return lines.filter((line) => line !== "" && !line.startsWith("seedbed: "));
   }
 
-  /** A line that was printed several times in one instant, apart from its numbers. */
+  /**
+   * Returns a line that was printed at least `REPEATS_MIN` times at one instant since `sinceUs`, or undefined. Lines
+   * that differ only in numbers count as equal.
+   */
   repeatedLine(sinceUs: number): string | undefined {
     for (const atUs of new Set(this.#chunks.map(({ timeUs }) => timeUs).filter((timeUs) => timeUs >= sinceUs))) {
       const counts = new Map<string, number>();

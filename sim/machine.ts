@@ -1,8 +1,8 @@
 /**
- * A machine: a named host that boots a program, dies, and boots again with what its disk kept.
+ * A simulated machine, which boots a program, crashes, and boots again with the data that its disk kept.
  *
- * An incarnation is fenced: once it has ended, its Host is inert, its timers are gone and its events are dropped
- * unseen. The end takes effect at once, also in the middle of an event of its own.
+ * Once a boot (an incarnation) has ended, its `Host` does nothing, its timers are cancelled and its events are dropped.
+ * The end takes effect immediately, even in the middle of one of its own events.
  */
 import { behavioursOn } from "./behaviours.ts";
 import type { HostClock } from "./clock.ts";
@@ -36,15 +36,15 @@ export type MachineParts = {
   readonly hasHost?: (name: string) => boolean;
   readonly driftPpmMax: number;
   readonly offsetUsMax?: number | undefined;
-  /** One site in four of `buggify` is active when on. */
+  /** True if `host.buggify` may return true. A quarter of its call sites are then enabled. */
   readonly isBuggified: boolean;
-  /** Called when the program exits. `isAsked`: it has received SIGTERM. */
+  /** Called when the program exits. `isAsked` is true if it had received SIGTERM. */
   readonly onExit: (reason: string, isAsked: boolean) => void;
-  /** The state of the machine has changed. For the test side: it must change nothing in the world. */
+  /** Called when the machine's state has changed. It must not change the simulation. */
   readonly onChange: (change: LifecycleChange) => void;
 };
 
-/** What happened to a machine; "wiped" comes after its "down". */
+/** A change of a machine's state. When a running machine is wiped, "down" is reported before "wiped". */
 export type LifecycleChange = "up" | "down" | "paused" | "resumed" | "wiped";
 
 type Parked = QueuedEvent<EventKind, Incarnation | null>;
@@ -53,7 +53,7 @@ const BOOT: EventKind = { name: "host.boot", sync: false, run: (boot: () => void
 
 const STOP: EventKind = { name: "host.stop", sync: false, run: (ask: () => void) => ask() };
 
-/** Beyond this many events for a paused host, the oldest go on waiting and new ones are lost, as in a full socket. */
+/** Maximum number of events that can wait for a paused host. Further events are dropped, as by a full socket buffer. */
 const PARKED_MAX = 100_000;
 
 export class Machine {
@@ -63,18 +63,21 @@ export class Machine {
   readonly clock: HostClock;
   readonly disk: HostDisk;
   readonly crashes: Crashes = new Crashes();
-  /** In half of the runs, `clock.wallUs` of every Host program has whole milliseconds, as in production. */
+  /**
+   * True if `clock.wallUs` of a `Host` program is rounded to whole milliseconds, as in production. Half of the runs do
+   * this, on all machines.
+   */
   readonly hasCoarseClock: boolean;
-  /** Of the present boot, or of the last one. */
+  /** The recent output of the current boot, or of the last boot if the machine is down. */
   output: Output = new Output();
-  /** A fault keeps the machine down: the supervisor must not boot it. */
+  /** True while a fault keeps the machine down, so that the supervisor must not restart it. */
   isHeldDown = false;
   readonly #parts: MachineParts;
   #incarnation: (Incarnation & { readonly globals: HostGlobals }) | null = null;
   #host: SimulatedHost | null = null;
   #handle: Handle | null = null;
   #boots = 0;
-  /** The last boot that received SIGTERM. */
+  /** The number of the last boot that received SIGTERM, or 0. */
   #askedBoot = 0;
   #parked: Parked[] = [];
   #point: { readonly name: string; pauseUs: number } | null = null;
@@ -101,7 +104,7 @@ export class Machine {
     return this.#incarnation.isPaused ? "paused" : "up";
   }
 
-  /** The number of the present boot, or of the last one; 0 before the first. */
+  /** The number of the current boot, or of the last boot if the machine is down. It is 0 before the first boot. */
   get incarnationNumber(): number {
     return this.#boots;
   }
@@ -110,12 +113,15 @@ export class Machine {
     return this.#incarnation;
   }
 
-  /** The exports of the running guest, or the functions of a workload's participant or server, once it has started. */
+  /**
+   * The exports of the running guest program, or the functions of a workload's participant or server. Undefined until
+   * the program has started.
+   */
   get handle(): unknown {
     return this.#handle?.read?.();
   }
 
-  /** The same for each part of a composition. */
+  /** The handles (exported functions) of the running program, one for each part if it is composed of several. */
   get offers(): readonly Offer[] {
     return this.#handle?.all.map((read) => read()) ?? [];
   }
@@ -130,7 +136,7 @@ export class Machine {
     return this.#incarnation === null ? null : this.#booted;
   }
 
-  /** A description of each resource of one sort that the running process holds. */
+  /** Returns a description of each resource of the given type that the running process holds. */
   held(resource: "files" | "deletedFiles" | "sockets" | "timers"): readonly string[] {
     if (this.#incarnation === null) return [];
     if (resource === "sockets") return this.#parts.network.openSockets(this);
@@ -145,7 +151,7 @@ export class Machine {
     this.#parts.world.trace("host.upgrade", this.name, { to: version });
   }
 
-  /** Boots a new incarnation as an event of its own; does nothing when the machine is up. */
+  /** Boots the machine. The program starts in a separate event. Does nothing if a process is already running. */
   boot(isClusterFirst: boolean, isBySupervisor = false): void {
     if (this.#incarnation !== null) return;
     const { world, network, clock } = this.#parts;
@@ -159,7 +165,8 @@ export class Machine {
     const host = new SimulatedHost(this.#parts, { incarnation: number, isClusterFirst }, this);
     const incarnation = host.incarnation;
     this.#incarnation = incarnation;
-    // The last boot may have read its clock at that time.
+    // If the previous boot was paused inside a callback, it may have read the pause's end from its clock. The new boot
+    // must not run before that time.
     incarnation.busyUntilUs = this.#suspendedUntilUs;
     this.#host = host;
     const face = host.face(network.attach(incarnation), this.disk.attach(incarnation), (reason) => {
@@ -180,7 +187,7 @@ export class Machine {
   end(how: "kill" | "power-loss", reason: string, uncaught?: { error: string; isRefusal?: true }): boolean {
     const incarnation = this.#incarnation;
     if (incarnation === null) {
-      // The operating system was still there, with its cached pages.
+      // No process was running, but the operating system still had unsynced pages to lose.
       if (how === "power-loss") this.disk.powerLoss();
       return false;
     }
@@ -188,7 +195,8 @@ export class Machine {
     publishDeferred(incarnation);
     incarnation.isAlive = false;
     incarnation.isPaused = false;
-    // Faults and triggers keep ended incarnations, and a handler keeps all memory of its program.
+    // Drop the handlers. Faults and triggers keep references to ended incarnations, and a handler would keep the
+    // program's whole memory alive.
     incarnation.onUncaught = null;
     incarnation.onStop = null;
     this.#incarnation = null;
@@ -229,7 +237,10 @@ export class Machine {
     return true;
   }
 
-  /** See `HostGlobals.reach`. */
+  /**
+   * Reports a `code` trigger point of the running program. Returns the duration of the pause that a fault starts there,
+   * or 0.
+   */
   readonly reach = (name: string): number => {
     const point = { name, pauseUs: 0 };
     this.#point = point;
@@ -239,9 +250,9 @@ export class Machine {
   };
 
   /**
-   * Begins a pause at the `code` point that the program is at, if any. Returns true if it stalls only one goroutine.
-   * JavaScript cannot stop in a callback, so the rest of that runs at once, with the later time on its clocks. Its
-   * packets, observations and results wait until that time.
+   * If the program is at a `code` trigger point, starts a pause there. Returns true if the pause stalls only one
+   * goroutine. JavaScript cannot stop inside a callback, so the rest of the callback runs immediately, but its clocks
+   * show the time at which the pause ends. Its packets, observations and results are delayed until then.
    */
   suspend(forUs: number, peers: readonly string[]): boolean {
     const point = this.#point;

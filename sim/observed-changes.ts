@@ -1,7 +1,7 @@
 /**
- * What a trace keeps of observations: numbers, texts and truth values, and of these what changed since the host last
- * reported the same observation. Whole logs and states at each step would make up most of every trace. A new boot
- * begins with everything.
+ * Reduces observations to what a trace records: the scalar fields that have changed since the host's last observation
+ * of the same kind. Recording whole logs and states at each step would dominate every trace. The first observation of
+ * each boot has all its scalar fields.
  */
 import type { PlainData } from "./host.ts";
 import type { Incarnation } from "./kernel.ts";
@@ -11,7 +11,7 @@ type Scalars = { readonly [key: string]: PlainData };
 export class ObservedChanges {
   readonly #last: WeakMap<Incarnation, Map<string, Scalars>> = new WeakMap();
 
-  /** Null: nothing that a trace keeps has changed. */
+  /** Returns the fields of an observation that the trace should record, or null if no scalar field has changed. */
   of(incarnation: Incarnation, observed: string, value: unknown): Scalars | null {
     let ofBoot = this.#last.get(incarnation);
     if (ofBoot === undefined) {
@@ -25,7 +25,7 @@ export class ObservedChanges {
     ofBoot.set(source, { ...before, ...scalars });
     const changes: Record<string, PlainData> = {};
     for (const [key, field] of Object.entries(scalars)) {
-      // The name of a step is kept: two steps of one name in a row are two steps.
+      // Always record `name`, because two consecutive steps with the same name are still separate steps.
       if (key === "name" || before?.[key] !== field) changes[key] = field;
     }
     if (before !== undefined && Object.keys(changes).length === 0) return null;
@@ -35,7 +35,10 @@ export class ObservedChanges {
 
 type Labelled = { readonly label: string; readonly incarnation: number; readonly data: unknown };
 
-/** The observations of each nested host (systems/kit/nested-host.ts) are compared with its own earlier ones. */
+/**
+ * Returns the observation with its label if it comes from a nested host (systems/kit/nested-host.ts), or else null.
+ * Changes are tracked separately for each nested host.
+ */
 function nestedOf(observed: string, value: unknown): Labelled | null {
   const isLabelled = observed.startsWith("nested/") && typeof (value as Labelled | null)?.label === "string";
   return isLabelled ? (value as Labelled) : null;

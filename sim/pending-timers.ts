@@ -1,4 +1,7 @@
-/** The timers of one boot, in the order in which they were set. A linked list: a Set would hash each one twice. */
+/**
+ * Keeps the pending timers of one boot, in the order in which they were set. It uses a linked list, because a Set would
+ * hash each timer twice.
+ */
 
 export type PendingTimer = {
   eventId: number;
@@ -14,7 +17,9 @@ export type PendingTimer = {
 export class PendingTimers {
   #last: PendingTimer | null = null;
 
-  /** `timeUs` is true time, and `dueUs` the same moment on the host's monotonic clock. */
+  /**
+   * Adds a timer. `timeUs` is its due time in true time, and `dueUs` is the same moment on the host's monotonic clock.
+   */
   add(timeUs: number, dueUs: number, delayUs: number, callback: PendingTimer["callback"]): PendingTimer {
     const previous = this.#last;
     const timer: PendingTimer = { eventId: 0, timeUs, dueUs, delayUs, callback, isPending: true, previous, next: null };
@@ -23,7 +28,7 @@ export class PendingTimers {
     return timer;
   }
 
-  /** Returns false if the timer was not pending. */
+  /** Removes a timer. Returns false if it was not pending. */
   delete(timer: PendingTimer): boolean {
     if (!timer.isPending) return false;
     const { previous, next } = timer;

@@ -1,6 +1,7 @@
 /**
- * What a user's value shows of itself. `agree`, `state()` and the results of calls all convert through this file, so
- * that unequal values do not become equal unnoticed. Values may come from a guest's realm, where `instanceof` fails.
+ * Extracts comparable data from a user's value, and reports what cannot be compared. `agree`, `state()` and the results
+ * of calls all use this, so that unequal values never become equal unnoticed. Values may come from a guest's realm,
+ * where `instanceof` fails.
  */
 
 const LOSSES = {
@@ -10,12 +11,18 @@ const LOSSES = {
   "equal keys": " whose keys are equal as JSON",
 };
 
-/** Something that a comparison cannot see. `name` is that of the value's class. */
+/**
+ * Describes a part of a value that a comparison cannot see, such as private fields. `name` is the name of the value's
+ * class.
+ */
 export type Loss = { readonly kind: keyof typeof LOSSES; readonly name: string };
 
 const privateClasses: WeakMap<object, boolean> = new WeakMap();
 
-/** Returns a simple value, an iterable, or an object with the fields to compare. It does not convert their members. */
+/**
+ * Returns the comparable form of a value: a primitive, an iterable, or an object with the fields to compare. Nested
+ * values are not converted. `onLoss` is called if part of the value is invisible.
+ */
 export function dataIn(value: unknown, onLoss: (loss: Loss) => void): unknown {
   if (typeof value === "symbol") return String(value);
   if (Object(value) !== value || Array.isArray(value)) return value;
@@ -27,7 +34,8 @@ export function dataIn(value: unknown, onLoss: (loss: Loss) => void): unknown {
   }
   const tag = Object.prototype.toString.call(value).slice(8, -1);
   if (tag.endsWith("ArrayBuffer")) return new Uint8Array(value as ArrayBuffer);
-  // A Buffer and some maps and sets also have `toJSON`, but they must equal the plain ones.
+  // Check these before `toJSON`: a Buffer and some maps and sets have that method, but must compare equal to plain
+  // ones.
   if (tag === "Map" || tag === "Set" || tag === "Uint8Array") return value;
   if (typeof toJSON === "function") return dataIn(toJSON.call(value), onLoss);
   if (Symbol.iterator in Object(value)) return value;
@@ -38,12 +46,15 @@ export function dataIn(value: unknown, onLoss: (loss: Loss) => void): unknown {
   return value;
 }
 
-/** Such as "a Store, which has no public fields". */
+/** Describes a value that cannot be fully compared, such as "a Store, which has no public fields". */
 export function describeLoss({ kind, name }: Loss): string {
   return `${/^[aeio]/i.test(name) ? "an" : "a"} ${name}${LOSSES[kind]}`;
 }
 
-/** Only the source of a class shows its private members. */
+/**
+ * True if the class or one of its ancestors uses private fields. It searches the class's source text, which is the only
+ * way to see them.
+ */
 function hasPrivateMembers(type: unknown): boolean {
   if (typeof type !== "function") return false;
   if (!privateClasses.has(type)) {

@@ -1,8 +1,9 @@
 /**
- * What code under test and monitors claim about a run: safety (always), reachability (sometimes), marks, uncaught
- * errors.
+ * Records the results of a run's properties: violations of safety properties (`always`), reachability properties
+ * (`sometimes`), marks and uncaught errors.
  *
- * A violation is recorded, never thrown: the system's bugs end in a verdict, not in an exception of ours.
+ * A violation is recorded and never thrown, because a bug in the system under test must lead to a verdict, not to an
+ * exception in Seedbed.
  */
 import { Agreement } from "./agreement.ts";
 import type { Refusal } from "./engine.ts";
@@ -21,23 +22,23 @@ export type Uncaught = {
   readonly incarnation: number;
   readonly timeUs: number;
   readonly eventIndex: number;
-  /** For display only. Error messages differ between engines, so they never enter a digest. */
+  /** The error's text, for display only. Error messages differ between engines, so they never enter a digest. */
   readonly error: string;
 };
 
-/** An add-on or API that Seedbed refused, or a name that did not resolve. */
+/** A native add-on or API that Seedbed refused to provide to a guest, or a host name that did not resolve. */
 export type Denial = {
-  /** "optional": a refused add-on that its importer lists among its optional dependencies. */
+  /** The type of denial. "optional" is a refused add-on that its importer lists among its optional dependencies. */
   readonly kind: "refused" | "optional" | "unresolved";
-  /** The message of the refusal, or the name. */
+  /** The message of the refusal, or the name that did not resolve. */
   readonly what: string;
   readonly host: string;
   readonly refusal?: Refusal | undefined;
-  /** The latest event in which it happened. */
+  /** The number of the last event in which this denial occurred. */
   readonly eventIndex: number;
   readonly firstUs?: number | undefined;
   readonly lastUs?: number | undefined;
-  /** When the boot began in which it happened last. */
+  /** The start time of the boot in which this denial last occurred. */
   readonly bootUs?: number | undefined;
 };
 
@@ -52,13 +53,13 @@ export class Properties {
   /** The smallest distance reported for each reachability property. */
   readonly distances: Map<string, number> = new Map();
   readonly marks: Map<string, number> = new Map();
-  /** One for each host and subject. */
+  /** The refused add-ons and APIs, and the unresolved names, with one entry for each host and message. */
   readonly denials: Map<string, Denial> = new Map();
-  /** What the limits of Seedbed and its servers keep this run from testing. */
+  /** Descriptions of what this run could not test because of limitations of Seedbed or its emulated servers. */
   readonly leftOut: Set<string> = new Set();
-  /** Whether a program has called `always` for a property of its own. */
+  /** True if a program has called `host.always` for one of its own properties. */
   hasAssertions = false;
-  /** Called at each recorded violation; the run may want to stop. */
+  /** Called after each violation, so that the run can stop early. */
   onViolation: () => void = () => {};
   /** Called at each recorded uncaught error. */
   onUncaught: () => void = () => {};

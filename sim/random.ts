@@ -1,13 +1,14 @@
 /**
- * Named streams of random numbers. seedrandom's alea under one class; a stream is made at its first draw.
+ * Named streams of random numbers, based on seedrandom's alea generator. A stream's generator is created at its first
+ * draw.
  *
- * What belongs to one message, sector or tie is not drawn here but is a keyed outcome (hash.ts).
+ * Decisions about individual messages, sectors or ties do not use streams. They use keyed outcomes (hash.ts).
  */
 import seedrandom from "seedrandom";
 import type { HostRandom } from "./host.ts";
 import { exponentialUs } from "./math.ts";
 
-/** A new array in random order (Fisher-Yates). `below` draws an integer from 0 to bound - 1. */
+/** Returns a shuffled copy of the items (Fisher-Yates). `below` must draw an integer from 0 to `bound` - 1. */
 export function shuffled<T>(items: readonly T[], below: (bound: number) => number): T[] {
   const result = items.slice();
   for (let i = result.length - 1; i > 0; i--) {
@@ -19,7 +20,10 @@ export function shuffled<T>(items: readonly T[], below: (bound: number) => numbe
   return result;
 }
 
-/** The current run listens here for arguments that are not integers. To refuse them would break stored repros. */
+/**
+ * Holds the current run's listener for calls of `Random` methods with fractional arguments. Such calls are reported
+ * instead of rejected, because rejecting them would break stored repros.
+ */
 export const fractions: { listener: ((stream: string, method: string, ...values: number[]) => void) | null } = {
   listener: null,
 };
@@ -35,7 +39,7 @@ export class Random implements HostRandom {
 
   /**
    * Creates the stream `<seed>/<name>` lazily. With `sliceNow`, each time slice has a separate stream (slices.ts).
-   * `filter` replaces each number (tape.ts).
+   * `filter` can replace each drawn number, for replaying a tape (tape.ts).
    */
   constructor(
     seed: string,
@@ -49,13 +53,13 @@ export class Random implements HostRandom {
     this.#name = name;
   }
 
-  /** Switches the stream to another seed; the name stays. */
+  /** Restarts the stream from another seed, keeping its name. */
   reseed(seed: string): void {
     this.#seed = seed;
     this.#generator = null;
   }
 
-  /** Returns an independent stream, named under this one. */
+  /** Returns an independent stream whose name is this stream's name followed by `/<name>`. */
   fork(name: string): Random {
     return new Random(this.#seed, `${this.#name}/${name}`);
   }
@@ -105,7 +109,7 @@ export class Random implements HostRandom {
     return items[this.below(items.length)] as T;
   }
 
-  /** A new array in random order. */
+  /** Returns a copy of the items in random order. */
   shuffle<T>(items: readonly T[]): T[] {
     return shuffled(items, (bound) => this.below(bound));
   }

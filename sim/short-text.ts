@@ -1,11 +1,14 @@
-/** Shortens the text of a value. What was added last is usually at its end, so the end stays. */
+/** Shortens the text of a value for display. It keeps the end, which usually holds the most recently added items. */
 
-/** A list of JSON without lists or objects in it. */
+/** Matches a JSON array of at least 24 characters that contains no nested arrays or objects. */
 const FLAT_LIST = /\[([^[\]{}]{24,})\]/g;
 const ITEM = /(?:"(?:[^"\\]|\\.)*"|[^,"])+/g;
 const ITEMS_KEPT = [64, 16, 8, 4, 2];
 
-/** Cuts long lists at their fronts, until the text fits or they have two items. The `values` stay in them. */
+/**
+ * Removes leading items from long JSON arrays in `text`, until it fits into `length` or the arrays have two items left.
+ * Items listed in `values` are always kept.
+ */
 export function withShortLists(text: string, length: number, values: readonly string[] = []): string {
   let short = text;
   for (const count of ITEMS_KEPT) {
@@ -22,7 +25,7 @@ export function withShortLists(text: string, length: number, values: readonly st
   return short;
 }
 
-/** Takes out the middle of a text that is too long. */
+/** Shortens a text to `length` characters by replacing its middle with "…". A text that fits is unchanged. */
 export function withEnds(text: string, length: number): string {
   const half = length >> 1;
   return text.length > length ? `${text.slice(0, length - half - 1)}…${text.slice(-half)}` : text;

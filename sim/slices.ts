@@ -1,11 +1,14 @@
 /**
- * Draws that are numbered within slices of time. Usually the n-th message of a link draws the n-th outcome, so one
- * message less moves all later ones. Here counting starts over with each slice: what is taken out of a run disturbs the
- * draws of its own slice only. No two draws share a number, so they are as independent as ever.
+ * Numbers random draws within slices of time. Normally the n-th message of a link gets the n-th outcome, so removing
+ * one message shifts all later ones. Here the count restarts in each slice, so removing something from a run disturbs
+ * only the draws of its own slice. No two draws share a number, so they remain independent.
  */
 import { type Consumer, PURPOSE } from "./kernel.ts";
 
-/** Longer than a removed operation delays its neighbours, shorter than the timeouts of a protocol. */
+/**
+ * Length of a time slice. It is longer than the delay that one operation causes to others, and shorter than a
+ * protocol's timeouts.
+ */
 const SLICE_US = 50_000;
 const DRAWS_PER_SLICE_MAX = 4_294_967_296;
 
@@ -13,7 +16,10 @@ export function sliceAt(timeUs: number): number {
   return Math.floor(timeUs / SLICE_US);
 }
 
-/** Outcomes of packets and of the time of disk operations: their ordinals count up, those of others are names. */
+/**
+ * True if draws with this purpose are numbered by a counter, as those for packets and disk latencies are. The ordinals
+ * of other draws are identifiers, and are not renumbered.
+ */
 function isCounted(purpose: number): boolean {
   const isOfPacket = purpose >= PURPOSE.netLoss && purpose <= PURPOSE.netFate;
   return isOfPacket || purpose === PURPOSE.diskLatency || purpose === PURPOSE.diskLatencyTail;
@@ -21,10 +27,13 @@ function isCounted(purpose: number): boolean {
 
 export class SlicedOrdinals {
   #slice = 0;
-  /** The first ordinal that each has drawn by in the present slice. */
+  /** For each consumer, the ordinal of its first draw in the current time slice. */
   readonly #firsts: Map<Consumer, number> = new Map();
 
-  /** What a keyed outcome is drawn by in place of its ordinal. */
+  /**
+   * Returns the number that keys a draw instead of `ordinal`. It combines the time slice with the draw's position in
+   * that slice.
+   */
   of(timeUs: number, consumer: Consumer, ordinal: number, purpose: number): number {
     if (!isCounted(purpose)) return ordinal;
     const slice = sliceAt(timeUs);

@@ -1,6 +1,7 @@
 /**
- * The records of a trace as a union by `action`, for Seedbed's own code. The released `TraceRecord` stays open, since
- * programs build and read records of their own. docs/reference/trace.md describes each field.
+ * Types the records of a trace as a union, discriminated by `action`, for Seedbed's own code. The public `TraceRecord`
+ * type allows any action, because programs build and read their own records. docs/reference/trace.md describes each
+ * field.
  */
 import type { PlainData } from "./host.ts";
 import type { DropReason } from "./net/wire.ts";
@@ -9,14 +10,19 @@ import type { TraceRecord } from "./trace.ts";
 type Open = { readonly [key: string]: PlainData | undefined };
 type Texts = readonly string[];
 
-/** A datagram has a `type`, and a segment has the other fields. */
+/**
+ * The trace fields of a packet. A datagram has `type` and `port`. A TCP segment has `segment`, `fromPort` and `port`.
+ */
 type Packet = { type?: string | null; port?: number; segment?: string; fromPort?: number };
 type Connection = { port: number; peer: string; peerPort: number; error?: string };
 type OfFault = { fault: number; kind: string };
 type Crash = { reason: string; incarnation: number; error?: string; isRefusal?: boolean };
 type Entry = { process: number; f: string; key?: string; value: PlainData; result?: PlainData; error?: PlainData };
 
-/** What a decoder has read in a write. SQLite has no connection, and logs its statements with the same fields. */
+/**
+ * The trace fields for the requests and responses that a protocol decoder found in a write. SQLite, which has no
+ * connection, logs its statements with the same fields.
+ */
 export type Decoded = {
   to: string;
   port?: number;
@@ -73,7 +79,7 @@ type OfHosts = { [A in DiskAction]: { path: string; length: number; ordinal: num
   "nemesis.quarantine": undefined;
 };
 
-/** These may have no host. */
+/** The data of the trace records whose `host` may be null, by action. */
 type OfRun = {
   "nemesis.strike": OfFault & { hosts?: Texts; links?: Texts };
   "nemesis.effect": OfFault;
@@ -99,7 +105,10 @@ export type TypedRecord = RecordOf<Action>;
 
 export type Trace = readonly TypedRecord[];
 
-/** A record of an action that Seedbed does not write matches no case of the union, and is passed over. */
+/**
+ * Casts a trace to the typed union, without checking. A record with an action unknown to Seedbed matches no case of the
+ * union, so code that switches on the action skips it.
+ */
 export function typed(trace: readonly TraceRecord[]): Trace {
   return trace as Trace;
 }
@@ -108,7 +117,7 @@ export function isRecord<A extends Action>(record: TraceRecord | undefined, ...a
   return actions.includes(record?.action as A);
 }
 
-/** The records of these actions, each with its index in the trace. */
+/** Returns the trace records that have one of these actions, each with its index in the trace as `at`. */
 export function recordsOf<A extends Action>(
   trace: readonly TraceRecord[],
   ...actions: A[]
@@ -120,7 +129,7 @@ export function isOfClient(record: TraceRecord): record is RecordOf<Extract<Acti
   return record.action.startsWith("client.");
 }
 
-/** The completion of an operation on a file or a directory. */
+/** True if the record is for a completed disk operation on a file or a directory. */
 export function isOfFile(record: TraceRecord): record is RecordOf<DiskAction> {
   return record.action.startsWith("disk.") && record.data?.["result"] !== undefined;
 }

@@ -1,34 +1,42 @@
 /**
- * The trace: every event of a run, for people. Recorded only when asked for; recording changes nothing.
- * docs/reference/trace.md has the format.
+ * Defines the trace, a human-readable log of everything that happens in a run. It is recorded only on request, and
+ * recording does not change the run. docs/reference/trace.md describes the format.
  */
 import type { PlainData } from "./host.ts";
 import type { Omittable } from "./omittable.ts";
 import { withEnds, withShortLists } from "./short-text.ts";
 
 export type TraceRecord = {
-  /** The number of the event during which this happened, from 1; 0 is the set-up. */
+  /**
+   * The number of the event that produced this record, counted from 1. It is 0 for the set-up before the first event.
+   */
   readonly event: number;
   readonly timeUs: number;
   readonly host: string | null;
-  /** `component.verb`: "net.deliver", "disk.sync", "host.kill". */
+  /** What happened, in the form `component.verb`, such as "net.deliver", "disk.sync" or "host.kill". */
   readonly action: string;
   readonly data?: { readonly [key: string]: PlainData | undefined };
   /**
-   * The traced event from which this one was scheduled: the sender of a message, the start of a timer. 0: the scenario,
-   * between two events.
+   * The number of the traced event that scheduled this record's event, such as the one that sent a message or set a
+   * timer. It is 0 if the scenario scheduled it between two events.
    */
   readonly cause: number;
 };
 
-/** Exported as `TraceRecord`: a record of a run, or one that a program builds. */
+/**
+ * A record of a run's trace, or one that a program builds itself, in which case it may omit `cause`. Exported as
+ * `TraceRecord`.
+ */
 export type PublicTraceRecord = Omittable<TraceRecord, "cause">;
 
 const BYTES_SHOWN_MAX = 64;
 
 const CONTENT_MAX = 400;
 
-/** What is in a message, as JSON of at most 400 characters: a snapshot in every chunk of a trace would be most of it. */
+/**
+ * Returns a message's contents as JSON, shortened to `lengthMax` characters (default 400). Without a limit, large
+ * messages such as snapshot chunks would dominate the trace.
+ */
 export function contentText(message: unknown, lengthMax: number = CONTENT_MAX): string {
   const text = JSON.stringify(message, (_key, value: unknown) => {
     if (value instanceof Uint8Array) return hex(value);
@@ -38,7 +46,10 @@ export function contentText(message: unknown, lengthMax: number = CONTENT_MAX): 
   return withEnds(withShortLists(text ?? "", lengthMax), lengthMax);
 }
 
-/** One line of JSON with keys in a fixed order; bytes as lower-case hexadecimal, cut at 64 bytes. */
+/**
+ * Formats a trace record as one line of JSON, with its keys in a fixed order. Byte arrays become lower-case
+ * hexadecimal, cut at 64 bytes.
+ */
 export function formatTraceRecord(record: PublicTraceRecord): string {
   const line: Record<string, unknown> = { event: record.event, timeUs: record.timeUs };
   if (record.host !== null) line["host"] = record.host;
@@ -48,7 +59,7 @@ export function formatTraceRecord(record: PublicTraceRecord): string {
   return toText(line);
 }
 
-/** What belongs to a record's action, as in its line; empty when there is nothing. */
+/** Formats the `data` of a trace record as JSON, or returns "" if it has none. */
 export function formatTraceData({ data }: TraceRecord): string {
   return data === undefined ? "" : toText(data);
 }

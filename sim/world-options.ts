@@ -1,15 +1,15 @@
-/** What the creator of a World gives it: the options that shape the simulation, and the hooks that follow it. */
+/** The options that configure a `World`, and the hooks through which other code observes it. */
 import type { DueTimer, Engine } from "./engine.ts";
 import type { QueuedEvent } from "./event-queue.ts";
 import type { Choice, DescribeWrite, EventId, EventKind, Incarnation, Kernel } from "./kernel.ts";
 import type { TapeData } from "./tape.ts";
 
-/** Switches every stream and keyed outcome to another seed, starting at this event number. */
+/** Switches all random draws of a run to another seed, starting at the event with the number `atEvent`. */
 export type Reseed = { readonly atEvent: number; readonly seed: string };
 
 /**
- * How events at the same time are ordered: by keyed outcome, by sequence, or by drawn priorities with change points
- * (PCT).
+ * How simultaneous events are ordered: at random, in the order of scheduling ("fifo"), or by random priorities that
+ * change at a few points (PCT).
  */
 export type Strategy =
   | "random"
@@ -22,9 +22,12 @@ export type WorldOptions = {
   readonly strategy?: Strategy;
   readonly choices?: readonly Choice[];
   readonly reseeds?: readonly Reseed[];
-  /** Draws are numbered within slices of time (slices.ts). Default false. */
+  /**
+   * If true, random draws are numbered within slices of time, so that removing an operation disturbs few other draws
+   * (slices.ts). Default: false.
+   */
   readonly isSliced?: boolean;
-  /** The outcomes of an earlier run, which are taken where they fit (tape.ts). */
+  /** The recorded random outcomes of an earlier run, which this run reuses where they match (tape.ts). */
   readonly tape?: TapeData | undefined;
   /** `run` stops after this many events. Default: no limit. */
   readonly eventsMax?: number;
@@ -36,13 +39,22 @@ export type WorldOptions = {
   /** With `isTracing`, decodes what is written to connections. */
   readonly describeWrite?: DescribeWrite | undefined;
   readonly isDeepChecking?: boolean;
-  /** The chance that this world copies data (`WorldConfig.isCopying`). Default: it copies, and draws nothing. */
+  /**
+   * The chance that this world copies datagrams and written data (`WorldConfig.isCopying`). By default, it always
+   * copies and makes no draw.
+   */
   readonly copyingPerMillion?: number;
-  /** See `WorldConfig.loopStepsMax`. Default: null. */
+  /**
+   * A program that takes this many steps without waiting is reported in `World.loops`. Default: null, which disables
+   * the check.
+   */
   readonly loopStepsMax?: number | null;
   readonly points?: Partial<OptionalPoints>;
   readonly hooks?: Partial<WorldHooks>;
-  /** An object that carries behaviours (`carrying` in behaviours.ts). Default: every behaviour is on. */
+  /**
+   * An object to which the release-dependent behaviours are attached (see `carrying` in behaviours.ts). Default: every
+   * behaviour is on.
+   */
   readonly behaviours?: object;
 };
 
@@ -51,11 +63,11 @@ export type WorldOptions = {
  * so a world offers them only on request. Choose them before the first event.
  */
 export type OptionalPoints = {
-  /** Every observation is a point. This gives every channel a subscriber. */
+  /** If true, every observation is a trigger point. All channels then report that they have subscribers. */
   readonly hasObservationPoints: boolean;
-  /** A command that is written to a connection is a point (net/commands.ts). */
+  /** If true, commands that are written to a connection are trigger points (net/commands.ts). */
   readonly hasCommandPoints: boolean;
-  /** Programs can offer points in their own code (`HostGlobals.reach`). */
+  /** If true, programs can report trigger points in their own code (`HostGlobals.reach`). */
   readonly hasCodePoints: boolean;
 };
 
@@ -65,15 +77,18 @@ export type WorldConfig = OptionalPoints & {
   readonly eventsMax: number;
   /** The wall-clock time outside hosts at true time zero, in microseconds since 1970. */
   readonly epochUs: number;
-  /** Datagrams and the data of file writes are copied at the call. Otherwise they are passed by reference. */
+  /** If true, datagrams and the data of file writes are copied at the call. Otherwise they are passed by reference. */
   readonly isCopying: boolean;
-  /** A program that takes this many steps without waiting is reported in `loops`. Null turns the search off. */
+  /** A program that takes this many steps without waiting is reported in `World.loops`. Null disables the check. */
   readonly loopStepsMax: number | null;
   /** The seed for choices that must be the same in every boot. A reseed does not change it. */
   readonly stableSeed: string;
 };
 
-/** `sender` is given for the arrival of a message. */
+/**
+ * Called at a trigger point, with its type, its name and the boot that reached it. `sender` is set for the arrival of a
+ * message.
+ */
 export type PointListener = (
   on: "disk" | "message" | "mark" | "state" | "observation" | "command" | "code",
   name: string,
@@ -81,16 +96,24 @@ export type PointListener = (
   sender?: string,
 ) => void;
 
-/** Receives details that explanations need and the trace omits: a datagram, a connection's port or a journal's step. */
+/**
+ * A listener for details that the explanation of a run needs and the trace omits: a sent datagram, a connection's local
+ * port, or a step of a journal.
+ */
 export type Tap = (what: "send" | "connect" | "journal", host: string, value: unknown) => void;
 
-/** The hooks that `World.listen` can also add later. Only `onPoint` may change the simulation. */
+/**
+ * The hooks that can also be added after construction, with `World.listen`. Only `onPoint` may change the simulation.
+ */
 export type WorldListeners = {
-  /** Called at every point. The triggers of faults listen here. */
+  /** Called at every trigger point. The nemesis uses it to fire the triggers of faults. */
   readonly onPoint: PointListener | null;
-  /** Called when a timer is set. `isMultiplexed` means that the program serves it, with others, from one host timer. */
+  /**
+   * Called when a timer is set. `isMultiplexed` is true if a guest's runtime manages the timer itself, together with
+   * others, on top of one host timer.
+   */
   readonly onTimer: ((host: string, delayUs: number, isMultiplexed: boolean) => void) | null;
-  /** Called before multiplexed timers of the running host fire. */
+  /** Called just before timers fire that the running guest's runtime manages itself. */
   readonly onDueTimers: ((timers: readonly DueTimer[]) => void) | null;
   /** May wrap the callback of each new host timer, to see when the timer fires. */
   readonly watchTimer: (<T>(delayUs: number, callback: () => T) => () => T) | null;
@@ -99,10 +122,16 @@ export type WorldListeners = {
   readonly tap: Tap | undefined;
 };
 
-/** Learns which event schedules which, and what each event writes to a journal. It must not change the simulation. */
+/**
+ * A listener that is told which event schedules which, and what each event writes to a journal. It must not change the
+ * simulation.
+ */
 export type EventFollower = {
   journaled(step: unknown): void;
-  /** `insteadOf` is the event that was deferred during a pause, and that this event replaces. */
+  /**
+   * Called when an event is scheduled. If it replaces an event that was deferred during a pause, `insteadOf` is the ID
+   * of that event.
+   */
   scheduled(id: EventId, insteadOf?: EventId): void;
   dropped(id: EventId): void;
   began(id: EventId, owner: Incarnation | null): void;
@@ -110,11 +139,14 @@ export type EventFollower = {
 
 export type WorldHooks = WorldListeners & {
   readonly follower: EventFollower | null;
-  /** Turns what an observer has thrown into the error with which `run` rejects. */
+  /** Converts an error thrown by an observer into the error with which `run` rejects. */
   readonly onObserverError: (kind: string, error: unknown) => Error;
 };
 
-/** The world knows incarnations, but no machines. `Control` handles these two cases for it. */
+/**
+ * The hooks through which a world delegates to `Control`. The world knows only incarnations (boots), so it cannot crash
+ * or pause machines itself.
+ */
 export type HostHooks = {
   /** Crashes a host after an error that its program did not catch. */
   readonly onUncaught: (incarnation: Incarnation, error: unknown) => void;
@@ -122,7 +154,7 @@ export type HostHooks = {
   readonly onPaused: (event: QueuedEvent<EventKind, Incarnation | null>) => void;
 };
 
-/** What the owner of the hosts and their clocks gives a world. */
+/** The hooks and the wall-clock epoch that `Control`, which owns the hosts and their clocks, passes to a world. */
 export type HostLayer = Partial<HostHooks & Pick<WorldConfig, "epochUs">>;
 
 /** The members of `config` and `hooks` that the network and the disks use. */
@@ -134,7 +166,7 @@ export function configOf(kernel: Kernel): KernelConfig {
   return kernel.config ?? kernel;
 }
 
-/** Returns a kernel's `hooks`, in the same way as `configOf`. */
+/** Returns a kernel's `hooks`. A program's own implementation of Kernel may have those members directly. */
 export function hooksOf(kernel: Kernel): KernelHooks {
   return kernel.hooks ?? kernel;
 }

@@ -66,7 +66,10 @@ export class SimulationError extends Error {
 /** At most this many synchronous events run back to back, so that an endless chain still yields to the engine. */
 const EVENTS_PER_STEP_MAX = 2048;
 
-/** The invariants visit every pending event, which takes as long as running a few dozen events. */
+/**
+ * Deep checks assert the invariants once per this many events, because visiting every pending event takes as long as
+ * running a few dozen.
+ */
 const EVENTS_PER_INVARIANTS = 64;
 
 const TEST_SIDE: EventKind = {
@@ -78,7 +81,7 @@ const TEST_SIDE: EventKind = {
 /** A line that a program wrote to its standard output or error. */
 export type Print = {
   readonly timeUs: number;
-  /** Null for the test side. */
+  /** The host that printed the line, or null for code outside any host, such as the scenario. */
   readonly host: string | null;
   readonly stream: "stdout" | "stderr";
   readonly text: string;
@@ -90,7 +93,7 @@ const PRINTS_MAX = 10_000;
 const EFFECTS_TRACED_MAX = 1_000;
 
 export class World extends DeprecatedFields implements Kernel {
-  // How the world was set up. world-options.ts describes these members.
+  // The world's configuration. world-options.ts describes these members.
   readonly engine: Engine;
   readonly config: WorldConfig;
   readonly hooks: WorldHooks & HostHooks;
@@ -101,13 +104,17 @@ export class World extends DeprecatedFields implements Kernel {
   readonly isDeepChecking: boolean;
   readonly tape: Tape | undefined;
 
-  // How far the run has come. Only the world changes these members.
+  // The progress of the run: the true time, and the number of events that have begun. Only the world changes these
+  // members.
   nowUs = 0;
   eventCount = 0;
-  /** The serial number of the observation whose observers are running, or 0. It shows that an observer hangs. */
+  /**
+   * The serial number of the observation whose observers are running, or 0 if none are. A value that stops changing
+   * reveals a hanging observer.
+   */
   observerCall = 0;
 
-  // What the run has produced.
+  // The results of the run.
   readonly digest: Digest = new Digest();
   readonly properties: Properties = new Properties();
   readonly fates: FateLog = new FateLog();
@@ -122,7 +129,9 @@ export class World extends DeprecatedFields implements Kernel {
   /** Internal consistency checks, called periodically in deep-checking runs. Each throws on failure. */
   readonly invariants: (() => void)[] = [() => this.#queue.assertSound()];
 
-  /** The state that the guarded globals use outside hosts: true time and a separate random stream. */
+  /**
+   * The state that the intercepted globals (Date, timers, …) use outside hosts: true time and a separate random stream.
+   */
   readonly testSide: HostGlobals = {
     hostName: "the scenario",
     isTestSide: true,
@@ -138,42 +147,45 @@ export class World extends DeprecatedFields implements Kernel {
     uncaught: (error) => this.#failed(null, error),
   };
 
-  // The event loop.
+  // The state of the event loop.
   readonly #queue: EventQueue<EventKind, Incarnation | null>;
   /** The queue copies each next event into this object, so that the loop allocates nothing. */
   readonly #event: QueuedEvent<EventKind, Incarnation | null>;
-  /** The owner of the running event. It is null between events, and in events of the test side. */
+  /** The owner of the running event. It is null between events, and during events that belong to no host. */
   #current: Incarnation | null = null;
   #isInEvent = false;
   #needsBarrier = false;
   #isPauseAsked = false;
-  /** False until the first call of `block`. Until then, the loop need not check for busy threads. */
+  /** True once any program has made a blocking call. Until then, the event loop need not check for blocked threads. */
   #hasBlocked = false;
   /** The error with which `run` rejects. An error of a host only crashes that host, and is not stored here. */
   #fatal: Error | null = null;
-  /** The last handler that claimed to be synchronous, and the engine's job count after it. */
+  /**
+   * The last handler that was declared synchronous, and the engine's job count after it ran. Used to verify that it
+   * queued no jobs.
+   */
   #claim: { readonly handler: string; readonly jobs: number } | null = null;
 
-  // The order of simultaneous events.
+  // The state that orders simultaneous events.
   readonly #strategy: Strategy;
-  /** The remaining points at which PCT draws new priorities, in ascending order. */
+  /** The remaining change points of the PCT strategy, at which it draws new priorities, in ascending order. */
   #pctChangePoints: number[] = [];
   #pctChanges = 0;
-  /** True if the change points are times, as on a tape. Otherwise they are event counts. */
+  /** True if the change points of the PCT strategy are times, as on a tape. Otherwise they are event counts. */
   #isPctTimed = false;
 
-  // Draws.
+  // The state of random draws.
   #seedText: string;
   #seed: Hash64;
   readonly #choices: ReadonlyMap<string, number>;
-  /** The addresses of the choices that no draw has used yet. */
+  /** The addresses of the run's `choices` (overridden random draws) that no draw has used yet. */
   readonly #openChoices: Set<string>;
   #reseeds: Reseed[];
   readonly #sliced: SlicedOrdinals | null;
   readonly #streams: Map<string, Random> = new Map();
   readonly #consumers: Map<string, Consumer> = new Map();
 
-  // Observation. `#causes` and `#observedChanges` are null unless a trace is recorded.
+  // The state for observations and traces. `#causes` and `#observedChanges` are null unless a trace is recorded.
   readonly #topics: Map<string, Topic> = new Map();
   #observerCalls = 0;
   readonly #causes: Causes | null;
@@ -228,12 +240,15 @@ export class World extends DeprecatedFields implements Kernel {
     };
   }
 
-  /** Adds listeners for code that gets the world after its construction. They are called after the existing ones. */
+  /** Adds listeners to a world that already exists. They are called after the existing listeners. */
   listen(listeners: Partial<WorldListeners>): void {
     Object.assign(this.hooks, combineListeners(this.hooks, listeners));
   }
 
-  /** Changes the limit on events, or the optional points. The rest of `config` is fixed at construction. */
+  /**
+   * Changes the limit on events, or which optional trigger points are reported. The rest of `config` is fixed at
+   * construction.
+   */
   reconfigure(changes: Partial<OptionalPoints & Pick<WorldConfig, "eventsMax">>): void {
     Object.assign(this.config, changes);
   }
@@ -268,8 +283,8 @@ export class World extends DeprecatedFields implements Kernel {
       this.engine.setCurrent(null);
       return true;
     };
-    // The last callback runs before the engine turns to the process's other work, such as the channel to its parent.
-    // That work belongs to no host, and must not count as jobs that an event has left.
+    // The last callback runs before the engine handles the process's other work, such as messages from its parent. That
+    // work belongs to no host, and must not be mistaken for jobs that an event queued.
     await this.engine.drive(
       step,
       (error, rejected) => this.#stray(error, rejected),
@@ -292,7 +307,9 @@ export class World extends DeprecatedFields implements Kernel {
     return this.#isInEvent;
   }
 
-  /** The host whose event is running, unless it has crashed in that event. */
+  /**
+   * The name of the host whose event is running. Null if there is none, or if the host has crashed during that event.
+   */
   get runningHost(): string | null {
     return this.#current?.isAlive ? this.#current.hostName : null;
   }
@@ -387,7 +404,7 @@ export class World extends DeprecatedFields implements Kernel {
     return consumer;
   }
 
-  /** Returns the choices and reseeds that were never applied. */
+  /** Returns the entries of the options `choices` and `reseeds` that the run has not applied. */
   unused(): { readonly choices: readonly string[]; readonly reseeds: readonly number[] } {
     return { choices: [...this.#openChoices], reseeds: this.#reseeds.map(({ atEvent }) => atEvent) };
   }
@@ -510,12 +527,16 @@ export class World extends DeprecatedFields implements Kernel {
     if (kind === JOURNAL_STEP) this.hooks.follower?.journaled(data());
     if (kind === JOURNAL_STEP) return void this.hooks.tap?.("journal", incarnation.hostName, data());
     const topic = this.topic(kind);
-    // Plain JavaScript may pass the record itself. Rejecting it here would fail only the runs that have an observer.
+    // A JavaScript caller may pass the data itself instead of a function. Accept that, because rejecting it here would
+    // fail only the runs that have an observer.
     if (topic.isHeard) this.publish(incarnation, topic, typeof data === "function" ? data() : data);
     else if (this.config.hasObservationPoints) this.hooks.onPoint?.("observation", kind, incarnation);
   }
 
-  /** Passes a record to the trace and to the observers of its topic. A paused host's record waits until it resumes. */
+  /**
+   * Passes an observation to the trace and to the observers of its topic. If the host was paused inside the current
+   * callback, this is deferred until the pause ends.
+   */
   publish(incarnation: Incarnation, topic: Topic, value: unknown): void {
     if (incarnation.deferred?.push(() => this.publish(incarnation, topic, value))) return;
     const { kind, observers } = topic;
@@ -537,7 +558,10 @@ export class World extends DeprecatedFields implements Kernel {
 
   // ---- Running one event ----
 
-  /** Runs the next event. Returns false if a barrier must follow. */
+  /**
+   * Runs the next event. Returns false if the loop must return to the engine to drain its queues (a barrier) before
+   * another event.
+   */
   #runNext(): boolean {
     const event = this.#event;
     if (this.#hasBlocked && this.#waitForThread()) return true;
@@ -594,14 +618,17 @@ export class World extends DeprecatedFields implements Kernel {
       this.#claim = { handler: `${kind.name} of ${owner?.hostName ?? "the test side"}`, jobs: this.engine.jobCount() };
       return false;
     }
-    // The barrier keeps an async context that this event entered from leaking into the next event.
+    // Force a barrier, so that an async context that this event entered does not leak into the next event.
     if (this.engine.usesContexts?.() === true) return false;
     this.#current = null;
     this.#isInEvent = false;
     return this.#fatal === null;
   }
 
-  /** Handles the rejection of an async handler. Inside #execute, this closure would cost every event an allocation. */
+  /**
+   * Handles the rejection of an async event handler. It is a separate method because a closure inside `#execute` would
+   * cost every event an allocation.
+   */
   #watch(owner: Incarnation | null, result: Promise<void>): void {
     result.then(undefined, (error: unknown) => this.#failed(owner, error));
   }
@@ -644,14 +671,19 @@ export class World extends DeprecatedFields implements Kernel {
   /** Returns the rank of an event among the events that are due at the same time. */
   #tieOrder(tieKey: number, timeUs: number): number {
     if (this.#strategy === "fifo") return 0;
-    // Under PCT a consumer keeps its priority between change points, whatever the time.
+    // Under PCT, an event's priority depends only on its tie key and on the number of change points passed, not on the
+    // time.
     const ordinal = this.#strategy === "random" ? timeUs : this.#pctChanges;
-    // Ties are frequent in large simulations, so the name is built only if a choice could refer to it.
+    // Simultaneous events are frequent in large simulations, so the consumer's name is built only if one of the run's
+    // `choices` could refer to it.
     const name = this.#choices.size > 0 ? `tie/${tieKey}` : "";
     return this.outcome({ name, lo: tieKey, hi: avalanche(tieKey) }, ordinal, PURPOSE.tie);
   }
 
-  /** Returns the function that replaces a program's draws with those on the tape. Other streams get null. */
+  /**
+   * Returns the function that replaces the random numbers of a program's stream with those on the tape. Returns null
+   * without a tape, and for other streams.
+   */
   #tapeFilter(stream: string): ((drawn: number) => number) | null {
     const host = this.tape && /^host\/(.+)\/\d+$/.exec(stream)?.[1];
     if (host === undefined) return null;

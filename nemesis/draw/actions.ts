@@ -1,4 +1,6 @@
-/** Calls of some of the programs' actions: at any time of the workload, and right before and after other faults. */
+/**
+ * Draws calls of the programs' actions (such as a compaction), at random times and just before or after other faults.
+ */
 import type { Random } from "../../sim/random.ts";
 import { BUSIEST } from "../execute/busiest.ts";
 import type { Fault } from "../plan.ts";
@@ -6,11 +8,13 @@ import { isMesh, profileOf } from "./fitted/hosts.ts";
 import type { Stage } from "./stage.ts";
 
 const ENABLED_PER_MILLION = 800_000;
-/** An action may also repair what a fault has broken. */
+/** Chance that a plan calls no action, because an action may repair what a fault has broken and so hide a bug. */
 const NONE_PER_MILLION = 100_000;
 const INSISTS_PER_MILLION = 333_000;
 const COUNT_MAX = { alone: 24, atFaults: 12 };
-/** From less than a message's latency to a usual timeout. */
+/**
+ * Time between an action and the fault that it accompanies: from less than a message's latency to a typical timeout.
+ */
 const GAP_US = { min: 100, max: 300_000 };
 
 export function drawActions(random: Random, stage: Stage, faults: readonly Fault[]): Fault[] {
@@ -24,7 +28,8 @@ export function drawActions(random: Random, stage: Stage, faults: readonly Fault
     if (when !== undefined) return { when: { ...when, delayUs: Math.max(0, (when.delayUs ?? 0) + shiftUs) } };
     return { atUs: Math.max(startUs, Math.min(endUs - 1, atUs + shiftUs)) };
   };
-  // An operator who insists meets what a failed attempt has left behind.
+  // Some plans act like a persistent operator, who calls actions often, on all hosts and with retries. A retry then
+  // runs into the state that a failed attempt left behind.
   const insists = random.fork("insists").chance(INSISTS_PER_MILLION);
   const length = insists ? 2 * COUNT_MAX.alone : random.logarithmic(2, COUNT_MAX.alone);
   const alone = Array.from({ length }, () => ({ atUs: random.between(startUs, busyUntilUs - 1) }));
@@ -33,7 +38,7 @@ export function drawActions(random: Random, stage: Stage, faults: readonly Fault
     const name = random.pick(names);
     const able = [...nodes, ...clients].filter((host) => namesOf(host).includes(name));
     const one = [random.pick(able)];
-    // Many actions work only on a leader.
+    // Many actions work only on the leader. In a fully connected cluster, the busiest node is taken to be the leader.
     const leader = isMesh(stage) && nodes.every((node) => able.includes(node)) ? [BUSIEST] : one;
     const calls = insists ? { hosts: able, retries: 2 } : { hosts: random.pick([one, leader, able]) };
     return { kind: "action", name, ...calls, ...time, forUs: 1 };

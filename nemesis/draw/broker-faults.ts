@@ -1,4 +1,7 @@
-/** RabbitMQ's faults wait for deliveries and publishes. Those can be rare, so some runs have one for much of their time. */
+/**
+ * Draws RabbitMQ faults that stay active for much of a run. These faults act only on deliveries and publishes, which
+ * can be rare, so a brief fault would often have no effect.
+ */
 import { RABBITMQ_KINDS } from "../kinds/servers.ts";
 import type { Fault } from "../plan.ts";
 import { lasting } from "./fitted/conditions.ts";
@@ -7,7 +10,7 @@ import type { Pattern } from "./patterns.ts";
 import { type Stage, whileBusy } from "./stage.ts";
 
 const KINDS: readonly string[] = [...RABBITMQ_KINDS, "rabbitmq-cancel"];
-/** For each kind. */
+/** Chance that a plan gets a long fault, drawn separately for each RabbitMQ fault kind. */
 const CHANCE_PER_MILLION = 250_000;
 
 export const BROKER_FAULTS: Pattern = {

@@ -1,6 +1,6 @@
 /**
- * Chains of faults that independent draws almost never produce. A scenario opts in with `faults.episodes`,
- * and a plan has at most one. See docs/simulation/nemesis.md.
+ * Draws fault chains: sequences of faults that independent draws almost never produce. A scenario opts in with
+ * `faults.episodes`, and a plan has at most one chain. See docs/simulation/nemesis.md.
  */
 import type { Random } from "../../sim/random.ts";
 import { drawFailovers, failoverUsOf } from "./failover.ts";
@@ -11,30 +11,46 @@ import { CHANCES } from "./fitted/chances.ts";
 import { profileOf } from "./fitted/hosts.ts";
 import { type Stage, whileBusy } from "./stage.ts";
 
-/** The chains that a run may have. One that needs a fault kind, a target or time that the run lacks is not drawn. */
+/**
+ * The fault chains that a run may have. A chain is not drawn if the run lacks a fault kind, a target or the time that
+ * it needs.
+ */
 export type FaultChains = {
-  /** Hits a node again while it recovers from a fault: soon after it, or at one of these points. */
+  /**
+   * Enables a chain that interrupts a node again while it recovers from a fault: soon after the fault ends, or at one
+   * of these trigger points.
+   */
   readonly recovery?: Partial<Points>;
-  /** Message types of multi-message transfers. A node falls behind, and its transfer is interrupted at either end. */
+  /**
+   * Message types of multi-message transfers, such as snapshots. Enables a chain in which a node falls behind, and then
+   * the sender or the receiver of its transfer is interrupted.
+   */
   readonly transfers?: readonly string[];
-  /** Cuts the leader off from its peers, but not from clients, for longer than this. */
+  /** Enables a chain that cuts the leader off from its peers, but not from clients, for longer than this duration. */
   readonly deposedUs?: number;
-  /** A `reader-stall` stalls the stream readers of a host for longer than this. */
+  /**
+   * Enables a chain in which a `reader-stall` fault stalls the stream readers of a host for longer than this duration.
+   */
   readonly stalledUs?: number;
   /**
-   * How long the system needs to carry on without a silent node. Adds chains of faults around failovers, which need no
-   * names of messages or roles. They need a chaos phase of about eight times this.
+   * The time that the system needs to fail over from an unresponsive node. Enables chains of faults around failovers,
+   * which need no names of messages or roles. The chaos phase must be about eight times this long.
    */
   readonly failoverUs?: number;
-  /** A node's disk suffers one of these again and again, and each time the node boots before it has replaced the files. */
+  /**
+   * Enables a chain that repeatedly damages one node's disk with one of these fault kinds. After each damage, the node
+   * reboots before it has replaced the damaged files.
+   */
   readonly damage?: readonly ("disk-rot" | "wipe")[];
   /**
-   * For a while, a client's requests arrive again after their responses, up to this late. Comes in addition to a chain.
+   * Maximum delay of duplicated client requests. For part of the run, copies of requests arrive after the originals
+   * have been answered. These faults are drawn in addition to a chain.
    */
   readonly lateCopiesUs?: number;
   /**
-   * Like `transfers`, but one end crashes until healing, and with `healing: core` stays down. This chain has its own
-   * share of the plans without a storm. With `hasLateJoiners`, the receiver has lost its disk in half of them.
+   * Enables a chain like `transfers`, but one end of the transfer stays crashed until healing, and with `healing: core`
+   * even afterwards. `perMillion` is its share of the plans that have no storm. With `hasLateJoiners`, the receiver has
+   * also lost its disk in half of those plans.
    */
   readonly abandoned?: {
     readonly transfers: readonly string[];
@@ -42,8 +58,9 @@ export type FaultChains = {
     readonly hasLateJoiners?: boolean;
   };
   /**
-   * A partial or one-way partition outlasts `boundUs`, in this share of the plans without a storm. It may begin at one
-   * of the `states`. `side` is a target for the hosts on one side of it, at which no other fault aims.
+   * Enables a partial or one-way partition that lasts longer than `boundUs`. `perMillion` is its share of the plans
+   * that have no storm. The partition may be triggered by one of the `states`. `side` is the target that selects the
+   * hosts on one side of it, at which no other fault aims.
    */
   readonly longCuts?: {
     readonly boundUs: number;
@@ -51,24 +68,36 @@ export type FaultChains = {
     readonly states?: readonly string[];
     readonly side?: string;
   };
-  /** Messages that pass a role to their receiver, which is then interrupted. Comes in addition to a chain. */
+  /**
+   * Message types that hand a role over to their receiver. The receiver of such a message is interrupted. This fault is
+   * drawn in addition to a chain.
+   */
   readonly handovers?: readonly string[];
-  /** The share of plans in which a node loses its disk just before healing, so that no later write can repair it. */
+  /**
+   * The share of plans in which a node loses its disk just before healing, so that no later write can repair the loss.
+   */
   readonly lastWipePerMillion?: number;
-  /** The last fault of the run is this one, at one node. All other faults end well before it. */
+  /** Ends the chaos phase with a fault of this kind on one node. All other faults end well before that fault. */
   readonly lastLoss?: "kill" | "power-loss" | "disk-rot" | "disk-rollback" | "wipe";
   /**
-   * The plan draws one of these. The node that reaches the state `crashAt` crashes, and its last messages are lost. With
-   * `healing: core`, it alone stays down. From the state `cutAt` on, one peer does not hear the node that reached it.
+   * Enables a chain in which a leader is lost. Each plan picks one entry. The node that reaches the state `crashAt`
+   * crashes, and its last messages are dropped. With `healing: core`, only that node stays down. When a node reaches
+   * the state `cutAt`, one of its peers stops receiving its messages.
    */
   readonly lostLeader?: readonly { readonly crashAt: string; readonly cutAt?: string }[];
-  /** The share of plans with a failover chain, and of the other plans with another chain. Default: 400,000. */
+  /**
+   * The share of plans that get a failover chain, and the share of the remaining plans that get a recovery, transfer,
+   * deposed or stalled chain. Default: 400,000.
+   */
   readonly perMillion?: number;
 };
 
 export type Chain = {
   readonly faults: readonly Fault[];
-  /** No fault of an earlier pattern lasts beyond this time, so that nothing masks or repairs what the chain caused. */
+  /**
+   * Faults of earlier patterns must end by this time, so that they neither mask nor repair the chain's effects. Null if
+   * there is no such limit.
+   */
   readonly calmFromUs: number | null;
 };
 
@@ -83,12 +112,15 @@ const INTERRUPTIONS: readonly Interruption[] = ["kill", "power-loss", "pause", "
 const OUTAGE_US = { min: 150_000, max: 1_500_000 };
 export const INTERRUPTION_US: { readonly min: number; readonly max: number } = { min: 5_000, max: 600_000 };
 const RECOVERY_US = { min: 200, max: 300_000 };
-/** How much longer than the scenario's duration a long fault lasts. */
+/** Duration of a long fault, relative to the minimum that the scenario declares (`deposedUs` or `stalledUs`). */
 const EXCESS_PER_MILLE = { min: 1_100, max: 1_800 };
 
 export type DrawChain = (random: Random, chains: FaultChains, stage: Stage) => Chain | null;
 
-/** A mesh needs no `failoverUs`, because one of its learned timeouts takes that place. */
+/**
+ * Draws a failover chain for a scenario that declares no `failoverUs`. One of the timeouts learned from the nodes
+ * serves as the failover time.
+ */
 export function drawLearnedFailover(random: Random, whole: Stage): Chain | null {
   const stage = whileBusy(whole);
   const timeoutsUs = stage.nodes.flatMap((node) => profileOf(stage, node).timeoutsUs);
@@ -101,7 +133,10 @@ export function drawLearnedFailover(random: Random, whole: Stage): Chain | null 
   );
 }
 
-/** `reorder` delays the original, but not its copy. So a request arrives again after its response, and after later ones. */
+/**
+ * Draws faults that duplicate client requests and delay one of the two copies (`reorder` delays the original, but not
+ * its duplicate). A request then arrives again after its response, and after later requests.
+ */
 export function drawLateCopies(random: Random, stage: Stage): Fault[] {
   const { lateCopiesUs } = stage.episodes ?? {};
   const isPossible = stage.clients.length > 0 && stage.kinds.includes("duplicate") && stage.kinds.includes("reorder");
@@ -124,7 +159,7 @@ export function drawDamage(shared: Random, { damage = [] }: FaultChains, stage: 
   const kind = random.pick(kinds);
   const hosts = [random.pick(stage.nodes)];
   const faults: Fault[] = [];
-  // Without its disk, a node can tell its boots apart only by its clock.
+  // A node that has lost its disk can distinguish its boots only by its clock, so the clock is also set back.
   if (kind === "wipe" && stage.kinds.includes("clock-backward") && random.chance(500_000))
     faults.push({ kind: "clock-backward", hosts, atUs: startUs, forUs: endUs - startUs });
   const gapUs = (): number => random.between(OUTAGE_US.min, Math.max(OUTAGE_US.min, (endUs - startUs) >> 1));
@@ -143,7 +178,10 @@ export function drawFailover(shared: Random, { failoverUs, perMillion }: FaultCh
   return faults.length === 0 ? null : { faults, calmFromUs: Math.min(...faults.flatMap(({ atUs }) => atUs ?? [])) };
 }
 
-/** Four chains share one chance. The seed picks one of those that are possible, and the others draw nothing. */
+/**
+ * Returns the draw function of one of four mutually exclusive chains. The seed picks one of the chains that are
+ * possible, and the functions of the other three return null.
+ */
 export function ifPicked(name: "recovery" | "transfer" | "deposed" | "stalled"): DrawChain {
   return (random, { recovery, transfers = [], deposedUs, stalledUs, perMillion = CHAIN_PER_MILLION }, stage) => {
     if (!random.chance(perMillion)) return null;
@@ -167,7 +205,7 @@ function drawRecovery(random: Random, points: Partial<Points>, stage: Stage): Ch
     (points[on] ?? []).map((name) => ({ on, name })),
   );
   const faults = [outage];
-  let backUs = outage.atUs! + outage.forUs; // an outage has a time
+  let backUs = outage.atUs! + outage.forUs; // `drawOutage` always sets `atUs`.
   const calmFromUs = random.chance(500_000) ? backUs : null;
   for (let left = random.logarithmic(1, 3); left > 0 && backUs < stage.endUs - 1; left--) {
     const forUs = random.logarithmic(INTERRUPTION_US.min, INTERRUPTION_US.max);
@@ -187,8 +225,8 @@ function drawTransfer(random: Random, types: readonly string[], stage: Stage): C
   if (kinds.length === 0 || stage.nodes.length < 2) return null;
   const host = random.pick(stage.nodes);
   const outage = drawOutage(random, host, kinds, stage);
-  const afterUs = outage.atUs! + outage.forUs; // an outage has a time
-  // The node that fell behind may be the receiver or, as in anti-entropy, the sender.
+  const afterUs = outage.atUs! + outage.forUs; // `drawOutage` always sets `atUs`.
+  // The node that fell behind may be the receiver of the transfer or, as in anti-entropy, its sender.
   const target = random.chance(600_000) ? { target: host } : {};
   const when: When = { on: "message", name: random.pick(types), ...target, count: random.logarithmic(1, 6), afterUs };
   const forUs = random.logarithmic(INTERRUPTION_US.min, INTERRUPTION_US.max);
@@ -209,7 +247,9 @@ function drawStalled(random: Random, leastUs: number, stage: Stage): Chain | nul
   return drawLong(random, leastUs, stage, (time) => ({ kind: "reader-stall", hosts, ...time }));
 }
 
-/** One fault that outlasts `leastUs`; null if the chaos phase is too short for it. */
+/**
+ * Draws a chain of one fault that lasts longer than `leastUs`. Returns null if the chaos phase is too short for that.
+ */
 function drawLong(random: Random, leastUs: number, stage: Stage, make: (time: Time) => Fault): Chain | null {
   const spanUs = stage.endUs - stage.startUs;
   if (leastUs >= spanUs) return null;
@@ -219,7 +259,10 @@ function drawLong(random: Random, leastUs: number, stage: Stage, make: (time: Ti
   return { faults: [make({ atUs, forUs })], calmFromUs: random.chance(600_000) ? atUs : null };
 }
 
-/** Takes a node out within the first two thirds of the chaos phase, so that it has something to recover. */
+/**
+ * Draws a fault that takes a node out of service within the first two thirds of the chaos phase, so that the node has
+ * to catch up afterwards.
+ */
 export function drawOutage(random: Random, host: string, kinds: readonly Interruption[], stage: Stage): Fault {
   const spanUs = Math.max(1, Math.floor(((stage.endUs - stage.startUs) * 2) / 3));
   const forUs = Math.min(spanUs, random.logarithmic(OUTAGE_US.min, OUTAGE_US.max));

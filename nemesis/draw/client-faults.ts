@@ -1,9 +1,12 @@
-/** Extends a way of drawing faults for nodes to `faults.clientKinds`. */
+/** Adapts a function that draws faults for nodes, so that it draws the kinds in `faults.clientKinds` for clients. */
 import { hostsOf, onHostAlone } from "../reach.ts";
 import { inOrder } from "./order.ts";
 import { type Draw, stageOf } from "./stage.ts";
 
-/** Draws for the clients as if they were nodes, and puts each fault on one client. */
+/**
+ * Returns a function that runs `draw` with the clients in place of the nodes, and then restricts each fault to one
+ * client.
+ */
 export function onClients(draw: Draw): Draw {
   return (random, { clients, clientKinds: kinds = [], startUs, endUs, intensityPerMille = 1_000, timing }) => {
     if (kinds.length === 0 || clients.length === 0) return [];

@@ -1,11 +1,12 @@
 /**
- * Patterns of partitions that single draws hardly ever give.
+ * Draws two patterns of partitions that independent draws almost never produce.
  *
- * A long cut lasts most of the chaos phase and leaves a majority together: the system must do without the others, and
- * afterwards they have much to catch up with. A rotation cuts the leader off again and again, each time for about an
- * election, or deafens each new leader at the moment it begins to lead: it can still overwrite the logs of the others,
- * and commits nothing. So the same node leads twice within the patience of one client, and what it remembers of its
- * first term is wrong by then.
+ * A long cut lasts for most of the chaos phase and leaves a majority connected. The system must work without the other
+ * nodes, which afterwards have much to catch up on.
+ *
+ * A rotation repeatedly isolates the leader, each time for about one election, or blocks the incoming messages of each
+ * new leader as it takes over. Such a leader can still overwrite its followers' logs, but commits nothing. The same
+ * node may then lead twice before a client times out, and the state that it kept from its first term is stale.
  */
 import type { Random } from "../../sim/random.ts";
 import { leaderOr, sideOfLeader } from "../kinds/draw-targets.ts";
@@ -18,13 +19,16 @@ const LONG_CUT_PER_MILLE = { min: 500, max: 900 };
 const ROTATION_PER_MILLION = 200_000;
 const ROTATION_CUTS = { min: 4, max: 16 };
 /**
- * Around the election timeouts that scenarios draw: too short a cut deposes nobody, too long a one outlasts the
- * clients.
+ * Duration of each partition of the leader, close to the scenarios' election timeouts. A shorter one would cause no
+ * election, and a longer one would outlast the clients' timeouts.
  */
 const ROTATION_CUT_US = { min: 80_000, max: 500_000 };
 const ROTATION_GAP_US = { min: 10_000, max: 250_000 };
 
-/** None, or one cut. A cluster of two has nobody to spare. */
+/**
+ * Draws at most one partition that lasts for most of the chaos phase. It needs three nodes, so that a majority can
+ * remain connected.
+ */
 export function drawLongCut(random: Random, context: Stage): PartitionFault[] {
   if (context.nodes.length < 3 || !context.kinds.includes("partition") || !random.chance(LONG_CUT_PER_MILLION))
     return [];
@@ -40,7 +44,10 @@ export function drawLongCut(random: Random, context: Stage): PartitionFault[] {
   return [{ ...common, shape, direction: random.pick(["out", "in"] as const) }];
 }
 
-/** None, or a row of cuts of whoever leads at the time; none where the scenario cannot say who leads. */
+/**
+ * Draws a series of partitions, each of which isolates the current leader. Most seeds get none, and so does a scenario
+ * without the target "leader".
+ */
 export function drawRotation(random: Random, context: Stage): PartitionFault[] {
   if (!context.targets.includes("leader") || context.nodes.length < 3) return [];
   if (!random.chance(ROTATION_PER_MILLION)) return [];

@@ -1,15 +1,15 @@
 /**
- * Directed plans: for each kind a small one that surely shows its effect, on any system that keeps its disk and its
- * links busy.
+ * Builds directed plans. A directed plan is a small plan that is certain to show the effect of one fault kind, on any
+ * system that keeps its disk and its links busy.
  *
- * A kind that only shows together with a crash (a torn sector is seen after a power loss) brings the crash with it.
+ * If the effect is visible only after a crash (a torn sector is seen after a power loss), the plan includes that crash.
  */
 import type { Random } from "../../sim/random.ts";
 import { directFault, type FaultKind, KINDS } from "../kinds/registry.ts";
 import type { Fault, Plan } from "../plan.ts";
 
 export type DirectedOptions = {
-  /** Chooses the target host. */
+  /** The random stream from which the fault's target host is chosen. */
   readonly random: Random;
   readonly nodes: readonly string[];
   readonly clients: readonly string[];
@@ -39,13 +39,13 @@ function crashes(kind: FaultKind, atUs: number, host: string): readonly Fault[] 
   const { shownBy } = KINDS[kind];
   if (shownBy === undefined) return [];
   if (shownBy === "crash") {
-    // A kill shows what the page cache holds, a power loss what the device holds: both boots read it back.
+    // The boot after a kill reads back the page cache, and the boot after a power loss reads back the device.
     return [
       { kind: "kill", atUs: atUs + 250_000, forUs: 100_000, hosts: [host] },
       { kind: "power-loss", atUs: atUs + 600_000, forUs: 100_000, hosts: [host] },
     ];
   }
-  // Sectors are dirty, and can be torn, just before they are synced.
+  // The power losses are triggered just before a sync, when sectors are dirty and can be torn.
   return [1, 2, 3, 4].map((count) => {
     const when = { on: "disk", name: "sync", target: host, count, afterUs: atUs + 200_000 * count } as const;
     return { kind: "power-loss", when, forUs: 50_000, hosts: ["trigger"] };

@@ -1,7 +1,8 @@
 /**
- * Chains around failovers. A node that forgets a promise, or trusts an old message, rarely affects a client by that
- * alone: the others must also carry on without the node that knows better, and clients must then reach that node. Each
- * chain provokes such a mistake and arranges its consequences. None needs the name of a message or a role.
+ * Draws fault chains around failovers. A node that forgets a promise, or trusts an old message, rarely affects a client
+ * by that alone. The cluster must also continue without the node that has the correct state, and clients must later
+ * reach that node. Each chain provokes such a mistake and then sets up these conditions. No chain needs the name of a
+ * message or a role.
  */
 import type { Random } from "../../sim/random.ts";
 import { BUSIEST } from "../execute/busiest.ts";
@@ -9,27 +10,39 @@ import type { FaultKind } from "../kinds/registry.ts";
 import type { Fault } from "../plan.ts";
 import type { Stage } from "./stage.ts";
 
-/** What one round of a chain is drawn from. `lasting` draws a duration, in thousandths of the failover time. */
+/**
+ * The input for drawing one round of a failover chain. `lasting` draws a duration between two bounds, which are given
+ * in thousandths of the failover time.
+ */
 type Round = Stage & {
   readonly random: Random;
   readonly atUs: number;
   readonly lasting: (min: number, max: number) => number;
 };
 
-/** A chain may return further kinds than those it needs. Those that the scenario lacks are left out. */
+/**
+ * Draws the faults of one round. The result may include optional fault kinds, which the caller drops if the scenario
+ * does not allow them.
+ */
 type Chain = (round: Round) => readonly Fault[];
 
-/** A chain around failovers needs about this many times their length. */
+/** Approximate length of a failover chain, as a multiple of the failover time. */
 const FAILOVERS_IN_CHAIN = 8;
 const ROUNDS_MAX = 4;
 const TAKEOVERS_MAX = 4;
-/** A usual sync. A write takes a hundredth of that, and so still completes on a slow disk. */
+/**
+ * Typical duration of a disk sync. A write takes a hundredth of that, so writes still complete on a disk that is slowed
+ * until syncs do not.
+ */
 const SYNC_US = 1_000;
 const SLOW_FACTOR = { min: 2, max: 1_000_000 };
 const DELAY_US_MAX = 60_000_000;
 const FAST_CLOCK_PPM = 900_000;
 
-/** One chain, repeated while it fits into the chaos phase. Empty if the stage allows none. */
+/**
+ * Picks one failover chain, and draws up to `ROUNDS_MAX` rounds of it that fit into the chaos phase. Returns no faults
+ * if no chain is possible.
+ */
 export function drawFailovers(random: Random, failoverUs: number, stage: Stage): readonly Fault[] {
   const chains = possibleChains(stage);
   if (chains.length === 0) return [];
@@ -47,7 +60,10 @@ export function drawFailovers(random: Random, failoverUs: number, stage: Stage):
   return faults;
 }
 
-/** Any timeout may be the one that detects a silent node, and the longer ones are more likely. Null if none fits. */
+/**
+ * Guesses the failover time by picking one of the timeouts, with a bias towards the longer ones. Returns null if every
+ * timeout is too long for a chain to fit into `spanUs`.
+ */
 export function failoverUsOf(random: Random, timeoutsUs: readonly number[], spanUs: number): number | null {
   const fitting = timeoutsUs.filter((us) => us * FAILOVERS_IN_CHAIN <= spanUs);
   return fitting.length === 0 ? null : Math.max(random.pick(fitting), random.pick(fitting));
@@ -63,15 +79,16 @@ function possibleChains({ kinds, nodes }: Stage): readonly Chain[] {
 }
 
 /**
- * All nodes but a bystander go through a failover with disks so slow that hardly a sync completes. Then they crash, and
- * carry on without the bystander, which remembers what they said. Finally it returns, and clients must turn to it.
+ * Draws a round that exposes promises which were not synced. All nodes but a bystander go through a failover with disks
+ * so slow that hardly a sync completes. Then they crash and continue without the bystander, which remembers their
+ * messages. Finally the bystander returns, and clients are forced to use it.
  */
 function forgottenPromises({ random, atUs, lasting, nodes, kinds, points }: Round): readonly Fault[] {
   const bystander = random.pick(nodes);
   const hosts = nodes.length === 1 ? nodes : nodes.filter((node) => node !== bystander);
   const failover = { atUs: atUs + lasting(100, 400), forUs: lasting(1000, 1600) };
   const away = { atUs: endOf(failover), forUs: lasting(1500, 2500) };
-  // The disks are still slow at the crash.
+  // The slowdown lasts until just after the crash, so that syncs are still pending when the hosts crash.
   const slow = { hosts, atUs, forUs: away.atUs + 1 - atUs };
   const factor = Math.min(Math.max(Math.ceil((2 * slow.forUs) / SYNC_US), SLOW_FACTOR.min), SLOW_FACTOR.max);
   const disks: Fault[] = [
@@ -87,15 +104,16 @@ function forgottenPromises({ random, atUs, lasting, nodes, kinds, points }: Roun
     isolate(BUSIEST, failover),
     hurry(bystander, failover),
     isolate(bystander, away),
-    // Or it would notice that it is alone, and give up its role.
+    // Without the pause, the isolated bystander would notice that it is alone, and give up its role.
     { kind: "pause", hosts: [bystander], ...away },
     makeWay(endOf(away), lasting(1000, 2000)),
   ];
 }
 
 /**
- * During a failover, the others hear a node, but their replies to it are held. Then they carry on without it. Finally
- * it gets replies that are no longer true, and clients must turn to it.
+ * Draws a round in which a node gets stale replies. During a failover, the node's messages reach its peers, but their
+ * replies are held. Then the peers continue without the node. Finally it receives the stale replies, and clients are
+ * forced to use it.
  */
 function lateReplies({ random, atUs, lasting, nodes }: Round): readonly Fault[] {
   const host = random.pick(nodes);
@@ -112,15 +130,16 @@ function lateReplies({ random, atUs, lasting, nodes }: Round): readonly Fault[] 
 }
 
 /**
- * The replies to the busiest node take several failovers to arrive. Meanwhile, each node that takes over loses contact
- * with its peers at once. If that is the first node again, it hears only replies from its last turn.
+ * Draws a round in which replies to the busiest node take several failovers to arrive. Meanwhile, each node that takes
+ * over immediately loses contact with its peers. If the first node takes over again, it receives only replies from its
+ * previous term.
  */
 function oldReplies({ atUs, lasting, endUs }: Round): readonly Fault[] {
   const forUs = lasting(2000, 3000);
   const minUs = Math.min(forUs, DELAY_US_MAX);
   const meanUs = Math.min(forUs + lasting(2000, 3500), DELAY_US_MAX);
   const faults: Fault[] = [{ kind: "delay", links: [`all>${BUSIEST}`], shape: "uniform", minUs, meanUs, atUs, forUs }];
-  // Unlike a partition, a loss spares the messages that are on their way.
+  // Unlike a partition, a `loss` fault does not drop the messages that are already in flight.
   const cut = { kind: "loss", links: [`all>${BUSIEST}`, `${BUSIEST}>all`], perMillion: 1_000_000 } as const;
   let afterUs = atUs + forUs;
   for (let takeover = 0; takeover < TAKEOVERS_MAX; takeover++) {
@@ -142,17 +161,20 @@ function isolate(host: string, span: Span): Fault {
   return { kind: "partition", shape: "isolate", hosts: [host], ...span };
 }
 
-/** The host's timeouts expire before those of its peers, so it is the one that acts. */
+/** Returns a fault that speeds up the host's clock, so that its timeouts expire first and it acts before its peers. */
 function hurry(host: string, span: Span): Fault {
   return { kind: "clock-rho", hosts: [host], driftPpm: FAST_CLOCK_PPM, ...span };
 }
 
-/** Cuts the busiest node off from peers and clients, just before another node returns. */
+/**
+ * Returns a partition that cuts the busiest node off from peers and clients just before `returnUs`, when another node
+ * returns. Clients must then use the returning node.
+ */
 function makeWay(returnUs: number, forUs: number): Fault {
   return { kind: "partition", shape: "isolate", hosts: [BUSIEST], cutClients: true, atUs: returnUs - 1, forUs };
 }
 
-/** For a triggered fault, its earliest end. */
+/** Returns the time at which a fault ends. For a triggered fault, this is the earliest possible end. */
 function endOf({ atUs, when, forUs }: Pick<Fault, "atUs" | "when" | "forUs">): number {
   return (atUs ?? when?.afterUs ?? 0) + forUs;
 }

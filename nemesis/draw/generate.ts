@@ -1,4 +1,4 @@
-/** From a seed to a plan, by the table of patterns.ts. */
+/** Generates the fault plan of a seed by applying the table of patterns in patterns.ts. */
 import type { Random } from "../../sim/random.ts";
 import type { Fault, Plan } from "../plan.ts";
 import { withoutSpared } from "../reach.ts";

@@ -1,10 +1,16 @@
-/** Kills of workers in the middle of a job. Jobs are short, so a kill at a drawn time mostly falls between two. */
+/**
+ * Draws kills of workers in the middle of a job. Jobs are short, so a kill at a random time would usually fall between
+ * two jobs.
+ */
 import type { Random } from "../../sim/random.ts";
 import type { Fault } from "../plan.ts";
 import { canAffect } from "./fitted/hosts.ts";
 import type { Stage } from "./stage.ts";
 
-/** In a run with the setting `hasJobKills`, a worker observes this when most of a job is done. */
+/**
+ * The name of the observation that a worker publishes when most of a job is done, in runs with the setting
+ * `hasJobKills`.
+ */
 export const MID_JOB = "job.running";
 
 const KILLS_MAX = 3;
@@ -13,7 +19,7 @@ const DOWN_US = { min: 10_000, max: 1_000_000 };
 export function jobKills(random: Random, stage: Stage): Fault[] {
   const { clients, nodes, startUs, endUs } = stage;
   const workers = (clients.length > 0 ? clients : nodes).filter((host) => canAffect(stage, "kill", host));
-  // Any one of the workers may get all the jobs.
+  // Aim at several workers, because a single worker may get all the jobs.
   return random
     .shuffle(workers)
     .slice(0, KILLS_MAX)

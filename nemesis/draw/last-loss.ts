@@ -1,6 +1,6 @@
 /**
- * A node loses data just before healing. Any later write or restart could repair what its recovery has missed, so the
- * node is down only briefly, and all other faults have ended well before.
+ * Draws a fault in which a node loses data just before healing. A later write or restart could repair what the node's
+ * recovery missed, so the node is down only briefly, and all other faults end well before.
  */
 import type { Random } from "../../sim/random.ts";
 import type { Fault } from "../plan.ts";
@@ -9,16 +9,19 @@ import type { Stage } from "./stage.ts";
 
 export type Loss = NonNullable<FaultChains["lastLoss"]>;
 
-/** From the loss of memory to that of the whole disk. */
+/** The kinds of data loss, ordered from losing only memory to losing the whole disk. */
 export const LOSSES: readonly Loss[] = ["kill", "power-loss", "disk-rot", "disk-rollback", "wipe"];
 
-/** A failure names this layer. */
+/** The `layer` label of the faults that cause the final data loss. Failure reports show this label. */
 export const LAST_LOSS_LAYER = "last-loss";
 
 const DOWN_US_MAX = 20_000;
-/** The node boots this long before healing, because a rollback needs a boot while it is active. */
+/**
+ * How long before healing the node reboots. A `disk-rollback` fault takes effect only if the node boots while the fault
+ * is active.
+ */
 const BOOT_US = 1_000;
-/** The calm before the loss takes one in this many parts of the chaos phase. */
+/** The fault-free period before the final data loss is the chaos phase divided by this number. */
 const CALM_PARTS = 6;
 
 export function drawLastLoss(random: Random, { episodes, nodes, kinds, startUs, endUs }: Stage): Chain | null {
@@ -37,13 +40,13 @@ export function drawLastLoss(random: Random, { episodes, nodes, kinds, startUs, 
   return { faults, calmFromUs };
 }
 
-/** The part of a fault that ends by `endUs`, or null if it would begin later. */
+/** Returns the fault shortened so that it ends by `endUs`, or null if it starts too late for that. */
 export function endingBy(fault: Fault, endUs: number, startUs: number): Fault | null {
   const { when, atUs = when?.afterUs ?? startUs } = fault;
   const spanUs = endUs - atUs - (when?.delayUs ?? 0);
   if (spanUs < 2) return null;
   if (when === undefined) return { ...fault, forUs: Math.min(fault.forUs, spanUs) };
-  // The trigger keeps at least half of the time in which to fire.
+  // Leave at least half of the remaining time for the trigger to fire.
   const forUs = Math.min(fault.forUs, Math.floor(spanUs / 2));
   return { ...fault, forUs, when: { ...when, beforeUs: Math.min(when.beforeUs ?? endUs, atUs + spanUs - forUs) } };
 }

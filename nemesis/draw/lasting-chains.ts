@@ -1,33 +1,45 @@
-/** Faults that a system cannot wait out. A fault that ends soon repairs what a liveness bug has left. */
+/**
+ * Draws faults that a system cannot simply wait out. A fault that ends soon would repair the stuck state that a
+ * liveness bug causes.
+ */
 import type { Random } from "../../sim/random.ts";
 import { leaderOr } from "../kinds/draw-targets.ts";
 import type { Fault, When } from "../plan.ts";
 import { type Chain, drawOutage, type FaultChains, interrupt, interruptionsOf } from "./chains.ts";
 import type { Stage } from "./stage.ts";
 
-/** Healing prefers to keep down the host that a fault of this layer has hit. */
+/**
+ * The `layer` label of the crash that interrupts a transfer for good. If healing keeps hosts down, it prefers the host
+ * of this crash.
+ */
 export const ABANDONED_LAYER = "abandoned-transfer";
-/** Healing keeps down the host that the crash of this layer has hit, and no other. */
+/**
+ * The `layer` label of the crash of a lost leader. If healing keeps hosts down, it keeps down only the host of this
+ * crash.
+ */
 export const LOST_LEADER_LAYER = "lost-leader";
 
 const HANDOVER_PER_MILLION = 600_000;
 const SUCCESSOR_AWAY_US = { min: 200_000, max: 1_000_000 };
 const WIPED_US_MAX = 20_000;
 
-/** A node falls behind. Mostly the peer that brings it up to date crashes, so that another one must take over. */
+/**
+ * Draws a chain in which a node falls behind, and one end of its catch-up transfer crashes until healing. Usually that
+ * is the sender, so that another peer must take over.
+ */
 export function drawAbandoned(random: Random, { abandoned }: FaultChains, stage: Stage): Chain | null {
   const { nodes, kinds, endUs } = stage;
   const isPossible = abandoned !== undefined && nodes.length >= 3 && kinds.includes("kill");
   if (!isPossible || !random.chance(abandoned.perMillion)) return null;
   const target = random.pick(nodes);
-  // A paused node would find all that it has missed in its socket.
+  // Do not use a pause: the resumed node would find all missed messages in its socket, and need no transfer.
   const outage = drawOutage(
     random,
     target,
     interruptionsOf(stage).filter((kind) => kind !== "pause"),
     stage,
   );
-  const afterUs = outage.atUs! + outage.forUs; // an outage has a time
+  const afterUs = outage.atUs! + outage.forUs; // `drawOutage` always sets `atUs`.
   const when: When = {
     on: "message",
     name: random.pick(abandoned.transfers),
@@ -42,13 +54,16 @@ export function drawAbandoned(random: Random, { abandoned }: FaultChains, stage:
   return { faults: [absence, crash], calmFromUs: afterUs };
 }
 
-/** The peers are left with different parts of what the node was doing, and no other fault changes that. */
+/**
+ * Draws a chain that isolates and kills the node which reaches a given state. Its peers are left with different parts
+ * of its unfinished work, and no other fault disturbs that situation.
+ */
 export function drawLostLeader(random: Random, { lostLeader = [] }: FaultChains, stage: Stage): Chain | null {
   const { nodes, kinds, startUs, endUs } = stage;
   if (lostLeader.length === 0 || nodes.length < 3 || !kinds.includes("kill") || !kinds.includes("partition"))
     return null;
   const { crashAt, cutAt } = random.pick(lostLeader);
-  // The state may be rare, so most of the chaos phase is left for it.
+  // The state may be rare, so the trigger is armed within the first third of the chaos phase.
   const afterUs = startUs + random.below(Math.ceil((endUs - startUs) / 3));
   const from = (name: string): { when: When; forUs: number } => ({
     when: { on: "state", name, count: 1, afterUs },
@@ -84,12 +99,16 @@ export function drawOutlastingCut(random: Random, { longCuts }: FaultChains, sta
     { shape: "ring" },
     { shape: "link", links: [`${one}>another`] },
   ] as const);
-  // Those who still hear the deaf side have no reason to act, so only its own timeouts end that situation.
+  // Prefer the shape in which one side can send but not receive. The other nodes still get its messages and have no
+  // reason to act, so only that side's own timeouts end the situation.
   const shape = random.chance(600_000) ? deafSide : other;
   return { faults: [{ kind: "partition", ...shape, ...time, forUs }], calmFromUs: atUs };
 }
 
-/** The sender must go on without its successor, which may still act on the message much later. */
+/**
+ * Draws a fault that interrupts the receiver of a handover message. The sender must continue without its successor,
+ * which may still act on the message much later.
+ */
 export function drawFailedHandover(random: Random, stage: Stage): Fault[] {
   const { handovers = [] } = stage.episodes ?? {};
   const kinds = interruptionsOf(stage);
@@ -104,7 +123,10 @@ export function drawFailedHandover(random: Random, stage: Stage): Fault[] {
   return [interrupt(random.pick(kinds), "trigger", { when, forUs })];
 }
 
-/** The node misses nearly nothing, so its peers must notice by themselves that it has lost what it had. */
+/**
+ * Draws a brief wipe of one node's disk just before healing. The node misses almost no messages, so its peers must
+ * detect by themselves that it has lost its data.
+ */
 export function drawLastWipe(random: Random, { episodes, nodes, kinds, startUs, endUs }: Stage): Fault[] {
   if (!kinds.includes("wipe") || endUs <= startUs || !random.chance(episodes?.lastWipePerMillion ?? 0)) return [];
   const forUs = Math.min(endUs - startUs, random.between(1, WIPED_US_MAX));

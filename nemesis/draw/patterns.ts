@@ -1,6 +1,7 @@
 /**
- * Which faults a run gets. generate.ts goes through this table from top to bottom. Each row whose needs are met draws
- * its faults, and if it has drawn any, removes those of earlier rows that it displaces.
+ * The table of patterns that determines which faults a run gets. generate.ts applies the rows from top to bottom. Each
+ * row whose `needs` are met draws its faults. If it draws any, it removes the faults of earlier rows that it
+ * `displaces`.
  */
 import type { Random } from "../../sim/random.ts";
 import type { Fault } from "../plan.ts";
@@ -42,20 +43,30 @@ import { interruptedWork, longOutage } from "./timing.ts";
 
 export type Pattern = {
   readonly name: string;
-  /** Of the rows of a group, a plan has only the first that draws a fault. */
+  /** Patterns in the same group are mutually exclusive: a plan gets only the first of them that draws a fault. */
   readonly group?: "chain" | "storm";
-  /** `earlier` has the groups that the plan has so far. Default: every run. */
+  /**
+   * Returns true if the pattern applies to this run. `earlier` holds the groups from which the plan already has faults.
+   * Default: always true.
+   */
   readonly needs?: (stage: Stage, earlier: ReadonlySet<Pattern["group"]>, random: Random) => boolean | undefined;
   readonly draw: (random: Random, stage: Stage, earlier: readonly Fault[]) => readonly Fault[] | Chain | null;
-  /** Whether it removes this fault of an earlier row. Default: none. */
+  /**
+   * Returns true if this pattern's faults replace the given fault of an earlier pattern. Default: no fault is replaced.
+   */
   readonly displaces?: (fault: Fault, drawn: Chain) => boolean;
-  /** It shortens the faults of all earlier rows, so that they end by the `calmFromUs` of its chain. */
+  /** If set, the faults of all earlier patterns are shortened to end by the `calmFromUs` of this pattern's chain. */
   readonly endsEarlier?: true;
-  /** The scenario has asked for it, so no later row displaces it. */
+  /** If set, no later pattern displaces this pattern's faults, because the scenario asked for them explicitly. */
   readonly isKept?: true;
-  /** A run cannot pass without it, so neither `spared` nor an intensity of 0 applies. */
+  /**
+   * If set, a run cannot pass without this pattern's faults, so they are drawn regardless of `spared` and even at
+   * intensity 0.
+   */
   readonly isRequired?: true;
-  /** The name of its random stream, or null for that of the whole plan. Default: `name`. */
+  /**
+   * The name of the random stream that is forked for this pattern. Null uses the plan's own stream. Default: `name`.
+   */
   readonly stream?: string | null;
 };
 
@@ -67,15 +78,15 @@ export const ROLLOUT: Pattern = {
 };
 
 export const PATTERNS: readonly Pattern[] = [
-  // The base, from what the scenario declares.
+  // The basic faults for a scenario without `timing: "auto"`, drawn from what it declares.
   { name: "swarm", needs: (it) => !it.isLearned, draw: drawSwarm, stream: null },
   { name: "interrupted-work", needs: (it) => it.timing?.interruptsWork, draw: interruptedWork, stream: "interrupting" },
   { name: "long-outages", needs: (it) => it.timing?.hasLongOutages, draw: longOutage },
-  // The base, with `timing: "auto"`.
+  // The basic faults for a scenario with `timing: "auto"`, drawn from the learned profile.
   { name: "fitted", needs: (it) => it.isLearned, draw: drawFitted },
   { name: "long-cut", needs: isLearnedMesh, draw: (random, it) => drawLongCut(random, whileBusy(it)) },
 
-  // `faults.episodes`
+  // The fault chains of `faults.episodes`.
   { ...lastingChain("lost-leader", drawLostLeader), needs: (it) => it.storm === undefined },
   lastingChain("abandoned-transfer", drawAbandoned),
   lastingChain("outlasting-cut", drawOutlastingCut),
@@ -97,10 +108,10 @@ export const PATTERNS: readonly Pattern[] = [
   { name: "failed-handover", needs: (it) => !it.isCalm, draw: drawFailedHandover, isKept: true },
   { name: "last-wipe", needs: (it) => !it.isCalm, draw: drawLastWipe, isKept: true },
 
-  // `faults.clientKinds`, which "fitted" covers by itself.
+  // Faults on clients (`faults.clientKinds`). With a learned profile, the pattern "fitted" already draws them.
   { name: "client-swarm", needs: (it) => !it.isLearned, draw: onClients(drawSwarm), stream: "clients" },
 
-  // `faults.storms`. If the seed's theme is not possible, blackouts may take its place.
+  // The storms of `faults.storms`. If the seed's theme is not possible, the theme "blackouts" may replace it.
   theme("chase"),
   theme("restarts"),
   theme("churn"),
@@ -114,10 +125,10 @@ export const PATTERNS: readonly Pattern[] = [
   { name: "long-absence", needs: (it) => it.isLong, draw: longAbsence, displaces: startsMeanwhile },
   { name: "job-kills", needs: (it) => it.hasJobKills, draw: jobKills },
   BROKER_FAULTS,
-  // A storm displaces the crashes that show what a disk has suffered, so some plans get the damage again.
+  // A storm displaces the crashes that expose earlier disk damage, so some plans draw the damage again after the storm.
   { name: "permanent-damage", needs: (it) => it.mayHarm, draw: drawLastingHarm, stream: "fitted" },
 
-  // `faults.conditions`
+  // The fault conditions of `faults.conditions`.
   condition("slow-storage"),
   condition("refused-connections"),
   condition("periodic-work"),
@@ -134,14 +145,14 @@ export const PATTERNS: readonly Pattern[] = [
     displaces: () => true,
   },
   { ...condition("minority-failover", minorityFailover), displaces: breaksCalm },
-  // A run whose length or workload was drawn for one purpose gets only the faults for that purpose.
+  // A run whose length or workload was chosen for one purpose gets only the faults for that purpose.
   { name: "extended", needs: (it) => it.isExtended, draw: drawExtended, displaces: () => true, stream: "conditions" },
   { name: "actions", needs: (it) => it.hasActions, draw: drawActions },
   soleCondition("quiet-period"),
   soleCondition("missed-bulk"),
   STRANDED_BULK,
 
-  // `faults.episodes`, after all faults that it must outlast.
+  // `faults.episodes.lastLoss`. This row follows all patterns whose faults must end before the loss.
   { name: "last-loss", draw: drawLastLoss, endsEarlier: true },
 
   ROLLOUT,
@@ -164,17 +175,26 @@ function chain(name: string, drawChain: DrawChain): Pattern {
   };
 }
 
-/** The restarts of a storm would repair what it is meant to show. */
+/**
+ * Returns the pattern for a chain whose fault lasts long. It applies only without a storm, whose restarts would repair
+ * the state that the chain should expose.
+ */
 function lastingChain(name: string, drawChain: DrawChain): Pattern {
   return { ...chain(name, drawChain), needs: (it) => !it.isCalm && it.storm === undefined, stream: name };
 }
 
-/** A triggered fault may fire at any later time. */
+/**
+ * True if the fault may be active after the chain's `calmFromUs`. A triggered fault always counts, because it may fire
+ * at any later time.
+ */
 function breaksCalm({ atUs, forUs }: Fault, { calmFromUs }: Chain): boolean {
   return calmFromUs !== null && (atUs === undefined || atUs + forUs > calmFromUs);
 }
 
-/** A crash of another host would start its grace period again. */
+/**
+ * True if the fault starts during the long absence of a host. Such faults are removed, because a crash of another host
+ * would restart that host's grace period for the absent one.
+ */
 function startsMeanwhile({ when, atUs = when?.afterUs ?? 0 }: Fault, { faults }: Chain): boolean {
   return faults.some((absence) => atUs >= absence.atUs! && atUs < absence.atUs! + absence.forUs);
 }

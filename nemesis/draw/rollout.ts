@@ -1,18 +1,24 @@
-/** The upgrades of a generated plan, with crashes in the first boot of the new version, and rollbacks. */
+/** Draws the upgrades of a generated plan, crashes during the first boot of the new version, and rollbacks. */
 import type { Random } from "../../sim/random.ts";
 import type { DrawContext } from "../kinds/record.ts";
 import { KINDS } from "../kinds/registry.ts";
 import type { Fault } from "../plan.ts";
 import type { Stage } from "./stage.ts";
 
-/** The nodes that have two versions, and whether they may return to the old one. */
+/**
+ * For upgrade tests: the nodes that have an old and a new program version, and whether they may be rolled back to the
+ * old one.
+ */
 export type Versions = { readonly nodes: readonly string[]; readonly allowsRollbacks: boolean };
 
 type Crash = "kill" | "power-loss";
 type Upgrade = Fault & { readonly kind: "upgrade"; readonly atUs: number; readonly hosts: readonly string[] };
 
 const CRASHES: readonly Crash[] = ["kill", "power-loss"];
-/** The steps of a migration of files. A power loss just before a sync finds the most unsynced data. */
+/**
+ * The disk trigger points that a migration of files passes. A power loss just before a sync finds the most unsynced
+ * data.
+ */
 const DISK_POINTS: readonly string[] = ["write-done", "append-done", "sync", "sync-done", "rename-done", "unlink-done"];
 const BOOT_US = { min: 200, max: 300_000 };
 const DOWN_US = { min: 5_000, max: 200_000 };
@@ -23,7 +29,7 @@ export function drawRollout(random: Random, context: Stage): Fault[] {
   const { nodes, allowsRollbacks } = context.versions ?? { nodes: context.nodes, allowsRollbacks: false };
   const crashes = CRASHES.filter((kind) => context.kinds.includes(kind));
   const spanUs = context.endUs - context.startUs;
-  // The old version gets time to store something.
+  // Delay the first upgrade, so that the old version has time to store data.
   const firstUs = context.startUs + Math.floor((spanUs * random.between(100, 600)) / 1000);
   const upgrades = drawWave(random.fork("upgrades"), drawBatches(random, nodes), firstUs, context, crashes);
   const interruptions = upgrades.flatMap((upgrade, i) =>
@@ -38,7 +44,10 @@ export function drawRollout(random: Random, context: Stage): Fault[] {
   return [...upgrades, ...interruptions, ...rollbacks.map((fault): Fault => ({ ...fault, to: "old" }))];
 }
 
-/** The hosts that restart together: all at once, each in turn, or only some, which leaves a mixed cluster. */
+/**
+ * Divides the nodes into batches that restart together. The result is one batch of all nodes, one batch per node, or
+ * batches for only some nodes, which leaves a mixed-version cluster.
+ */
 function drawBatches(random: Random, nodes: readonly string[]): (readonly string[])[] {
   const roll = random.below(100);
   if (roll < 20) return [nodes];
@@ -49,7 +58,7 @@ function drawBatches(random: Random, nodes: readonly string[]): (readonly string
     .map((node) => [node]);
 }
 
-/** Each batch is back before the next one goes down. */
+/** Draws one upgrade for each batch of hosts. Each batch is back up before the next batch goes down. */
 function drawWave(
   random: Random,
   batches: readonly (readonly string[])[],
@@ -68,7 +77,10 @@ function drawWave(
   }));
 }
 
-/** Half of the upgrades are followed by up to three crashes, each in the first or a later attempt to start. */
+/**
+ * For half of the upgrades, draws up to three crashes of an upgraded host, each during its first or a later attempt to
+ * start.
+ */
 function drawCrashes(random: Random, upgrade: Upgrade, { points }: DrawContext, crashes: readonly Crash[]): Fault[] {
   if (crashes.length === 0 || random.chance(500_000)) return [];
   const afterUs = upgrade.atUs + upgrade.forUs;

@@ -1,4 +1,7 @@
-/** The one description of a run's cluster, declared or learned, from which all patterns draw. */
+/**
+ * Defines the stage: the description of a run's cluster, declared by the scenario or learned, from which all fault
+ * patterns draw.
+ */
 import type { Random } from "../../sim/random.ts";
 import type { DrawContext, Points } from "../kinds/record.ts";
 import type { FaultKind } from "../kinds/registry.ts";
@@ -13,59 +16,72 @@ import type { Storm } from "./storms/storm.ts";
 import type { Timing } from "./timing.ts";
 
 export type GenerateOptions = {
-  /** The kinds that the scenario can execute. */
+  /** The fault kinds that the scenario allows. */
   readonly kinds: readonly FaultKind[];
   readonly nodes: readonly string[];
   readonly clients: readonly string[];
   readonly groups: readonly string[];
-  /** The scenario's symbolic targets. "leader" is chosen often. */
+  /** The symbolic targets that the scenario defines. If they include "leader", generated faults often target it. */
   readonly targets: readonly string[];
-  /** The chaos phase. */
+  /** Start of the chaos phase, which lasts until `endUs`. */
   readonly startUs: number;
   readonly endUs: number;
-  /** Scales the number of faults. With all kinds allowed, 1000 gives about ten in four seconds. */
+  /** Scales the number of faults. With all kinds allowed, 1000 gives about ten faults in four seconds. */
   readonly intensityPerMille?: number;
-  /** The declared bound on drift; default 200. */
+  /** The bound on clock drift that the scenario declares, in parts per million. Default: 200. */
   readonly driftPpmMax?: number;
-  /** Points that triggers may name; default: disk operations that most storage code has, and no messages. */
+  /**
+   * The points that triggers may wait for. Default: disk operations that most storage code performs, and no messages.
+   */
   readonly points?: Partial<Points>;
-  /** Kills hosts of clients as well; default false. */
+  /** If true, `kill` faults also target client hosts. Default: false. */
   readonly killsClients?: boolean;
-  /** The kinds that are drawn for clients; default none. */
+  /** The fault kinds that are drawn for clients. Default: none. */
   readonly clientKinds?: readonly FaultKind[];
   readonly spared?: Spared;
-  /** Draws the faults from a profile of the programs instead (fitted.ts). */
+  /** If set, faults are drawn from this learned profile of the programs (see fitted.ts), instead of by the swarm. */
   readonly fitting?: Fitting;
   /**
-   * Gives every fault a trigger, if there are points. By default, only some crashes, pauses, partitions and holds have
-   * one.
+   * If true, every fault gets a trigger, provided that there are trigger points. By default, only some crashes, pauses,
+   * partitions and holds get one.
    */
   readonly isAtPoints?: boolean;
-  /** Chains of faults to draw in addition; default none. */
+  /** The fault chains that may be drawn in addition to the other faults. Default: none. */
   readonly episodes?: FaultChains;
-  /** Fits the faults to a program's timeouts. No plan is empty then, and a long phase has no more faults. */
+  /**
+   * Fits the durations of faults to the program's declared timeouts. With this option no plan is empty, and a longer
+   * chaos phase does not increase the number of faults.
+   */
   readonly timing?: Timing;
-  /** For the kind `upgrade`. Default: every node has two versions, and none is rolled back. */
+  /** The nodes that `upgrade` faults may target. Default: every node has two versions, and none is rolled back. */
   readonly versions?: Versions;
-  /** Also calls the actions that the profile names. Default: false. */
+  /** If true, the plan also calls the program actions that the profile lists. Default: false. */
   readonly hasActions?: boolean;
-  /** Takes the place of most other faults. Default: none. */
+  /**
+   * The storm of this run: one theme of faults that repeats throughout, and replaces most other faults. Default: none.
+   */
   readonly storm?: Storm;
-  /** Whether the chaos phase has the length of a long run. */
+  /** True if this is one of the runs whose chaos phase is several times as long as usual. */
   readonly isLong?: boolean;
 };
 
-/** The options with their defaults. It always has a `profile`, so `canAffect` works for every scenario. */
+/**
+ * The input of every fault pattern: `GenerateOptions` with defaults filled in. It always has a `profile`, so
+ * `canAffect` works for every scenario.
+ */
 export type Stage = GenerateOptions &
   DrawContext &
   Cluster &
   Omit<Fitting, "profile"> & {
     readonly isLearned: boolean;
-    /** The seed leaves out the swarm and the chains. */
+    /** True for the few seeds whose plan omits the swarm's faults and the fault chains. */
     readonly isCalm: boolean;
   };
 
-/** Returns no faults if chance decides so, or if the stage lacks the kinds, the hosts or the time. */
+/**
+ * Draws the faults of one pattern. Returns none if the seed does not select the pattern, or if the run lacks the fault
+ * kinds, hosts or time that it needs.
+ */
 export type Draw = (random: Random, stage: Stage) => readonly Fault[];
 
 const CALM_PER_MILLION = 33_000;
@@ -87,19 +103,25 @@ export function stageOf(random: Random, options: GenerateOptions): Stage {
   };
 }
 
-/** The stage until the programs run out of work, and without disk points if no node writes. */
+/**
+ * Returns a copy of the stage that ends when the programs run out of work. It has no disk trigger points if no node
+ * writes to its disk.
+ */
 export function whileBusy(stage: Stage): Stage {
   const writes = !stage.isLearned || stage.nodes.some((node) => profileOf(stage, node).points.some(isWrite));
   return { ...stage, endUs: stage.busyUntilUs, points: { ...stage.points, disk: writes ? stage.points.disk : [] } };
 }
 
-/** For the patterns that treat `killsClients` like "kill" in `clientKinds`. */
+/** Returns the stage with "kill" added to `clientKinds` if `killsClients` is set and the scenario allows kills. */
 export function withClientKills(stage: Stage): Stage {
   const { killsClients, kinds, clientKinds = [] } = stage;
   return killsClients === true && kinds.includes("kill") ? { ...stage, clientKinds: [...clientKinds, "kill"] } : stage;
 }
 
-/** Without `timing: "auto"`, what the scenario declares takes the place of a profile. No point is known to be rare. */
+/**
+ * Builds host profiles from the scenario's declarations, for runs without `timing: "auto"`. All trigger points get the
+ * same frequency, so none counts as rare.
+ */
 function declaredHosts(points: Points, { nodes, timing, episodes }: GenerateOptions): Profile["hosts"] {
   const timeoutsUs = [
     ...(timing?.timeoutsUs ?? []),

@@ -1,6 +1,7 @@
 /**
- * The busiest node is cut off just as a bulk arrives, so a leader stores much that it never commits. That stale tail can
- * be longer than all that the others write later, so no further work hides a faulty repair.
+ * A fault pattern that isolates the busiest node just as a bulk of operations arrives, so that a leader stores many
+ * entries that it never commits. That stale tail can be longer than everything the other nodes write later, so later
+ * writes do not hide a faulty repair.
  */
 import { BUSIEST } from "../execute/busiest.ts";
 import { interrupt } from "./chains.ts";

@@ -1,6 +1,7 @@
 /**
- * Search strategies: other ways to draw a plan than the default (patterns.ts), by which docs/simulation/nemesis.md
- * compares them. Each is a function of the same options; what a scenario cannot execute is never drawn.
+ * The search strategies, which are alternative ways to draw a plan. The default is in patterns.ts, and
+ * docs/simulation/nemesis.md compares them. All take the same options, and none draws a fault that the scenario does
+ * not allow.
  */
 import type { Random } from "../../sim/random.ts";
 import { onClients } from "./client-faults.ts";
@@ -20,19 +21,25 @@ const DRAW: { readonly [name in Strategy]: Draw } = {
   swarm: generatePlan,
   /** Like swarm, but faults are triggered by a message, a disk operation or a mark. */
   targeted: drawTargeted,
-  /** Gives hosts priorities that change a few times, and delays the messages of the lowest-priority host. */
+  /**
+   * Ranks the nodes by priorities that change a few times, and delays each node's messages more the lower its priority
+   * is.
+   */
   pct: drawPct,
   /** Injects one fault at a time at fixed intervals, like a Jepsen test. This is the baseline for comparisons. */
   jepsen: (random, options) => planOf(drawPatterns(random, options, JEPSEN)),
 };
 
-export const STRATEGIES: readonly Strategy[] = Object.keys(DRAW) as Strategy[]; // the keys that the type lists
+export const STRATEGIES: readonly Strategy[] = Object.keys(DRAW) as Strategy[]; // `DRAW` has no other keys.
 
 export function drawPlan(strategy: Strategy, random: Random, options: GenerateOptions): Plan {
   return DRAW[strategy](random, options);
 }
 
-/** Why the strategy draws the default plan on this stage; null if it applies. */
+/**
+ * Returns the reason why the strategy cannot be used for this run and falls back to the default plan. Returns null if
+ * the strategy can be used.
+ */
 export function whyDefault(strategy: Strategy, stage: Stage): string | null {
   if (strategy === "pct" && !allowsPct(stage)) return 'it needs two nodes and the fault kind "delay"';
   if (strategy === "targeted" && pointsOf(stage, stage.nodes).length === 0) return "the nodes have no trigger points";
@@ -40,8 +47,9 @@ export function whyDefault(strategy: Strategy, stage: Stage): string | null {
 }
 
 /**
- * The swarm draws its triggers itself. The timed faults of fitted plans and storms wait for the next occurrence of a
- * frequent point instead. Simultaneous ones wait for the same point, so that they stay together.
+ * Draws a plan whose faults wait for trigger points. The swarm draws its own triggers. Each timed fault of a fitted
+ * plan or a storm is changed to wait for a frequent point after its start time. Simultaneous faults wait for the same
+ * point, so that they stay together.
  */
 function drawTargeted(random: Random, options: GenerateOptions): Plan {
   const stage = stageOf(random, options);
@@ -57,9 +65,15 @@ function drawTargeted(random: Random, options: GenerateOptions): Plan {
   return planOf(drawn);
 }
 
-/** Jepsen's usual ones, as far as a simulated host has them: github.com/jepsen-io/jepsen, jepsen.nemesis.combined. */
+/**
+ * Jepsen's usual fault kinds, as far as a simulated host supports them (jepsen.nemesis.combined in
+ * github.com/jepsen-io/jepsen).
+ */
 const JEPSEN_KINDS: readonly FaultKind[] = ["partition", "kill", "pause", "clock-step"];
-/** A test of 60 s waits for 5 s, lets a fault last 5 s, and so on. A run here is shorter by a factor, and so is the beat. */
+/**
+ * Number of equal intervals in the chaos phase, which alternate between no fault and one fault. This scales down a
+ * Jepsen test of 60 s with intervals of 5 s.
+ */
 const BEATS = 12;
 
 const JEPSEN: readonly Pattern[] = [
@@ -83,10 +97,10 @@ function drawJepsen(random: Random, stage: Stage): Fault[] {
 }
 
 /**
- * After Burckhardt et al., "A randomized scheduler with probabilistic guarantees of finding bugs" (ASPLOS 2010), with
- * hosts for threads and messages for steps: between two change points a host of rank r sends r steps late, and at a
- * change point one host becomes the last. Order of events at one time: the setting `ties`. Crashes, disks and clocks
- * are as in the swarm.
+ * Draws a plan in the style of PCT (Burckhardt et al., "A randomized scheduler with probabilistic guarantees of finding
+ * bugs", ASPLOS 2010), with hosts as threads and messages as steps. Between two change points, the messages of the host
+ * of rank r are delayed by r steps. At a change point, one host drops to the last rank. The setting `ties` orders
+ * simultaneous events. Process, disk and clock faults are drawn as in the swarm.
  */
 function drawPct(random: Random, options: GenerateOptions): Plan {
   const { kinds, nodes, startUs, endUs } = options;

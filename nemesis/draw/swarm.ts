@@ -1,9 +1,9 @@
 /**
- * The swarm: independent faults at random times, for a scenario without a learned profile.
+ * Draws swarm plans: independent faults at random times, for a scenario without a learned profile.
  *
- * Each kind is on or off by a coin, and one run in thirty has no faults at all (Groce et al., "Swarm testing", ISSTA
- * 2012: what a run leaves out matters as much as what it has in). Every kind draws from a stream of its own name, so
- * that adding a kind to a scenario moves no fault of another one.
+ * Each fault kind is enabled with probability one half, and one run in thirty has no faults at all. What a run omits
+ * matters as much as what it includes (Groce et al., "Swarm testing", ISSTA 2012). Every kind draws from its own random
+ * stream, so adding a kind to a scenario does not change the faults of other kinds.
  */
 import type { Random } from "../../sim/random.ts";
 import { drawFault, KNOWN_KINDS, FAULT_KINDS, type FaultKind, familyOf, harmOf, KINDS } from "../kinds/registry.ts";
@@ -16,8 +16,8 @@ import { withTimeouts } from "./timing.ts";
 type Compound = { readonly first: FaultKind; readonly second: FaultKind; readonly perMille: number };
 
 /**
- * The order in which pairs are drawn, which decides between faults of one time: a part of every seed, so it never
- * changes. Kinds that are not listed follow in the order of the registry.
+ * The order in which fault kinds draw their paired faults. It breaks ties between simultaneous faults, so changing it
+ * would change the plans of existing seeds. Unlisted kinds follow in the order of the registry.
  */
 const PAIRED_FIRST: readonly FaultKind[] = [
   "disk-torn",
@@ -44,15 +44,21 @@ const COMPOUNDS: readonly Compound[] = [...new Set([...PAIRED_FIRST, ...FAULT_KI
 );
 
 const SWIZZLE_PER_MILLE = 120;
-/** A chaos phase of this length is the usual one. Longer ones have more faults, but not in proportion. */
+/** Length of a typical chaos phase. Longer phases get more faults, but less than proportionally more. */
 const REFERENCE_US = 4_000_000;
-/** How long a disk fault goes on after the boot of a compound's crash. */
+/** How long a disk fault continues after the host has rebooted from the crash that is paired with the fault. */
 const BOOT_US = 100_000;
-/** Few faults are long: they hide what the others do. */
+/**
+ * Chance that a fault lasts `LONG_TIMES` as long as usual. It is low, because long faults mask the effects of other
+ * faults.
+ */
 const LONG_PER_MILLION = 80_000;
 const LONG_TIMES = 3;
 
-/** Clients are killed for a moment, so that answers to one boot find the next one. */
+/**
+ * Frequency and duration of client kills. They are brief, so that replies meant for one boot of a client reach its next
+ * boot.
+ */
 const CLIENT_KILLS = { perMille: 2_000, minUs: 1_000, maxUs: 200_000 };
 
 export function drawSwarm(random: Random, stage: Stage): Fault[] {
@@ -60,7 +66,8 @@ export function drawSwarm(random: Random, stage: Stage): Fault[] {
   const isOn = (kind: FaultKind): boolean => stage.kinds.includes(kind) && random.fork(`${kind}/on`).chance(500_000);
   const kinds = KNOWN_KINDS.filter((kind) => isOn(kind) && (KINDS[kind].isPossible?.(stage) ?? true));
   const faults = kinds.flatMap((kind) => drawKind(random.fork(kind), kind, stage));
-  // All on one node, or the budget would refuse most of them.
+  // All paired faults that cause permanent damage target this one node. Otherwise the fault budget would refuse most of
+  // them.
   const harmedHost = random.fork("harmed").pick(stage.nodes);
   for (const compound of COMPOUNDS) {
     if (!kinds.includes(compound.first) || !kinds.includes(compound.second)) continue;
@@ -77,8 +84,8 @@ export function drawSwarm(random: Random, stage: Stage): Fault[] {
 }
 
 /**
- * How many: the mean as an integer and a coin for the rest, after a weight that differs from seed to seed (its mean
- * is 0.85).
+ * Draws a number of faults. The expected number is `perMille` / 1000, scaled by the intensity, the length of the chaos
+ * phase, and a random weight (mean 0.85). It is rounded up or down at random.
  */
 function drawCount(random: Random, perMille: number, stage: Stage): number {
   const weightPerMille = random.pick([300, 600, 800, 950, 1_600]);
@@ -97,7 +104,10 @@ function drawKind(random: Random, kind: FaultKind, stage: Stage): Fault[] {
   });
 }
 
-/** A time, or for what strikes a moment, often a point of the run. */
+/**
+ * Draws a fault's duration and its start. The start is a time or, for kinds that depend on the exact moment (such as
+ * crashes), often a trigger.
+ */
 function drawTime(random: Random, kind: FaultKind, stage: Stage): CommonFields {
   const atUs = drawAtUs(random, stage);
   const forUs = drawForUs(random, kind, stage, atUs);
@@ -108,7 +118,8 @@ function drawTime(random: Random, kind: FaultKind, stage: Stage): CommonFields {
 }
 
 /**
- * A point to strike at: the k-th disk operation or message of the leader or of any node, small k more often than large.
+ * Draws a trigger for the k-th occurrence of a point (such as a disk operation or a message) on the leader or on any
+ * node. Small k is more likely. Returns null if there are no trigger points.
  */
 function drawWhen(random: Random, { points, targets }: Stage, afterUs: number): When | null {
   const choices = (["disk", "message", "mark", "state"] as const).filter((on) => points[on].length > 0);
@@ -121,7 +132,7 @@ function drawWhen(random: Random, { points, targets }: Stage, afterUs: number): 
 }
 
 function drawAtUs(random: Random, { startUs, endUs }: Stage): number {
-  // The last tenth is left to what struck before.
+  // No fault starts in the last tenth of the chaos phase, which is left for earlier faults to take effect.
   return startUs + random.below(Math.max(1, Math.floor(((endUs - startUs) * 9) / 10)));
 }
 
@@ -140,15 +151,15 @@ function drawPair(random: Random, { first, second }: Compound, harmedHost: strin
   const host = harmOf({ kind: first }) === "passing" ? random.pick(stage.nodes) : harmedHost;
   const atUs = drawAtUs(random, stage);
   const firstForUs = drawForUs(random, first, stage, atUs);
-  // While the first is active, or a moment after its heal.
+  // The second fault starts while the first is active, or just after the first is healed.
   const laterUs = random.chance(700_000) ? atUs + random.below(firstForUs) : atUs + firstForUs + random.below(30_000);
   const secondAtUs = Math.min(laterUs, stage.endUs - 1);
   const secondForUs = drawForUs(random, second, stage, secondAtUs);
   const isOnDisk = familyOf(first) === "disk";
-  // A disk fault lasts until the host has booted again, or its boot would see a sound disk.
+  // A disk fault must last until the host has rebooted, or the boot would see a healthy disk.
   const untilUs = secondAtUs + secondForUs + BOOT_US;
   const forUs = isOnDisk ? Math.max(1, Math.min(untilUs, stage.endUs) - atUs) : firstForUs;
-  // Sectors are dirty while a sync is on its way: that is the moment to lose power.
+  // Usually trigger the crash at a sync, because sectors are dirty while a sync is in progress.
   const isInSync = isOnDisk && stage.points.disk.includes("sync") && random.chance(700_000);
   const when = { on: "disk", name: "sync", target: host, count: random.between(1, 4), afterUs: secondAtUs } as const;
   const time: CommonFields = isInSync ? { when, forUs: secondForUs } : { atUs: secondAtUs, forUs: secondForUs };
@@ -170,8 +181,9 @@ function drawClientKills(random: Random, stage: Stage): Fault[] {
 }
 
 /**
- * Swizzle, as in FoundationDB's RandomClogging: every node joins with a chance of one half, the nodes are clogged one
- * after the other in the first half of a span, and released in a random order in the second.
+ * Draws "swizzle" faults, as in FoundationDB's RandomClogging. Each node takes part with probability one half. The
+ * nodes' messages are held, starting at random times in the first half of a time span, and released at random times in
+ * the second half.
  */
 function drawSwizzle(random: Random, stage: Stage): Fault[] {
   const count = drawCount(random, SWIZZLE_PER_MILLE, stage);

@@ -1,4 +1,7 @@
-/** Fits the swarm to a program with a declared time scale, so that faults outlast its timeouts and expiry times. */
+/**
+ * Adapts swarm plans to the timeouts that a scenario declares, so that faults outlast the program's timeouts and expiry
+ * times.
+ */
 import type { Random } from "../../sim/random.ts";
 import type { FaultKind } from "../kinds/registry.ts";
 import type { Fault } from "../plan.ts";
@@ -6,17 +9,23 @@ import type { Stage } from "./stage.ts";
 
 /** The time scale of the programs, as a scenario declares it instead of `timing: "auto"`. */
 export type Timing = {
-  /** Timeouts and expiry times of the programs. Those that fit into the chaos phase are outlasted. */
+  /**
+   * Timeouts and expiry times of the programs. Some faults are made to outlast the timeouts that fit into the chaos
+   * phase.
+   */
   readonly timeoutsUs: readonly number[];
   /** The hosts that have these timeouts. Default: all nodes. */
   readonly hosts?: readonly string[];
-  /** No fault is planned before this time, when the system has started. */
+  /** The time by which the system has started. No fault is planned before this time. */
   readonly startUs?: number;
-  /** Adds brief kills while one of `hosts` is at work, and late replies of another node. For mostly idle programs. */
+  /**
+   * If true, plans also kill one of `hosts` briefly while it handles a request, and delay the replies of another node.
+   * Use this for programs that are mostly idle.
+   */
   readonly interruptsWork?: boolean;
   /**
-   * Most plans get a `kill`, `stop` or `power-loss` that outlasts one of `timeoutsUs`, on a node outside `hosts` if
-   * there is one.
+   * If true, most plans get a `kill`, `stop` or `power-loss` that outlasts one of `timeoutsUs`. It targets a node
+   * outside `hosts` if there is one.
    */
   readonly hasLongOutages?: boolean;
 };
@@ -25,23 +34,31 @@ const STRETCHED: readonly FaultKind[] = ["pause", "partition"];
 const SHORTEST_US = 10_000;
 const OUTLASTING_COUNT = { min: 2, max: 4 };
 const EXCESS_PER_MILLE = { min: 1_050, max: 1_500 };
-/** A program is stopped at one of the next few responses or requests that it receives, in the middle of its work. */
+/**
+ * A pause or partition is triggered by one of the next this many messages that the program receives, so that it starts
+ * in the middle of the program's work.
+ */
 const MESSAGES_MAX = 8;
 
 const OUTAGES: readonly FaultKind[] = ["kill", "stop", "power-loss"];
 const OUTAGE_PER_MILLION = 700_000;
 
 const KILLS_MAX = 3;
-/** About what a program receives during a few overlapping requests. */
+/**
+ * Maximum trigger count of a kill: about the number of messages that a program receives during a few overlapping
+ * requests.
+ */
 const BUSY_MESSAGES_MAX = 24;
 const DOWN_US = { min: 10_000, max: 1_000_000 };
-/** Few enough that the other requests finish while one waits. */
+/**
+ * Share of a server's replies that are delayed. It is low enough that other requests finish while one request waits.
+ */
 const LATE_PER_MILLION = 150_000;
 const LATE_US = { min: 50_000, max: 500_000 };
 
 /**
- * Faults at random times rarely come between two steps of one request. These kills wait for a message to a program, and
- * in most plans some replies of the other nodes are late for a long part of the phase.
+ * Draws kills that are triggered by a message to a program, because a fault at a random time rarely falls between two
+ * steps of one request. Most plans also delay some replies of another node for half of the chaos phase.
  */
 export function interruptedWork(random: Random, { timing, kinds, nodes, points, startUs, endUs }: Stage): Fault[] {
   const halfUs = Math.max(1, Math.floor((endUs - startUs) / 2));
@@ -62,7 +79,10 @@ export function interruptedWork(random: Random, { timing, kinds, nodes, points, 
   return [...faults, { kind: "reorder", hosts: [random.pick(servers)], direction: "out", ...late, ...time }];
 }
 
-/** Spreads the durations of pauses and partitions over all magnitudes, and adds some that outlast a timeout. */
+/**
+ * Returns the faults with log-uniform durations for pauses and partitions, plus a few more pauses or partitions that
+ * outlast a declared timeout.
+ */
 export function withTimeouts(random: Random, faults: readonly Fault[], timing: Timing, stage: Stage): Fault[] {
   const spanUs = stage.endUs - stage.startUs;
   const longestUs = Math.max(SHORTEST_US, Math.floor(spanUs / 3));
@@ -90,7 +110,10 @@ export function withTimeouts(random: Random, faults: readonly Fault[], timing: T
   return [...stretched, ...outlasting];
 }
 
-/** Clients retry for a while and then give up, or stop reconnecting. Only an outage that outlasts them shows that. */
+/**
+ * Draws an outage of a node that outlasts a declared timeout. Only such an outage exposes clients that give up retrying
+ * or stop reconnecting.
+ */
 export function longOutage(random: Random, stage: Stage): Fault[] {
   const { timing = { timeoutsUs: [] } } = stage;
   const spanUs = stage.endUs - stage.startUs;
@@ -104,13 +127,13 @@ export function longOutage(random: Random, stage: Stage): Fault[] {
   return [{ kind: random.pick(allowed), hosts, atUs: stage.startUs + random.below(spanUs - forUs), forUs } as Fault];
 }
 
-/** The longest first. */
+/** Returns the declared timeouts that fit twice into `spanUs`, longest first. */
 function fittingTimeouts({ timeoutsUs }: Timing, spanUs: number): number[] {
   return timeoutsUs.filter((us) => us * 2 <= spanUs).sort((x, y) => y - x);
 }
 
 function drawOutlastingUs(random: Random, fitting: readonly number[]): number {
-  // The phase is this long because of the longest timeout.
+  // Prefer the longest timeout, because the length of the chaos phase was chosen for it.
   const timeoutUs = random.chance(600_000) ? fitting[0]! : random.pick(fitting);
   return Math.ceil((timeoutUs * random.between(EXCESS_PER_MILLE.min, EXCESS_PER_MILLE.max)) / 1000);
 }

@@ -1,9 +1,10 @@
 /**
- * Aimed faults (docs/simulation/nemesis.md): every point that a run reaches is a candidate for a crash, a pause or
- * an isolation, of its own host or of that host's peer. Pairs of point and kind that earlier runs have hit least are
- * the most likely.
+ * Injects aimed faults (docs/simulation/nemesis.md). Every trigger point that a run reaches is a candidate for a crash,
+ * a pause or an isolation, of the point's host or of that host's peer. The combinations of point and fault kind that
+ * earlier runs have tried least are the most likely.
  *
- * A chosen fault joins the plan with a trigger for exactly this point, so the resolved plan reproduces the run by itself.
+ * A chosen fault is added to the plan with a trigger for exactly that point, so the resolved plan alone reproduces the
+ * run.
  */
 import { z } from "zod";
 import type { Control } from "../../sim/control.ts";
@@ -14,31 +15,52 @@ import type { GenerateOptions } from "../draw/stage.ts";
 import type { Nemesis } from "./nemesis.ts";
 import type { When } from "../plan.ts";
 
-/** For each point, such as "disk sync" or "peer of disk sync", how many faults of each kind were injected there. */
+/**
+ * For each trigger point, such as "disk sync" or "peer of disk sync", the number of faults of each kind that were
+ * injected there.
+ */
 export type PairHits = { readonly [point: string]: { readonly [kind: string]: number } };
 
-/** The points that aimed runs reached, and the kinds that could be injected at each. Pairs without a hit are omitted. */
+/**
+ * The coverage of aimed faults. `kinds` lists the fault kinds that could be injected, and `points` counts the
+ * injections at each trigger point that was reached. Zero counts are omitted.
+ */
 export type AimedCoverage = { readonly kinds: readonly string[]; readonly points: PairHits };
 
-/** `earlier`: what the campaign has hit before this run. */
+/**
+ * Options for aiming faults in one run. `earlier` counts the faults that earlier runs of the campaign injected at each
+ * trigger point.
+ */
 export type AimingOptions = { readonly random: Random; readonly options: GenerateOptions; readonly earlier: PairHits };
 
 export const pairHitsSchema: z.ZodType<PairHits> = z.record(z.string(), z.record(z.string(), z.int().min(0)));
 
 export const aimedCoverageSchema: z.ZodType = z.looseObject({ kinds: z.array(z.string()), points: pairHitsSchema });
 
-/** One point with one of its two targets. It is hit once its share of the run's faults exceeds `threshold`. */
+/**
+ * A trigger point combined with a target (the point's host, or its peer). A fault is injected there when the number of
+ * faults due per candidate, which grows with time, exceeds `threshold`.
+ */
 type Candidate = { readonly label: string; readonly hits: Record<string, number>; threshold: number };
 
 type Point = { lastUs: number; own: Candidate | null; peer: Candidate | null };
 
 /** The mean number of aimed faults in a run is drawn from this range, and scaled by the scenario's intensity. */
 const FAULTS = { min: 2, max: 8 };
-/** A pair is at most this many times as likely as one with the median number of hits. */
+/**
+ * Maximum weight of a rarely hit combination of trigger point and fault kind, relative to a combination with the median
+ * number of hits.
+ */
 const WEIGHT_MAX = 16;
-/** Names that contain a number would otherwise fill the memory and the store. */
+/**
+ * Maximum number of point names tracked for each type of trigger point. Names that contain a number would otherwise
+ * grow without bound, in memory and in the store.
+ */
 const POINTS_MAX = 250;
-/** Syncs, and the moment after each change. A crash around a read leaves the same disk as one of these. */
+/**
+ * The disk trigger points at which faults are aimed: syncs, and the moment after each change. A crash around a read
+ * would leave the same disk state as a crash at one of these.
+ */
 const DISK_POINTS = /^sync|^(write|append|truncate|rename|unlink)-done$/;
 
 export class Aiming {
@@ -50,7 +72,7 @@ export class Aiming {
   readonly #earlier: PairHits;
   readonly #medianHits: number;
   readonly #faultsMean: number;
-  /** By type and name; null for a point that is never aimed at. */
+  /** The trigger points seen so far, by type and name. Null marks a point at which no fault is aimed. */
   readonly #points: Map<string, Map<string, Point | null>> = new Map();
   readonly #candidates: Candidate[] = [];
   /** For each host, the other node from which it last received a message. */
@@ -69,16 +91,17 @@ export class Aiming {
     this.#faultsMean = (random.between(FAULTS.min, FAULTS.max) * (options.intensityPerMille ?? 1_000)) / 1_000;
   }
 
-  /** Called at every point of the run, and adds a fault to the plan at some of them. */
+  /** Called at every trigger point of the run. At some of these points, it adds a fault to the plan. */
   offer(on: string, name: string, incarnation: Incarnation | null, sender?: string | null): void {
-    // A crash marks what it has damaged, on a host that can no longer be hit.
+    // Ignore points on a dead host: a crash reports marks for the data that it damaged, but no fault can be injected
+    // there any more.
     if (incarnation === null || !incarnation.isAlive || on === "code") return;
     const { nodes, startUs, endUs } = this.#options;
     const host = incarnation.hostName;
     if (typeof sender === "string" && sender !== host && nodes.includes(sender)) this.#peers.set(host, sender);
     const { nowUs } = this.#control;
     const point = nowUs < startUs || nowUs >= endUs ? null : this.#pointOf(on, name);
-    // A trigger can name only the first occurrence of an instant.
+    // Skip repeats of a point at the same virtual time, because a trigger can identify only the first of them.
     if (point === null || point.lastUs === nowUs) return;
     point.lastUs = nowUs;
     if (point.own === null && nodes.includes(host)) point.own = this.#candidate(`${on} ${name}`);
@@ -88,15 +111,19 @@ export class Aiming {
     const target = isOwn ? host : isDue(point.peer, share) ? this.#peers.get(host) : undefined;
     if (target === undefined || this.#control.stateOf(target) !== "up") return;
     if (this.#added.length >= 2 * this.#faultsMean) return;
-    // Monitors expect the records of one event to be complete, so only disk and message points interrupt an event.
+    // Monitors expect the records of one event to be complete, so only disk and message triggers interrupt an event.
+    // `delayUs: 0` defers the fault until after the event.
     const delay = on === "disk" || on === "message" ? {} : { delayUs: 0 };
     const when = { on, name, target: host, count: 1, afterUs: nowUs, ...delay } as When;
-    const candidate = (isOwn ? point.own : point.peer)!; // it is due
+    const candidate = (isOwn ? point.own : point.peer)!; // `isDue` has checked that it is not null.
     this.#hit(candidate, target, when);
     this.#rearm(candidate, share);
   }
 
-  /** Counts only the faults that were injected. */
+  /**
+   * Returns the number of aimed faults at each trigger point of this run. It counts only faults that were actually
+   * injected.
+   */
   coverage(): AimedCoverage {
     const { faults } = this.#nemesis.resolved();
     const points = Object.fromEntries(this.#candidates.map(({ label }) => [label, {} as Record<string, number>]));
@@ -126,7 +153,10 @@ export class Aiming {
     return candidate;
   }
 
-  /** Prefers the kinds with few hits. Always taking the rarest would give a whole generation of runs the same kind. */
+  /**
+   * Adds a fault for the candidate to the plan. The fault kind is random, with a bias towards kinds with few hits.
+   * Always taking the rarest kind would give the same kind to all runs that share the same earlier counts.
+   */
   #hit({ label, hits }: Candidate, target: string, when: When): void {
     const draws = this.#kinds.map((each) => squared((hits[each] ?? 0) + 1) * this.#random.between(1, 1_000_000));
     const kind = this.#kinds[draws.indexOf(Math.min(...draws))]!;

@@ -1,10 +1,11 @@
 /**
- * The harm budget: which nodes may suffer what, over a whole run.
+ * The fault budget, which limits how many nodes may be permanently damaged in a run, or down at once.
  *
- * No replicated system survives lasting harm everywhere, so harm is charged by node: all classes together to at most
- * `lastingHarmMax` nodes. What no system can detect (a sync that lied, an older image) would make even a correct voter
- * break its word; before it strikes, the node is put in quarantine, so that it never votes, acks or counts again.
- * Protocol-aware recovery (Alagappan et al., FAST 2018) and TigerBeetle's fault atlas are where the idea comes from.
+ * No replicated system survives permanent damage on every node, so all classes of damage together may affect at most
+ * `lastingHarmMax` nodes. Undetectable damage (a sync that falsely reported success, a rolled-back disk) would make
+ * even a correct voter break its promises. Before such a fault, the node is therefore quarantined, so that it never
+ * votes or acknowledges again. The idea comes from protocol-aware recovery (Alagappan et al., FAST 2018) and
+ * TigerBeetle's fault atlas.
  */
 import { assertInvariant } from "../../sim/invariant.ts";
 import { type FaultKind, harmOf } from "../kinds/registry.ts";
@@ -14,9 +15,12 @@ import { isSpared, type Spared } from "../reach.ts";
 export type HarmOptions = {
   /** How many nodes may suffer permanent damage. With 0, such faults are never injected. */
   readonly lastingHarmMax: number;
-  /** Undetectable fault kinds after which the system keeps the node out of quorums by itself. */
+  /**
+   * The kinds of undetectable damage after which the system itself keeps the node out of quorums, so that the nemesis
+   * need not quarantine it.
+   */
   readonly selfQuarantined: readonly FaultKind[];
-  /** At most this many nodes down or paused at once by faults. */
+  /** Maximum number of nodes that faults may have down or paused at the same time. */
   readonly downMax: number;
   /** Hosts that faults must not target. */
   readonly spared?: Spared | undefined;
@@ -30,7 +34,7 @@ export class HarmBudget {
     this.#options = options;
   }
 
-  /** Nodes charged so far, in the order they were harmed. */
+  /** The nodes that have suffered permanent damage so far, in the order of their first damage. */
   get harmed(): readonly string[] {
     return [...this.#harmed];
   }
@@ -43,7 +47,10 @@ export class HarmBudget {
     return isSpared(this.#options.spared, fault.kind, host);
   }
 
-  /** True when this fault could strike the node without exceeding the budget. */
+  /**
+   * True if the fault may be injected on this node: the node is not spared, and the limit on permanently damaged nodes
+   * would not be exceeded.
+   */
   allows(fault: Fault, node: string): boolean {
     if (this.spares(fault, node)) return false;
     if (harmOf(fault) === "passing") return true;
@@ -54,7 +61,10 @@ export class HarmBudget {
     return harmOf(fault) === "undetectable" && !this.#options.selfQuarantined.includes(fault.kind);
   }
 
-  /** Charges the nodes that the budget still covers and returns them. */
+  /**
+   * Returns those of `nodes` on which the budget allows the fault. If the fault causes permanent damage, records them
+   * as damaged.
+   */
   charge(fault: Fault, nodes: readonly string[]): readonly string[] {
     return nodes.filter((node) => {
       if (!this.allows(fault, node)) return false;

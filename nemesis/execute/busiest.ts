@@ -1,15 +1,21 @@
 /**
- * The target `busiest`: the node that received most of the latest messages. In a system with a leader, a primary or a
- * coordinator, that is usually the one, and the scenario need not say so. The state `busiest` occurs on a node when it
- * takes that place.
+ * The name of the target `busiest`: the node that received the most of the recent messages. That is usually the leader,
+ * primary or coordinator, so the scenario need not identify that role. A node reaches the trigger state `busiest` when
+ * it becomes this target.
  */
 import type { Fault } from "../plan.ts";
 
 export const BUSIEST = "busiest";
 
-/** Messages for each node that are remembered: a few rounds, so that a new leader is noticed soon. */
+/**
+ * Size of the window of recent messages, per node in the cluster. It covers only a few rounds of messages, so that a
+ * new leader is noticed soon.
+ */
 const MESSAGES_PER_NODE = 8;
-/** How many messages a node must be ahead to become the busiest, so that equals do not alternate. */
+/**
+ * How many more messages than the current busiest node a node must have received to replace it. The margin keeps
+ * equally busy nodes from alternating.
+ */
 const LEAD = 3;
 
 export class Traffic {
@@ -23,7 +29,7 @@ export class Traffic {
     this.#counts = new Map(nodes.map((node) => [node, 0]));
   }
 
-  /** Empty before the first message. */
+  /** The busiest node as a list of one name, or an empty list before the first message. */
   get busiest(): readonly string[] {
     return this.#busiest === null ? [] : [this.#busiest];
   }
@@ -41,7 +47,10 @@ export class Traffic {
   }
 }
 
-/** Whether the fault needs the target or the state. Messages are counted only for a plan with such a fault. */
+/**
+ * True if the fault uses `busiest` as a target or as a trigger state. Messages are counted only if the plan has such a
+ * fault.
+ */
 export function namesBusiest(fault: Fault): boolean {
   const hosts = "hosts" in fault ? (fault.hosts ?? []) : [];
   const links = "links" in fault ? (fault.links ?? []) : [];

@@ -1,4 +1,7 @@
-/** The faults that have been injected into a simulation so far, for code that must know what may explain a failure. */
+/**
+ * Records the faults that have been injected into a simulation so far, for checks that ask whether a fault can explain
+ * a failure.
+ */
 import type { Control } from "../../sim/control.ts";
 import type { FaultKind } from "../kinds/registry.ts";
 import type { Fault } from "../plan.ts";
@@ -8,13 +11,16 @@ export type InjectedFault = {
   readonly planned: Fault;
   readonly hosts: readonly string[];
   readonly startUs: number;
-  /** Infinite while the fault is active. */
+  /** The time at which the fault ended. Infinity while the fault is active. */
   endUs: number;
 };
 
 const injected = new WeakMap<Control, InjectedFault[]>();
 
-/** The list grows during the run. Only the nemesis changes it. */
+/**
+ * Returns the live list of the faults injected into this simulation. It grows during the run, and only the nemesis may
+ * change it.
+ */
 export function injectedFaults(control: Control): InjectedFault[] {
   if (!injected.has(control)) injected.set(control, []);
   return injected.get(control)!;

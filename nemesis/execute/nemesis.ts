@@ -1,9 +1,9 @@
 /**
- * The nemesis executes a plan in a running simulation, or on the stage of a live run.
+ * The nemesis executes a fault plan, either in a running simulation or against the real processes of a live run.
  *
  * Each fault is injected at its time or trigger, and healed after its duration. It is effective only if it had an
- * observable effect. A fault whose target matches no host is retried for a while, and one that exceeds the damage
- * budget is skipped. Conflicting faults never overlap: a host that is down cannot be killed, and a clock has one drift.
+ * observable effect. A fault whose target matches no host is retried for a while, and one that exceeds the fault budget
+ * is skipped. Conflicting faults never overlap: a host that is down cannot be killed, and a clock has only one drift.
  */
 import type { Control } from "../../sim/control.ts";
 import { assertInvariant } from "../../sim/invariant.ts";
@@ -22,7 +22,7 @@ import type { TargetResolvers } from "./targets.ts";
 import { type TriggerPoint, Triggers } from "./triggers.ts";
 
 export type NemesisOptions = {
-  /** Members of the system. */
+  /** The names of the hosts that run the system under test. */
   readonly nodes: readonly string[];
   readonly clients?: readonly string[];
   /** Resolvers for the scenario's symbolic targets. They override built-in targets of the same name. */
@@ -43,12 +43,18 @@ export type Unstruck = {
 
 export type { FaultStats };
 
-/** A fault of a script. `hosts` has both its entries and what they stood for. */
+/**
+ * A handle for a fault that a script injected. `hosts` lists both the targets as written and the hosts to which they
+ * resolved.
+ */
 export type Injected = { readonly kind: FaultKind; readonly hosts: readonly string[]; end(): void };
 
 const RETRY_US = 5_000;
 const WAIT_US_MAX = 1_000_000;
-/** Mixed into the digest with the fault's index: a strike is part of what happened. */
+/**
+ * Mixed into the run's digest, together with the fault's index, when a fault is injected. The digest thus covers
+ * injections.
+ */
 const STRIKE_NOTE = 0x5712_0000;
 const HEAL_NOTE = 0x4ea1_0000;
 
@@ -61,7 +67,7 @@ export class Nemesis {
   readonly #plannedCount: number;
   readonly #triggers: Triggers = new Triggers();
   readonly #quarantined: Set<string> = new Set();
-  /** How many points have counted for the trigger of a fault; and the faults whose trigger has fired. */
+  /** For each triggered fault, a function that returns how many points have counted towards its trigger. */
   readonly #counted: Map<Strike, () => number> = new Map();
   readonly #fired: Set<Strike> = new Set();
   #hasStarted = false;
@@ -82,8 +88,9 @@ export class Nemesis {
   }
 
   /**
-   * Schedules every fault. A fault whose time has passed is injected immediately. `onPoint` sees each point before the
-   * triggers do, and may `add` a fault for it. `delayUs` is added to all times of the plan.
+   * Schedules every fault of the plan. A fault whose time has passed is injected immediately. `onPoint` is called at
+   * each trigger point before the triggers are, and may `add` a fault for that point. `delayUs` is added to all times
+   * of the plan.
    */
   start(onPoint?: PointListener, delayUs = 0): void {
     const stage = this.#stage;
@@ -122,7 +129,10 @@ export class Nemesis {
     return strike.index;
   }
 
-  /** Injects a script's fault now, in the place that a resolved plan has for its step. Throws if that is impossible. */
+  /**
+   * Injects a script's fault now. If the plan already records a fault for the same script step, the new fault replaces
+   * that entry. Throws RangeError if the fault cannot be injected.
+   */
   inject(fault: Fault, start?: StartFault): Injected {
     const known = this.#strikes.find((each) => each.fault.step === fault.step);
     const index = known?.index ?? this.#strikes.length;
@@ -163,7 +173,10 @@ export class Nemesis {
     return statsOf(this.#strikes);
   }
 
-  /** Returns when each fault, or each effective one, was active. The window of one that is still active ends now. */
+  /**
+   * Returns the time window in which each injected fault was active, or with `isEffective`, each fault that had an
+   * effect. The window of a fault that is still active ends now.
+   */
   windows(wish: { isEffective?: boolean; hasActions?: boolean; marksIdle?: boolean } = {}): readonly FaultWindow[] {
     const { isEffective, hasActions, marksIdle } = wish;
     return this.#strikes.flatMap(({ fault, struck, state, endUs, active }) => {
@@ -197,7 +210,7 @@ export class Nemesis {
     return whyNotFired(strike, when, this.#triggers.reached(when.on), this.#counted.get(strike)?.() ?? 0);
   }
 
-  // ---- Striking ----
+  // ---- Injection ----
 
   #schedule(strike: Strike): void {
     const stage = this.#stage;
@@ -249,7 +262,8 @@ export class Nemesis {
     if (!isDummy && this.#selector.budget.needsQuarantine(fault)) for (const host of hosts) this.#quarantine(host);
     this.#selector.occupy(strike, hosts);
     advance(strike, "active");
-    // The points of an added fault were not counted from the start. Its trigger identifies the point instead.
+    // For a fault added during the run, occurrences of its point were not counted from the start, so the ordinal in
+    // `at` is not recorded. The fault's trigger identifies the point instead.
     strike.struck = struckAt(stage.nowUs(), where, strike.index < this.#plannedCount ? at : null);
     stage.note(STRIKE_NOTE ^ strike.index);
     stage.trace("nemesis.strike", null, { fault: strike.index, kind: fault.kind, hosts, links: where.links });
@@ -288,7 +302,10 @@ export class Nemesis {
     this.#stage.trace("nemesis.refuse", null, { fault: index, kind: fault.kind, reason });
   }
 
-  /** Nothing that the node sends arrives any more: it never votes, acks or counts. No fault is credited for it. */
+  /**
+   * Drops all messages from the host for the rest of the run, so that it never votes or acknowledges again. These drops
+   * do not count as the effects of any fault.
+   */
   #quarantine(host: string): void {
     if (this.#quarantined.has(host)) return;
     this.#quarantined.add(host);

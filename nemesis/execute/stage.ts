@@ -1,4 +1,7 @@
-/** What the nemesis needs of the system under test. The simulator implements it here, live runs in run/live. */
+/**
+ * Defines the interface through which the nemesis acts on the system under test. This file implements it for the
+ * simulator, and run/live for real processes.
+ */
 import type { Control } from "../../sim/control.ts";
 import { scale } from "../../sim/hash.ts";
 import type { PlainData } from "../../sim/host.ts";
@@ -11,24 +14,32 @@ import type { Fault } from "../plan.ts";
 import { type Pick, pairsBetween } from "./targets.ts";
 import { actionsOf, runningActions } from "../kinds/action.ts";
 
-/** Why a node is stopped at healing, with the setting `healing: core`. */
+/** The reason recorded for killing a node that must stay down after healing (setting `healing: core`). */
 export const KEPT_DOWN: string = "kept down, so that a majority has to recover alone";
 
 export type PointListener = (on: string, name: string, incarnation: Incarnation | null, sender?: string | null) => void;
 
-/** Takes the place of what a fault's kind does, and returns the function that heals it. */
+/**
+ * A custom way to start a fault, used instead of its kind's implementation. Returns the function that heals the fault.
+ */
 export type StartFault = (active: ActiveFault) => () => void;
 
 export type FaultStage = {
   nowUs(): number;
   schedule(atUs: number, callback: () => void): void;
   stateOf(host: string): MachineState;
-  /** The version that the host's next boot runs; null if it has only one. Absent on a stage without upgrades. */
+  /**
+   * Returns the program version that the host's next boot runs, or null if the host has only one version. Absent where
+   * upgrades are not supported.
+   */
   versionOf?(host: string): ProgramVersion | null;
-  /** Whether the host's program has this action, and is in no other. */
+  /** True if the host's program offers the named action, and no action is running on that host. */
   canAct?(host: string, name: string): boolean;
   groupMembers(group: string): readonly string[];
-  /** The random picks of the fault with this index in the plan. They are the same at every call. */
+  /**
+   * Returns the source of random choices for the fault with this index in the plan. Each call returns a source that
+   * yields the same sequence.
+   */
   picker(index: number): Pick;
   /** Starts a fault, counts its effects in `active`, and returns the function that heals it. */
   strike(fault: Fault, where: Where, active: ActiveFault, start?: StartFault): () => void;
@@ -38,13 +49,16 @@ export type FaultStage = {
   keepDown(host: string): void;
   /** Drops everything that a host sends, for the rest of the run. */
   quarantine(host: string): void;
-  /** Reports the points that triggers wait for. */
+  /** Registers a listener for the points (messages, disk operations, marks, and so on) that triggers can wait for. */
   onPoint(listener: PointListener): void;
-  /** During the point of a message, the connection on which it arrived. */
+  /** While a message trigger point is being reported, returns the ID of the connection on which the message arrived. */
   connectionAtPoint?(): number | undefined;
-  /** During the point of a message, reads its other name, such as the field `type` of a guest's datagram. */
+  /**
+   * While a message trigger point is being reported, returns a function that reads the message's alternative name, such
+   * as the field `type` in a guest's datagram. Null if there is no such name.
+   */
   nameAtPoint?(): (() => string | undefined) | null;
-  /** Mixes a word into the digest. */
+  /** Mixes a 32-bit integer into the run's digest. */
   note(word: number): void;
   trace(action: string, host: string | null, data?: { readonly [key: string]: PlainData | undefined }): void;
 };
@@ -68,12 +82,12 @@ export function simulatedStage(control: Control, { nodes, clients }: Hosts): Fau
     strike: (fault, where, active, start) => {
       const time = { startUs: world.nowUs, endUs: Number.POSITIVE_INFINITY };
       const injected = { kind: fault.kind, planned: fault, hosts: where.hosts, ...time };
-      // An action excuses nothing.
+      // Actions are not recorded, because calling an action cannot excuse a failure.
       if (fault.kind !== "action") injectedFaults(control).push(injected);
       const heal = start?.(active) ?? strikeFault(fault.kind, fault, where, active, field);
       return () => {
         injected.endUs = fault.kind === "pause" && fault.when?.on === "code" ? time.startUs + fault.forUs : world.nowUs;
-        // The delay is longer than the fault, whose messages are still under way.
+        // The delayed messages are still in flight when the fault ends, so extend the recorded window by their delay.
         if (fault.kind === "delay" && fault.layer === "late-requests") injected.endUs += fault.meanUs;
         heal();
       };

@@ -1,4 +1,4 @@
-/** One fault of a plan while a run executes it. */
+/** Tracks the state of each fault of a plan during a run. */
 import { assertInvariant } from "../../sim/invariant.ts";
 import type { ActiveFault } from "../../sim/kernel.ts";
 import type { Where } from "../kinds/record.ts";
@@ -7,13 +7,16 @@ import type { TriggerPoint } from "./triggers.ts";
 import type { StartFault } from "./stage.ts";
 
 export type StrikeState =
-  /** Its time, its trigger or its target has not come. */
+  /** The fault is waiting for its start time, its trigger or a matching target. */
   | "waiting"
   | "active"
   | "healed"
-  /** The budget did not allow it. */
+  /** The fault budget did not allow the fault. */
   | "refused"
-  /** Its trigger never fired, or its target matched nobody within the bound. */
+  /**
+   * The fault was never injected: its time or trigger did not come, or its target matched no host within the waiting
+   * limit.
+   */
   | "missed";
 
 export type Strike = {
@@ -23,27 +26,27 @@ export type Strike = {
   readonly active: ActiveFault;
   state: StrikeState;
   struck: StrikePoint | null;
-  /** The sender of the message that fired its trigger. */
+  /** The sender of the message that fired the fault's trigger. Null if no message did. */
   sender: string | null;
-  /** The connection on which that message arrived. */
+  /** The connection on which the message that fired the fault's trigger arrived. */
   connection?: number | undefined;
   endUs: number;
   heal: () => void;
-  /** Why it was refused or missed. */
+  /** Why the fault was not injected. Null unless its state is "refused" or "missed". */
   miss: Miss | null;
 };
 
 /** Why a fault was never injected. */
 export type MissCode =
-  /** It was scheduled after the end of the chaos phase or the run. */
+  /** The fault was scheduled after the end of the chaos phase or of the run. */
   | "after-end"
-  /** The point in its trigger never occurred. */
+  /** The point that the fault's trigger waits for never occurred. */
   | "point-never-reached"
-  /** The point in its trigger occurred too few times on the selected hosts. */
+  /** The point that the fault's trigger waits for occurred too few times on the selected hosts. */
   | "too-few-points"
-  /** Its target matched no host. */
+  /** The fault's target matched no host. */
   | "no-target"
-  /** It would have exceeded the limit on damaged nodes, or on nodes that are down, or its target is spared. */
+  /** The fault would have exceeded the limit on damaged nodes or on nodes that are down, or its target is spared. */
   | "over-budget";
 
 export type Miss = { readonly code: MissCode; readonly reason: string };
@@ -85,14 +88,14 @@ export function statsOf(strikes: readonly Strike[]): FaultStats {
   for (const { fault, active, struck } of strikes) {
     if (struck === null || fault.kind === "action") continue;
     stats[fault.kind] ??= { injected: 0, effective: 0 };
-    const counts = stats[fault.kind]!; // set in the line before
+    const counts = stats[fault.kind]!; // Assigned on the previous line.
     counts.injected++;
     if (active.effects > 0) counts.effective++;
   }
   return stats;
 }
 
-/** For a fault that waits for no trigger. */
+/** Returns why a fault was not injected, for a fault that has no trigger or whose trigger has already fired. */
 export function whyNotInjected({ fault: { when, atUs, step } }: Strike, nowUs: number, hasStarted: boolean): Miss {
   if (step !== undefined) return { code: "after-end", reason: "no script reached its step" };
   if (when === undefined && (atUs ?? 0) >= nowUs)
@@ -101,7 +104,10 @@ export function whyNotInjected({ fault: { when, atUs, step } }: Strike, nowUs: n
   return { code: "no-target", reason: "its target matched no host before fault injection ended" };
 }
 
-/** `reached` are the points of the trigger's sort that occurred, and `counted` how many counted for it. */
+/**
+ * Returns why a fault's trigger never fired. `reached` lists the names of the points of the trigger's type that
+ * occurred. `counted` is the number of occurrences that counted towards the trigger.
+ */
 export function whyNotFired(strike: Strike, when: When, reached: readonly string[], counted: number): Miss {
   const point = `${when.on} ${JSON.stringify(when.name)}`;
   if (!reached.includes(when.name)) {

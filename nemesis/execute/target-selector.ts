@@ -1,6 +1,6 @@
 /**
- * Selects the hosts that a fault hits now, in three steps: what its entries stand for, which of those hosts can be hit,
- * and which of them the budget allows.
+ * Selects the hosts on which a fault is injected, in three steps. It resolves the fault's targets to hosts, keeps the
+ * hosts whose state permits the fault, and then keeps those that the fault budget allows.
  */
 import { shuffled } from "../../sim/random.ts";
 import { HarmBudget, type HarmOptions } from "./budget.ts";
@@ -26,7 +26,10 @@ export class TargetSelector {
   readonly #stage: FaultStage;
   readonly #hosts: Hosts;
   readonly #targets: TargetResolvers;
-  /** "n1/drift" and so on: who has taken what of which host. */
+  /**
+   * The active fault that holds each exclusive per-host resource, by a key such as "n1/drift". A second fault that
+   * needs the same resource must wait.
+   */
   readonly #lanes: Map<string, Strike> = new Map();
 
   constructor(stage: FaultStage, hosts: Hosts, targets: TargetResolvers, harm: HarmOptions) {
@@ -37,10 +40,11 @@ export class TargetSelector {
     this.traffic = new Traffic(hosts.nodes);
   }
 
-  /** The hosts whose points a trigger counts. */
+  /** Returns the hosts whose points count towards a trigger with this target. Without a target, these are all nodes. */
   watched(target: string | undefined): readonly string[] {
     if (target === undefined) return this.#hosts.nodes;
-    // Asked at every point of the name: what needs no picking is answered without the rest.
+    // Fast path, because this runs at every occurrence of the trigger's point: a scenario's target and a node's name
+    // need no general resolution.
     const resolver = this.#targets[target];
     if (resolver !== undefined) return resolver();
     if (this.#hosts.nodes.includes(target)) return [target];
@@ -54,8 +58,8 @@ export class TargetSelector {
   }
 
   /**
-   * Null when the fault has to wait: a target matches nobody, no host can be struck, or the time of its strike has not
-   * come yet.
+   * Returns the hosts and links on which the fault can be injected now. Returns null if the fault must wait: a target
+   * matches no host, no host's state permits the fault, or its recorded injection time has not come.
    */
   at(strike: Strike, triggerHost: string | null): Where | null {
     const where = this.#resolve(strike, triggerHost);
@@ -64,13 +68,16 @@ export class TargetSelector {
     return hosts.length === 0 ? null : { ...where, hosts };
   }
 
-  /** What of the hosts the budget covers; harm is charged, of those that are struck and no others. */
+  /**
+   * Returns those of `hosts` on which the fault budget allows the fault. Permanent damage is charged to the budget only
+   * for the returned hosts.
+   */
   cover(fault: Fault, hosts: readonly string[]): readonly string[] {
     const { nodes } = this.#hosts;
     const covered: string[] = [];
     let room = this.budget.downMax - nodes.filter((node) => this.#stage.stateOf(node) !== "up").length;
     for (const host of hosts) {
-      // A host that is paused or down takes no more room than it did.
+      // A host that is already paused or down does not count against the limit on down nodes a second time.
       const takesRoom =
         familyOf(fault.kind) === "process" && nodes.includes(host) && this.#stage.stateOf(host) === "up";
       if (takesRoom && room <= 0) continue;
@@ -118,7 +125,10 @@ export class TargetSelector {
     return lane === null || !this.#lanes.has(lane);
   }
 
-  /** Random picks are made among hosts that run and that the budget still covers. */
+  /**
+   * True if a random target may resolve to this host: the host is not down, its state permits the fault, and the fault
+   * budget allows it.
+   */
   #isPickable(fault: Fault, host: string): boolean {
     const isRunning = this.#stage.stateOf(host) !== "down";
     return isRunning && this.#canStrike(fault, host) && this.budget.allows(fault, host);

@@ -1,16 +1,23 @@
 /**
- * What the entries of a fault stand for when it strikes: host names, targets of the scenario, and the built-in ones.
+ * Resolves the targets of a fault to hosts when the fault is injected. A target is a host name, a target that the
+ * scenario defines, or one of these built-in targets:
  *
- * Built-in: all, majority, minority (random, of the nodes), one and another (a random running node; another: one that
- * no earlier entry named), clients, busiest (busiest.ts), trigger (the host whose point fired the trigger), sender
- * (of that message). Everything random is a keyed outcome of the fault, so that no other fault's picks move.
+ * - all, clients: all nodes, or all clients.
+ * - majority, minority: a random subset of the nodes.
+ * - one: a random running node.
+ * - another: a random running node that no earlier target of the fault selected.
+ * - busiest: see busiest.ts.
+ * - trigger: the host whose point fired the trigger.
+ * - sender: the sender of the message that fired the trigger.
+ *
+ * Random choices are keyed by the fault's index, so they do not affect the choices of other faults.
  */
 import { shuffled } from "../../sim/random.ts";
 import { BUSIEST } from "./busiest.ts";
 import { showValue } from "../issue.ts";
 import type { LinkEntry } from "../kinds/fields.ts";
 
-/** Targets that stand for other hosts each time they are resolved. */
+/** The built-in targets that resolve to randomly chosen hosts, which can differ each time. */
 export const RANDOM_TARGETS: readonly string[] = ["majority", "minority", "one", "another"];
 
 export const BUILT_IN_TARGETS: readonly string[] = ["all", "clients", ...RANDOM_TARGETS, BUSIEST];
@@ -28,10 +35,10 @@ export type Surroundings = {
   readonly sender?: string | null;
 };
 
-/** A random integer from 0 to bound - 1. */
+/** Returns a random integer from 0 to `bound` - 1. */
 export type Pick = (bound: number) => number;
 
-/** How many nodes are fewer than half, at least one. */
+/** Returns the size of the largest minority of `count` nodes, but at least 1. */
 export function minorityOf(count: number): number {
   return Math.max(1, Math.floor((count - 1) / 2));
 }
@@ -40,7 +47,7 @@ export function majorityOf(count: number): number {
   return Math.floor(count / 2) + 1;
 }
 
-/** The hosts that an entry stands for; empty when it matches nobody now. */
+/** Returns the hosts to which a host name or a target resolves now. The list is empty if no host matches. */
 export function resolveEntry(
   entry: string,
   named: readonly string[],
@@ -79,7 +86,9 @@ export function resolveEntry(
   }
 }
 
-/** The hosts of all entries and groups, each once; null when one of them matches nobody now. */
+/**
+ * Returns the distinct hosts of all the targets and groups. Returns null if any target or group matches no host now.
+ */
 export function resolveHosts(
   entries: readonly string[],
   groups: readonly string[],
@@ -97,7 +106,10 @@ export function resolveHosts(
   return hosts;
 }
 
-/** Exact links for link entries; null when a side matches nobody, or only the other side's host. */
+/**
+ * Resolves links between targets to links between hosts. Returns null if a side of a link matches no host, or if both
+ * sides match only the same host.
+ */
 export function resolveLinks(
   entries: readonly LinkEntry[],
   triggerHost: string | null,

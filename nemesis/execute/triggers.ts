@@ -1,7 +1,8 @@
 /**
- * Triggers: faults that wait for a point of the run (a disk operation, a message, a mark, a state) instead of a time.
+ * Fires the triggers of faults that wait for a point of the run (a disk operation, a message, a mark, a state) instead
+ * of a time.
  *
- * Points are offered in the middle of events, and most of them interest nobody: one lookup decides that.
+ * Points are reported in the middle of events, and no trigger waits for most of them, so that case must be cheap.
  */
 import type { Incarnation } from "../../sim/kernel.ts";
 import type { StrikePoint, When } from "../plan.ts";
@@ -10,7 +11,7 @@ export type TriggerPoint = NonNullable<StrikePoint["at"]>;
 
 type Watcher = {
   readonly when: When;
-  /** The exact point, when the plan says where it struck before. */
+  /** The exact occurrence at which the fault was injected before, if a resolved plan records it. Otherwise null. */
   readonly at: TriggerPoint | null;
   readonly matches: (host: string) => boolean;
   readonly fire: (at: TriggerPoint, sender: string | null) => void;
@@ -20,14 +21,18 @@ type Watcher = {
 type WatchedPoint = {
   watchers: Watcher[];
   isReached: boolean;
-  /** How many points of this name each incarnation has had. */
+  /** How often this point has occurred in each incarnation (boot) of a host. */
   readonly ordinals: Map<Incarnation, number>;
 };
 
 export class Triggers {
-  /** By sort and name. For each sort that a trigger waits for, it also has every point that was reached. */
+  /**
+   * The trigger points by type and name. For each type that some trigger waits for, it also holds every point that was
+   * reached.
+   */
   readonly #watched: Map<string, Map<string, WatchedPoint>> = new Map();
-  // A fault that strikes at a point makes points of its own (a power loss marks what it tore): they count for nobody.
+  // True while a trigger's fault is being injected. The injection can report points itself (a power loss marks what it
+  // tore), and those must not count towards any trigger.
   #isFiring = false;
 
   get isFiring(): boolean {
@@ -38,7 +43,7 @@ export class Triggers {
     return this.#watched.size === 0;
   }
 
-  /** Returns what tells how many points have counted for this trigger. */
+  /** Registers a trigger. Returns a function that reports how many points have counted towards it. */
   add(when: When, at: TriggerPoint | null, matches: (host: string) => boolean, fire: Watcher["fire"]): () => number {
     const byName = this.#watched.get(when.on) ?? new Map<string, WatchedPoint>();
     this.#watched.set(when.on, byName);
@@ -48,14 +53,18 @@ export class Triggers {
     return () => watcher.seen;
   }
 
-  /** The names of the points of this sort that were reached since the triggers were set. */
+  /**
+   * Returns the sorted names of the points of this type that were reached since the first trigger for that type was
+   * registered.
+   */
   reached(on: When["on"]): readonly string[] {
     return [...(this.#watched.get(on) ?? [])].flatMap(([name, { isReached }]) => (isReached ? [name] : [])).sort();
   }
 
   /**
-   * Offers a message of this `type` again under its other name. Only triggers see that name, so it changes no drawn plan.
-   * `read` parses the message, and is called only if a trigger waits for another name.
+   * Reports a message of this `type` to the triggers a second time, under its alternative name (such as a field of its
+   * payload). Only triggers see that name, so it does not change generated plans. `read` parses the message for the
+   * name, and is called only if a trigger waits for a name other than `type`.
    */
   offerNamed(
     type: string,
@@ -97,7 +106,9 @@ export class Triggers {
   }
 }
 
-/** The same trigger from another time on. One that expires waits as long as before. */
+/**
+ * Returns the trigger moved to start at `afterUs`. If the trigger has an expiry time, that moves by the same amount.
+ */
 export function movedTo(when: When, afterUs: number): When {
   const { beforeUs, afterUs: formerUs = 0 } = when;
   return { ...when, afterUs, ...(beforeUs !== undefined && { beforeUs: beforeUs + afterUs - formerUs }) };

@@ -1,4 +1,7 @@
-/** Calls one of the `actions` of a program. Plans treat that as a fault, but checks and counts of faults do not. */
+/**
+ * The fault kind `action`, which calls one of a program's `actions`. Plans treat the call as a fault, but checks and
+ * fault statistics do not.
+ */
 import { z } from "zod";
 import type { Control } from "../../sim/control.ts";
 import { type Offer, PART_PREFIX } from "../../sim/handles.ts";
@@ -14,7 +17,9 @@ type ActionCall = {
   readonly name: string;
   readonly owner: Incarnation;
   readonly startUs: number;
-  /** The test has not declared that the program's actions are meant for Seedbed. */
+  /**
+   * True if Seedbed only presumes that the program's `actions` are meant for it, because the test has not declared so.
+   */
   readonly isPresumed: boolean;
   end?: End;
 };
@@ -46,7 +51,10 @@ function needsName(): never {
   throw new RangeError("only the program knows the names of its actions");
 }
 
-/** Those of the running program. In a composition, a name without a part's prefix calls that of every part. */
+/**
+ * Returns the actions of the host's running program, by name. If the program is composed of parts, a name without a
+ * part's prefix calls that action in every part.
+ */
 export function actionsOf({ offers }: Pick<Machine, "offers">): Map<string, () => unknown> {
   const all = offers.flatMap(offeredBy);
   const callAll = (name: string) => async () => {
@@ -57,13 +65,13 @@ export function actionsOf({ offers }: Pick<Machine, "offers">): Map<string, () =
   return new Map([...unprefixed, ...all.map(({ fullName, call }) => [fullName, call] as const)]);
 }
 
-/** The names that generated plans may call. */
+/** Returns the names of the host's actions that generated plans may call. */
 export function drawableActions({ offers }: Machine): string[] {
   const drawable = offers.filter(({ actionsAre }) => actionsAre !== "foreign").flatMap(offeredBy);
   return [...new Set(drawable.map(({ fullName }) => fullName))];
 }
 
-/** A function that needs arguments is something else. */
+/** Returns the actions that a program offers. A function that takes parameters does not count as an action. */
 function offeredBy(offer: Offer): { name: string; fullName: string; call: () => unknown }[] {
   const { actions, [PART_PREFIX]: prefix = "" } = offer;
   return Object.entries(actions ?? {}).flatMap(([name, it]) =>
@@ -71,7 +79,7 @@ function offeredBy(offer: Offer): { name: string; fullName: string; call: () => 
   );
 }
 
-/** The list grows during the run. */
+/** Returns the live list of the action calls in this simulation. It grows during the run. */
 export function actionCalls(control: Control): ActionCall[] {
   return calls.get(control) ?? calls.set(control, []).get(control)!;
 }
@@ -82,7 +90,7 @@ export function runningActions(control: Control): ActionCall[] {
 
 function begin(control: Control, machine: Machine, name: string, active: ActiveFault, retries: number): void {
   const { world } = control;
-  // The selector has found the host up, with this action.
+  // The target selector has checked that the host is up and offers this action.
   const owner = machine.incarnation!;
   const action = actionsOf(machine).get(name)!;
   const presumed = machine.offers.filter(({ actionsAre }) => actionsAre === "presumed");

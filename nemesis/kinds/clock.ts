@@ -1,4 +1,7 @@
-/** Faults of clocks. Their heal: the clock shows what it would have shown without the fault. */
+/**
+ * The clock fault kinds. After a wall-clock fault is healed, the clock shows the time that it would have shown without
+ * the fault.
+ */
 import { z } from "zod";
 import type { WallFault } from "../../sim/clock.ts";
 import type { ActiveFault } from "../../sim/kernel.ts";
@@ -33,7 +36,10 @@ const ofOscillators = {
   fields: () => ({ ...onHosts, driftPpm: z.int().min(-900_000).max(900_000) }),
 } as const;
 
-/** Jepsen bumps clocks by up to 288 s; an hour leaves room for a wrong time zone. */
+/**
+ * Maximum size of a clock step: one hour. Jepsen steps clocks by up to 288 s, and an hour also covers a wrong time
+ * zone.
+ */
 const STEP_US_MAX = 3_600_000_000;
 const stepUs = (): z.ZodInt => z.int().min(-STEP_US_MAX).max(STEP_US_MAX);
 
@@ -41,7 +47,7 @@ export const clockKinds: RecordsOf<ClockFaults> = {
   "clock-step": {
     ...ofWallClocks,
     does: "Shifts the wall clock by `byUs`.",
-    // Steps add up.
+    // Several steps may be active on one host, because their offsets add up.
     lane: null,
     fields: () => ({ ...onHosts, byUs: stepUs() }),
     check: checkStep,
@@ -130,7 +136,7 @@ function checkStep({ byUs }: { readonly byUs: number }, complain: Complain): voi
   if (byUs === 0) complain("byUs", "0 moves no clock.");
 }
 
-/** Jepsen's bumps, 11 ms to 288 s, both ways. */
+/** Draws the size of a clock step, forwards or backwards, from Jepsen's range of 11 ms to 288 s. */
 function drawStepUs(random: Random): number {
   const byUs = random.logarithmic(11_000, 288_000_000);
   return random.chance(500_000) ? byUs : -byUs;

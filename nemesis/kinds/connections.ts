@@ -1,4 +1,4 @@
-/** Faults that break established TCP connections. sim/net/breaks.ts carries them out. */
+/** The fault kinds that break established TCP connections. sim/net/breaks.ts implements them. */
 import { z } from "zod";
 import type { Random } from "../../sim/random.ts";
 import { drawHost } from "./draw-targets.ts";
@@ -7,23 +7,35 @@ import type { DrawContext, Executor, RecordsOf } from "./record.ts";
 
 type OnConnections = OnHosts & {
   readonly links?: readonly LinkEntry[];
-  /** Waits for data to ("request") or from ("reply") the side that accepted a connection, and loses that data. */
+  /**
+   * If set, the fault waits for data sent to ("request") or by ("reply") the side that accepted a connection, and drops
+   * that data.
+   */
   readonly loses?: "request" | "reply";
-  /** Hits one connection instead of all: the one at this position, modulo their number, in the order of opening. */
+  /**
+   * If set, the fault affects one connection instead of all. This is its index, modulo the number of connections, in
+   * the order of opening.
+   */
   readonly pick?: number;
 };
 
 export type ConnectionFaults = {
-  /** With `refuses`, new connections are refused too, until the fault ends. */
+  /** Resets connections. With `refuses`, new connections are refused too, until the fault ends. */
   reset: OnConnections & { readonly refuses?: boolean };
-  /** With `isSilent`, data is acknowledged and discarded, and the connection stays open until an end closes it. */
+  /**
+   * Drops the packets of connections. With `isSilent`, data is instead acknowledged and discarded, and the connection
+   * stays open until one side closes it.
+   */
   blackhole: OnConnections & { readonly isSilent?: boolean };
 };
 
-/** More than the connections that a host usually has. */
+/** Upper bound for the random index of a connection. It exceeds the number of connections that a host usually has. */
 const PICKS = 1_000;
 
-/** Most faults may hit any connection, because a chosen host may have none. */
+/**
+ * Draws the fields of a connection fault. Most faults are not restricted to one host, because that host might have no
+ * connection.
+ */
 function draw(random: Random, context: DrawContext, allPerMillion: number): OnConnections {
   const scope = random.chance(700_000) ? {} : { hosts: drawHost(random, context) };
   if (random.chance(allPerMillion)) return scope;
@@ -72,7 +84,7 @@ export const connectionKinds: RecordsOf<ConnectionFaults> = {
     does: "Resets established TCP connections. Both ends get ECONNRESET, and data in flight is lost.",
     effective: "a program's connection was reset or refused",
     fields: () => ({ ...fields(), refuses: z.boolean().exactOptional() }),
-    // The duration only limits the wait for data.
+    // A reset is instantaneous, so its duration only limits how long the fault waits for data.
     frequency: { perMille: 2_000, minUs: 500_000, maxUs: 2_000_000 },
     draw: (random, context) => draw(random, context, 250_000),
   },

@@ -1,6 +1,6 @@
 /**
- * Faults of disks. Their fields are those of the simulated disk, which decides what each does to an operation, and when
- * it counts.
+ * The disk fault kinds. Their fields are passed to the simulated disk (sim/disk), which implements each fault and
+ * decides when it counts as effective.
  */
 import { z } from "zod";
 import type { DiskFaultSpec } from "../../sim/disk/faults.ts";
@@ -14,7 +14,7 @@ export type DiskFaults = { [Spec in DiskFaultSpec as Spec["kind"]]: OnHosts & Om
 type DiskFault = { [Kind in keyof DiskFaults]: FaultFrom<Kind, DiskFaults[Kind]> }[keyof DiskFaults];
 
 const strike: Executor<DiskFault> = (fault, { hosts }, active, { control }) => {
-  // What is left without what says when and where.
+  // Remove the fields that give the fault's time and targets. The remaining fields specify the fault for the disk.
   const { atUs: _atUs, when: _when, forUs: _forUs, struck: _struck, isDummy: _isDummy, layer: _layer, ...what } = fault;
   const { hosts: _hosts, groups: _groups, step: _step, ...spec } = what;
   const heals = hosts.map((host) => control.host(host).disk.setFault({ ...spec, fault: active }));
@@ -26,15 +26,16 @@ const strike: Executor<DiskFault> = (fault, { hosts }, active, { control }) => {
 const ofDisks = { family: "disk", harm: "passing", lane: "own", strike } as const;
 
 /**
- * Magnitudes: odds of an operation to fail up to TigerBeetle's 10 % (sectors) and beyond, few sectors at a time,
- * because one bad sector in the wrong place is what bugs are made of.
+ * The definitions of the disk fault kinds. Drawn failure rates reach TigerBeetle's 10% (per sector) and beyond. Faults
+ * damage few sectors at a time, because a single bad sector in the wrong place is enough to expose a bug.
  */
 export const diskKinds: RecordsOf<DiskFaults> = {
   "disk-torn": {
     ...ofDisks,
     does: "Makes a power loss tear unsynced sectors, leaving part new data and part old.",
     effective: "an additional sector was torn",
-    // A torn write is part of any power loss; garbage in synced bytes next to it is harm.
+    // Any power loss may tear unsynced writes. Only damage to synced bytes in the same sector counts as permanent
+    // damage.
     harm: ({ reach }) => (reach === "sector" ? "detectable" : "passing"),
     fields: () => ({ ...onPaths, tearPerMillion: rate, reach: z.enum(["written", "sector"]).exactOptional() }),
     frequency: usual(200),

@@ -1,14 +1,14 @@
-/** Whom drawn faults strike: often the leader, rarely a majority. */
+/** Draws the targets of generated faults: often the leader, rarely a majority. */
 import type { Random } from "../../sim/random.ts";
 import type { OnLinks, CommonFields } from "./fields.ts";
 import type { DrawContext } from "./record.ts";
 
-/** The leader, if the scenario can say who it is. */
+/** Returns the target "leader" if the scenario defines it, and `other` otherwise. */
 export function leaderOr(context: DrawContext, other: string): string {
   return context.targets.includes("leader") ? "leader" : other;
 }
 
-/** The leader with fewer than half of the nodes. */
+/** Returns targets for a minority of the nodes that includes the leader. */
 export function sideOfLeader(context: DrawContext): readonly string[] {
   const side = [leaderOr(context, "one")];
   for (let size = 3; size + 2 <= context.nodes.length; size += 2) side.push("another");
@@ -16,8 +16,8 @@ export function sideOfLeader(context: DrawContext): readonly string[] {
 }
 
 /**
- * For what strikes one or a few hosts, as in Jepsen's analysis of NATS 2.12.1. `all` is how many in a hundred strike
- * every node.
+ * Draws the targets of a fault that affects one or a few hosts, as in Jepsen's analysis of NATS 2.12.1. `all` is the
+ * percentage of faults that target every node.
  */
 export function drawHosts(random: Random, context: DrawContext, { all }: { readonly all: number }): readonly string[] {
   const roll = random.below(100);
@@ -27,7 +27,10 @@ export function drawHosts(random: Random, context: DrawContext, { all }: { reado
   return roll < 93 + all ? ["all"] : ["majority"];
 }
 
-/** For what strikes only one host at a time: the leader, any node, or whatever else the scenario can name. */
+/**
+ * Draws the target of a fault that affects one host at a time: the leader, a random node, or another target that the
+ * scenario defines.
+ */
 export function drawHost(random: Random, context: DrawContext): readonly string[] {
   const roll = random.below(100);
   if (roll < 55) return [leaderOr(context, "one")];
@@ -35,13 +38,16 @@ export function drawHost(random: Random, context: DrawContext): readonly string[
   return [random.pick(context.targets)];
 }
 
-/** For crashes and pauses: a trigger mostly strikes the host that it watched, in the middle of what it was doing. */
+/**
+ * Draws the targets of a crash or a pause. A triggered fault usually targets the host that fired the trigger, and so
+ * interrupts its work.
+ */
 export function drawCrashed(random: Random, context: DrawContext, time: CommonFields, all: number): readonly string[] {
   if (time.when !== undefined && random.chance(700_000)) return ["trigger"];
   return drawHosts(random, context, { all });
 }
 
-/** Links of a network fault: all of them, those of some hosts, or one direction of one link. */
+/** Draws the links of a network fault: all links, the links of some hosts, or one direction of one link. */
 export function drawLinks(random: Random, context: DrawContext): OnLinks {
   const roll = random.below(100);
   if (roll < 35 || context.nodes.length === 1) return {};

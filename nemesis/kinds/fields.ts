@@ -1,13 +1,14 @@
 /**
- * Fields that faults of many kinds share: the type of each group, and next to it the schema that a plan is held to.
+ * Defines the fields that many fault kinds share. Each group of fields has a type and, next to it, the schema that
+ * validates it in plans.
  *
- * All times are integers in microseconds of true time, counted from the start of the run; rates are parts per million.
+ * Times are integer microseconds of true time since the start of the run. Rates are in parts per million.
  */
 import { z } from "zod";
 
 /**
- * A schema for each field of a type. The compiler refuses one of another type, one that is missing, and one that is
- * optional where the field is not: so the types of a plan and the schemas that check it cannot differ.
+ * Maps each field of a type to its zod schema. The compiler rejects a schema that is missing, has the wrong type, or is
+ * optional for a required field. The types of a plan and its schemas therefore cannot diverge.
  */
 export type SchemasOf<Fields> = {
   readonly [Name in keyof Fields]-?: Record<never, never> extends Pick<Fields, Name>
@@ -26,23 +27,29 @@ export const links: z.ZodArray<z.ZodString> = z.array(link).min(1);
 /** A host name, or a target that is resolved at injection, such as "leader", "one" or "minority". */
 export type HostEntry = string;
 
-/** "n1>n2": the direction from n1 to n2. Each side may be a target. */
+/** A directed link, such as "n1>n2" for messages from n1 to n2. Each side is a host name or a target. */
 export type LinkEntry = string;
 
 /** A trigger: injects the fault at the `count`-th occurrence of the named point. */
 export type When = {
   readonly on: "disk" | "message" | "mark" | "state" | "observation" | "command" | "code";
-  /** A disk operation ("sync"), a message type ("vote"), a mark, a state, a kind of observation, a command or code. */
+  /**
+   * The name of the point to wait for: a disk operation ("sync"), a message type ("vote"), a mark, a state, a kind of
+   * observation, a command or a place in the code.
+   */
   readonly name: string;
-  /** Counts only points on these hosts. Default: all nodes. */
+  /** The hosts on which occurrences of the trigger's point count. Default: all nodes. */
   readonly target?: HostEntry;
-  /** 1 is the first. */
+  /** The occurrence of the point that fires the trigger, counted from 1. */
   readonly count: number;
-  /** Points before this time do not count. */
+  /** Occurrences of the point before this time do not count towards the trigger. */
   readonly afterUs?: number;
-  /** Points from this time on do not count. */
+  /** Occurrences of the point at or after this time do not count towards the trigger. */
   readonly beforeUs?: number;
-  /** Injects the fault this long after the point, in an event of its own. By default it interrupts the point's event. */
+  /**
+   * If set, the fault is injected this long after the trigger fires, in a separate event. By default, the fault
+   * interrupts the event that fired the trigger.
+   */
   readonly delayUs?: number;
 };
 
@@ -56,14 +63,16 @@ const when = z.strictObject({
   delayUs: timeUs.exactOptional(),
 });
 
-/** Where and when a fault was injected. A plan that contains this injects the fault at the same place again. */
+/**
+ * Where and when a fault was injected. If a plan contains this record, the fault is injected at the same place again.
+ */
 export type StrikePoint = {
   readonly timeUs: number;
-  /** The hosts that `hosts`, `groups` or both sides of `links` resolved to. */
+  /** The hosts to which the fault's `hosts` and `groups` resolved. */
   readonly hosts: readonly string[];
   /** The node order of a ring or bridge partition. */
   readonly order?: readonly string[];
-  /** The links that `links` resolved to. */
+  /** The links between hosts to which the fault's `links` resolved. */
   readonly links?: readonly LinkEntry[];
   /** The point that fired the trigger. `ordinal` counts its occurrences in that incarnation. */
   readonly at?: { readonly host: string; readonly incarnation: number; readonly ordinal: number };
@@ -79,16 +88,22 @@ const struck = z.strictObject({
 
 /** The fields of every fault. */
 export type CommonFields = {
-  /** Exactly one of atUs and when. */
+  /** The time at which the fault starts. A fault has either `atUs` or the trigger `when`, but not both. */
   readonly atUs?: number;
   readonly when?: When;
   readonly forUs: number;
   readonly struck?: StrikePoint;
   /** Schedules the fault as usual but makes it do nothing, so that a comparison of runs isolates its effect. */
   readonly isDummy?: boolean;
-  /** The part of a storm that it belongs to. A failure names the layers, and shrinking first removes whole ones. */
+  /**
+   * A label for the pattern that generated the fault, such as one component of a storm. Failure reports list these
+   * labels, and shrinking first tries to remove all faults with the same label.
+   */
   readonly layer?: string;
-  /** Records the fault with this number in a script. The script injects it whatever the plan says, except `isDummy`. */
+  /**
+   * Marks the entry as the record of a script's fault, and gives the number of that fault in the script. The script
+   * injects the fault itself, and ignores all fields of this entry except `isDummy`.
+   */
   readonly step?: number;
 };
 
@@ -110,7 +125,10 @@ export const onHosts: SchemasOf<CommonFields & OnHosts> = {
   groups: names.exactOptional(),
 };
 
-/** On these links; or on those that leave ("out") or reach ("in") the hosts, default both; or on all links. */
+/**
+ * Selects the links of a network fault. These are the given `links`, or else the links from ("out") or to ("in") the
+ * given hosts (default: both directions), or else all links.
+ */
 export type OnLinks = OnHosts & {
   readonly links?: readonly LinkEntry[];
   readonly direction?: "out" | "in" | "both";
@@ -122,7 +140,7 @@ export const onLinks: SchemasOf<CommonFields & OnLinks> = {
   direction: z.enum(["out", "in", "both"]).exactOptional(),
 };
 
-/** Only files and directories whose path begins with pathPrefix. */
+/** Restricts a disk fault to the files and directories whose path begins with `pathPrefix`. */
 export type OnPaths = { readonly pathPrefix?: string };
 
 export const onPaths: SchemasOf<CommonFields & OnHosts & OnPaths> = {
@@ -130,7 +148,10 @@ export const onPaths: SchemasOf<CommonFields & OnHosts & OnPaths> = {
   pathPrefix: z.string().startsWith("/").exactOptional(),
 };
 
-/** A rate, and how bursty it is: 0 is independent, 750,000 is what Jepsen gives to netem. */
+/**
+ * The rate at which a fault affects messages, and how bursty it is. A correlation of 0 makes messages independent.
+ * Jepsen configures netem with 750,000.
+ */
 export type Rate = { readonly perMillion: number; readonly correlationPerMillion?: number };
 
 export const rates: SchemasOf<Rate> = {

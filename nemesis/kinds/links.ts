@@ -1,6 +1,6 @@
 /**
- * Faults of links: rules on the simulated network. What each does to a packet, and when it counts, is decided in
- * sim/net. A partition is one, too; it has a file of its own (partition.ts).
+ * The fault kinds of network links. Each adds a rule to the simulated network (sim/net), which implements the fault and
+ * decides when it counts as effective. Partitions are in partition.ts.
  */
 import { z } from "zod";
 import type { RuleProperties } from "../../sim/net/properties.ts";
@@ -19,16 +19,21 @@ export type LinkFaults = {
     readonly minUs?: number;
     /** Only messages of this type are delayed. The data of a connection has the type "stream". */
     readonly type?: string;
-    /** No more messages are delayed. */
+    /** Maximum number of messages that the fault delays. */
     readonly messagesMax?: number;
-    /** Only datagrams are delayed, each with its identical retries, and none beyond the end of the fault. */
+    /**
+     * If true, only datagrams are delayed, each together with its identical retries, and at most until the fault ends.
+     */
     readonly includesRetries?: boolean;
   } & Partial<Rate>;
   duplicate: OnLinks &
     Rate & {
-      /** The copy arrives up to this much later. */
+      /** Maximum additional delay of a duplicate. */
       readonly delayUsMax?: number;
-      /** No more copies are made. Without a limit, they can multiply in a protocol that answers each reply. */
+      /**
+       * Maximum number of duplicates that the fault creates. Without a limit, they can multiply in a protocol that
+       * responds to every reply.
+       */
       readonly copiesMax?: number;
     };
   reorder: OnLinks & Rate & { readonly delayUsMax: number };
@@ -50,7 +55,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
     effective: "a deliverable message was lost",
     fields: () => ({ ...onLinks, ...rates }),
     frequency: usual(700),
-    // TigerBeetle loses up to 30%, and Jepsen 20%.
+    // For comparison, TigerBeetle drops up to 30% of messages, and Jepsen 20%.
     draw: (random, context) => ({ ...drawLinks(random, context), ...drawRate(random, 10_000, 400_000) }),
     directed: () => ({ perMillion: 200_000, forUs: 1_000_000 }),
     strike: byRule((fault) => ({ loss: oddsOf(fault) })),
@@ -77,7 +82,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
       if ((minUs ?? 0) > meanUs) complain("minUs", `${minUs} is above meanUs, which is ${meanUs}.`);
     },
     frequency: usual(700),
-    // TigerBeetle delays by 30 to 100 ms, and Jepsen by 50 ms.
+    // For comparison, TigerBeetle delays messages by 30 to 100 ms, and Jepsen by 50 ms.
     draw: (random, context) => {
       const meanUs = random.logarithmic(2_000, 300_000);
       const shape = random.pick(["uniform", "exponential", "constant"] as const);
@@ -108,7 +113,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
       copiesMax: count.exactOptional(),
     }),
     frequency: usual(500),
-    // TigerBeetle duplicates up to 50%.
+    // For comparison, TigerBeetle duplicates up to 50% of messages.
     draw: (random, context) => ({ ...drawLinks(random, context), ...drawRate(random, 20_000, 500_000) }),
     pairs: [["kill", 300]],
     directed: () => ({ perMillion: 200_000, forUs: 1_000_000 }),
@@ -123,7 +128,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
     effective: "a message was overtaken",
     fields: () => ({ ...onLinks, ...rates, delayUsMax: z.int().min(1).max(60_000_000) }),
     frequency: usual(500),
-    // The ranges are based on Jepsen's.
+    // The ranges of the rate and the delay are based on Jepsen's.
     draw: (random, context) => ({
       ...drawLinks(random, context),
       ...drawRate(random, 50_000, 500_000),
@@ -139,7 +144,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
     effective: "a damaged message arrived",
     fields: () => ({ ...onLinks, ...rates, bitsMax: z.int().min(1).max(32).exactOptional() }),
     frequency: usual(400),
-    // Jepsen corrupts 20%, and FoundationDB usually flips few bits.
+    // For comparison, Jepsen corrupts 20% of packets, and FoundationDB usually flips only a few bits.
     draw: (random, context) => ({ ...drawLinks(random, context), ...drawRate(random, 2_000, 200_000) }),
     directed: () => ({ perMillion: 100_000, forUs: 1_000_000 }),
     strike: byRule((fault) => {
@@ -176,7 +181,8 @@ export const linkKinds: RecordsOf<LinkFaults> = {
         complain("", 'needs one of "bytesPerSecond", "latencyTimes" and "capacityPackets".');
     },
     frequency: usual(500),
-    // Jepsen limits a link to 1 Mbit/s, and TigerBeetle to 2 to 20 packets.
+    // For comparison, Jepsen limits a link to 1 Mbit/s, and TigerBeetle limits its capacity to between 2 and 20
+    // packets.
     draw: (random, context) => {
       const roll = random.below(3);
       const links = drawLinks(random, context);
@@ -195,7 +201,10 @@ export const linkKinds: RecordsOf<LinkFaults> = {
   },
 };
 
-/** Rates as in Jepsen's netem rules are bursty (correlation 75 %); TigerBeetle's are independent. */
+/**
+ * Draws the rate of a network fault. Some rates are bursty, like Jepsen's netem rules (correlation 75%), and the others
+ * are independent, like TigerBeetle's.
+ */
 function drawRate(random: Random, min: number, max: number): Rate {
   const perMillion = random.logarithmic(min, max);
   return random.chance(400_000) ? { perMillion, correlationPerMillion: 750_000 } : { perMillion };
@@ -205,7 +214,9 @@ function oddsOf({ perMillion, correlationPerMillion }: Rate): Rate {
   return correlationPerMillion === undefined ? { perMillion } : { perMillion, correlationPerMillion };
 }
 
-/** Strikes by one rule on the links of the fault. */
+/**
+ * Returns an executor that injects a fault by adding one network rule, with the given properties, on the fault's links.
+ */
 function byRule<Fault extends CommonFields & OnLinks>(
   properties: (fault: Fault, nowUs: number) => RuleProperties,
 ): Executor<Fault> {
@@ -217,7 +228,10 @@ function byRule<Fault extends CommonFields & OnLinks>(
     });
 }
 
-/** Exact links, or those of the hosts in the given direction, or all. */
+/**
+ * Returns the links to which a network fault applies: its listed links, or else the links of its hosts in the given
+ * direction, or else all links.
+ */
 export function scopeOf(fault: OnLinks, where: Where, { nodes, clients }: Hosts): RuleScope {
   const all = [...nodes, ...clients];
   if (fault.links !== undefined) return { pairs: where.links.map(splitLink) };

@@ -1,4 +1,7 @@
-/** Faults of the host that answers for outside HTTP services. That host asks which of them apply to each call. */
+/**
+ * The fault kinds of the host that simulates external HTTP services. For each call, that host checks which of the
+ * active faults apply.
+ */
 import { z } from "zod";
 import type { Control } from "../../sim/control.ts";
 import type { ActiveFault } from "../../sim/kernel.ts";
@@ -18,20 +21,20 @@ export type OutsideFaults = {
 
 export type OutsideFault = {
   readonly kind: keyof OutsideFaults;
-  /** Empty for any host. */
+  /** The hosts to which the fault applies. An empty list means all hosts. */
   readonly hosts: readonly string[];
   readonly perMillion: number;
   readonly delayUs: number;
   readonly active: ActiveFault;
 };
 
-/** Clients have timeouts of a few seconds, or of 80 s as Stripe's. */
+/** Range of the delay of a slow HTTP response. Client timeouts range from a few seconds to 80 s (Stripe's client). */
 const SLOW_US = { min: 500_000, max: 90_000_000 };
 const DIRECTED = { perMillion: 1_000_000, forUs: 10_000_000 };
 
 const inForce = new WeakMap<Control, Set<OutsideFault>>();
 
-/** Those that are active now, in the order of their injection. */
+/** Returns the live set of the active faults of external HTTP services, in the order of their injection. */
 export function outsideFaults(control: Control): Set<OutsideFault> {
   if (!inForce.has(control)) inForce.set(control, new Set());
   return inForce.get(control)!;
@@ -58,7 +61,7 @@ const ofCalls = {
   isOptIn: true,
   lane: null,
   fields: () => ({ ...onHosts, perMillion: rate }),
-  // Calls are seconds apart.
+  // The faults last for seconds, because calls to external services are seconds apart.
   frequency: { perMille: 1_500, minUs: 1_000_000, maxUs: 8_000_000 },
   draw,
   directed: () => DIRECTED,

@@ -1,4 +1,4 @@
-/** Partitions: which directed links each shape cuts. */
+/** The fault kind `partition`, and the directed links that each shape of partition cuts. */
 import { z } from "zod";
 import type { Random } from "../../sim/random.ts";
 import { majorityOf, pairsBetween, splitLink } from "../execute/targets.ts";
@@ -9,9 +9,11 @@ import type { Complain, DrawContext, FaultFrom, Hosts, RecordsOf, Where } from "
 type Partition = OnHosts & {
   readonly shape: "halves" | "ring" | "bridge" | "isolate" | "one-way" | "link";
   readonly links?: readonly LinkEntry[];
-  /** one-way: what the hosts send is lost ("out"), or what is sent to them ("in"). */
+  /** For the shape "one-way": drops the messages that the hosts send ("out"), or the messages sent to them ("in"). */
   readonly direction?: "out" | "in";
-  /** halves, isolate, one-way: links between the hosts and clients are cut, too. */
+  /**
+   * For the shapes "halves", "isolate" and "one-way": if true, the links between the hosts and the clients are cut too.
+   */
   readonly cutClients?: boolean;
 };
 
@@ -35,7 +37,8 @@ export const partitionKind: RecordsOf<PartitionFaults> = {
     }),
     check: checkShape,
     frequency: { perMille: 2_400, minUs: 50_000, maxUs: 1_600_000, atPointsPerMillion: 250_000 },
-    // The shapes are Jepsen's. `isolate` is the most frequent, since it triggered most failures in NEAT (OSDI 2018).
+    // The shapes of partitions are Jepsen's. `isolate` is the most frequent, because it triggered the most failures in
+    // the NEAT study (OSDI 2018).
     draw: drawPartition,
     pairs: [
       ["kill", 300],
@@ -49,7 +52,10 @@ export const partitionKind: RecordsOf<PartitionFaults> = {
   },
 };
 
-/** Which fields each shape needs (true), refuses (false), or may have (null). */
+/**
+ * For each shape of partition, which fields are required (true), forbidden (false) or optional (null). `clients` says
+ * whether `cutClients` is allowed.
+ */
 const FIELDS_OF_SHAPE = {
   halves: { hosts: true, links: false, direction: false, clients: true },
   isolate: { hosts: true, links: false, direction: false, clients: true },
@@ -74,7 +80,7 @@ function checkShape(fault: PartitionFault, complain: Complain): void {
 
 function drawPartition(random: Random, context: DrawContext): Partition {
   const roll = random.below(100);
-  // A single node can only be cut from its clients.
+  // If the system has only one node, a partition can only cut it off from its clients.
   const isAlone = context.nodes.length === 1;
   const cutClients = random.chance(300_000) || isAlone ? { cutClients: true } : {};
   if (roll < 30 || isAlone) return { shape: "isolate", hosts: drawHost(random, context), ...cutClients };
@@ -95,7 +101,7 @@ type LinkPair = readonly [from: string, to: string];
 
 export function cutLinks(fault: PartitionFault, where: Where, { nodes, clients }: Hosts): readonly LinkPair[] {
   const { hosts, order } = where;
-  // Clients that a halves partition names stand on their side and are cut from the other one.
+  // Clients that are listed in `hosts` belong to that side of the partition, and are cut off from the other side.
   const cut = fault.cutClients === true ? [...nodes, ...clients] : nodes;
   const rest = cut.filter((host) => !hosts.includes(host));
   switch (fault.shape) {
@@ -114,7 +120,10 @@ export function cutLinks(fault: PartitionFault, where: Where, { nodes, clients }
   }
 }
 
-/** The nodes besides the bridge form two halves that cannot talk; the bridge talks to both. */
+/**
+ * Returns the links that a bridge partition cuts. The nodes outside `middle` form two halves that cannot reach each
+ * other, but both can reach `middle`.
+ */
 function bridge(middle: readonly string[], order: readonly string[]): readonly LinkPair[] {
   const others = order.filter((node) => !middle.includes(node));
   const half = Math.ceil(others.length / 2);
@@ -124,8 +133,9 @@ function bridge(middle: readonly string[], order: readonly string[]): readonly L
 }
 
 /**
- * Every node hears a majority, no two the same one: a window of the ring around itself (Jepsen, nemesis.clj,
- * majorities-ring). With an even majority the windows lean to one side, and so hearing is not mutual.
+ * Returns the links that a ring partition cuts. Each node receives from a different majority: a window of the ring
+ * around itself (Jepsen, nemesis.clj, majorities-ring). If the majority has an even size, the window is off-centre, so
+ * some links work in one direction only.
  */
 function ring(order: readonly string[]): readonly LinkPair[] {
   const size = order.length;

@@ -1,4 +1,7 @@
-/** Faults of processes and machines. Their heal: the host boots again, or goes on. */
+/**
+ * The fault kinds that crash, stop or pause a process or a machine. When such a fault is healed, the host reboots or
+ * resumes.
+ */
 import { z } from "zod";
 import type { ActiveFault } from "../../sim/kernel.ts";
 import type { Machine, ProgramVersion } from "../../sim/machine.ts";
@@ -120,7 +123,7 @@ export const processKinds: RecordsOf<ProcessFaults> = {
       how: z.enum(["stop", "kill", "power-loss"]).exactOptional(),
     }),
     frequency: { perMille: 1_000, minUs: 20_000, maxUs: 800_000 },
-    // Every plan needs one, so rollout.ts draws them instead of the swarm's coin.
+    // The swarm never draws upgrades. Every plan needs at least one, so rollout.ts draws them.
     isPossible: () => false,
     draw: () => ({ hosts: ["one"] }),
     directed: () => ({ hosts: ["all"], forUs: 400_000 }),
@@ -128,7 +131,7 @@ export const processKinds: RecordsOf<ProcessFaults> = {
       const { to = "new", how = "stop" } = fault;
       for (const machine of where.hosts.map((name) => field.control.host(name))) {
         machine.install(to);
-        // Whatever took it down also boots it.
+        // The host is already down, so the upgrade takes effect when whatever stopped the host reboots it.
         if (machine.state === "down") field.control.world.effect(active);
       }
       return how === "stop" ? stop(where.hosts, active, field) : takeDown(how)(fault, where, active, field);
@@ -157,7 +160,7 @@ function end(
 ): Machine | null {
   const machine = control.host(name);
   if (machine.state === "down") return null;
-  // Held before it ends, so that no supervisor boots it in between.
+  // Mark the host as held down before crashing it, so that its supervisor does not restart it during the fault.
   machine.isHeldDown = true;
   if (how === "kill") control.kill(name, "fault");
   else if (how === "power-loss") control.powerLoss(name, "fault");
@@ -196,7 +199,7 @@ function pause(hosts: readonly string[], forUs: number, active: ActiveFault, { c
     return isOneGoroutine ? [] : [{ machine, incarnation: machine.incarnation }];
   });
   return () => {
-    // Killed while paused: the next incarnation is none of this fault's business.
+    // Resume only the boot that was paused. If the host was killed meanwhile, this fault must not affect its next boot.
     for (const { machine, incarnation } of paused) if (machine.incarnation === incarnation) machine.resume();
   };
 }

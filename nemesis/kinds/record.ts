@@ -1,6 +1,6 @@
 /**
- * What the nemesis knows of one kind of fault, in one record: the plan schema, the swarm, the directed plans, the lanes
- * and the execution are all made of these. The records stand in the files of their families; registry.ts has them all.
+ * Defines `FaultRecord`, the complete definition of one fault kind. The plan schema, the swarm, directed plans and
+ * fault injection all derive from these records. Each family of kinds has its own file, and registry.ts collects them.
  */
 import type { Control } from "../../sim/control.ts";
 import type { ActiveFault } from "../../sim/kernel.ts";
@@ -11,87 +11,114 @@ import type { SchemasOf, CommonFields } from "./fields.ts";
 export type FaultFamily = "network" | "process" | "clock" | "disk";
 
 /**
- * "passing" faults leave no damage once healed. The other classes damage a node permanently
+ * The damage that a fault leaves. "passing" faults leave none once healed. The other classes damage a node permanently
  * (docs/simulation/faults.md).
  */
 export type HarmClass = "passing" | "detectable" | "stop-worthy" | "undetectable";
 
-/** A fault of a plan, from its kind and the fields that this kind has besides the shared ones. */
+/** The type of a fault in a plan, built from its kind and the fields that are specific to that kind. */
 export type FaultFrom<Kind, Fields> = CommonFields & Fields & { readonly kind: Kind };
 
-/** One record for each kind of a family, by its name; `Fields` says which fields each has. */
+/** The definitions of a family of fault kinds, by kind name. `Fields` maps each kind name to the type of its fields. */
 export type RecordsOf<Fields> = { readonly [Kind in keyof Fields]: FaultRecord<Kind, Fields[Kind]> };
 
 export type FaultRecord<Kind, Fields> = {
   readonly family: FaultFamily;
-  /** What it does, and the observed difference that makes it effective. Both go into docs/simulation/faults.md. */
+  /**
+   * `does` describes the fault, and `effective` the observable difference that makes it count as effective. Both texts
+   * go into docs/simulation/faults.md.
+   */
   readonly does: string;
   readonly effective: string;
-  /** What it leaves behind; a function where that depends on the fields. */
+  /**
+   * The class of damage that remains after the fault is healed, or a function that computes it from the fault's fields.
+   */
   readonly harm: HarmClass | ((fault: Partial<Fields>) => HarmClass);
-  /** It only matters to programs that handle signals, read streams or trust wall clocks, so scenarios have to name the kind. */
+  /**
+   * If set, the kind is not in the default list, and a scenario must name it. Such kinds matter only to some programs,
+   * such as those that handle signals, read streams or trust wall clocks.
+   */
   readonly isOptIn?: true;
   /**
-   * What of a host only one fault can have at a time: a second one waits until the first is healed, or its heal would
-   * undo the other's work. "own": one fault of this kind. Null: any number; they add up, or the state of the machine
-   * says what can happen to it.
+   * Names a per-host resource that only one fault may hold at a time, because healing one fault would undo the other. A
+   * second fault waits until the first is healed. "own" allows one fault of this kind per host. Null allows any number,
+   * for faults that add up or that the host's state already limits.
    */
   readonly lane: string | null;
-  /** The states of a host in which it can strike; absent: all. */
+  /** The host states in which the fault can be injected. Default: all states. */
   readonly strikesWhen?: readonly MachineState[];
-  /** The schema of each field, in the order of messages. A function, so that only parsing a plan pays for it. */
+  /**
+   * Returns the schema of each field, in the order in which error messages list them. It is a function so that the
+   * schemas are built only when a plan is parsed.
+   */
   readonly fields: () => SchemasOf<CommonFields & Fields>;
-  /** What no schema can say of the fields. */
+  /** Validates the constraints on a fault's fields that the schema cannot express. */
   readonly check?: (fault: FaultFrom<Kind, Fields>, complain: Complain, bounds: Bounds) => void;
   readonly frequency: Frequency;
-  /** Whether the swarm can draw it here; absent: always. */
+  /** Returns whether the swarm may draw this fault kind for the given run. Default: always. */
   readonly isPossible?: (context: DrawContext) => boolean;
-  /** Draws its fields. Most magnitudes are log-uniform, and a comment names the source of their range. */
+  /**
+   * Draws the fields of a fault of this kind. Most magnitudes are log-uniform, and a comment at the kind names the
+   * source of their range.
+   */
   readonly draw: (random: Random, context: DrawContext, time: CommonFields) => Fields;
   /**
-   * Faults that hurt most together with it: each strikes the same host while this one is active, or right at its heal.
-   * What a disk fault did shows at the next boot, so crashes are the frequent ones.
+   * The fault kinds that are most revealing in combination with this one, each with its frequency. The second fault is
+   * injected on the same host, during the first or just after it. Crashes are frequent, because the effect of a disk
+   * fault becomes visible at the next boot.
    */
   readonly pairs?: readonly (readonly [second: SecondKind, perMille: number])[];
-  /** The fields of a fault that surely shows its effect on any system that keeps its disk and its links busy. */
+  /**
+   * Returns the fields of a fault that is certain to have an effect on any system that keeps its disk and its links
+   * busy.
+   */
   readonly directed: (direction: Direction) => Fields & { readonly forUs: number };
-  /** The effect only shows after a crash: the directed plan brings some, at any time or in the middle of a sync. */
+  /**
+   * Set if the fault's effect is visible only after a crash. The directed plan then adds crashes, at fixed times
+   * ("crash") or during a sync ("crash-in-sync").
+   */
   readonly shownBy?: "crash" | "crash-in-sync";
   readonly strike: Executor<FaultFrom<Kind, Fields>>;
 };
 
-// ---- Checking ----
+// ---- Validation ----
 
 /**
- * Throws PlanError about a field of the fault ("": about the fault itself). `next` says what to do; default: where to
- * read about it.
+ * Throws a PlanError about a field of a fault, or about the whole fault if `field` is "". `next` tells the user what to
+ * do, and by default points to the documentation.
  */
 export type Complain = (field: string, what: string, next?: string) => never;
 
-/** What the scenario declares. */
+/** The limits that the scenario declares, against which faults are validated. */
 export type Bounds = { readonly driftPpmMax: number };
 
-// ---- Drawing ----
+// ---- Generation ----
 
-/** How many faults of a kind there are when it is on, in thousandths over the usual chaos phase; how long they last. */
+/**
+ * How often the swarm draws a fault kind, and for how long. `perMille` is the mean number of faults in a typical chaos
+ * phase, in thousandths, if the kind is enabled.
+ */
 export type Frequency = {
   readonly perMille: number;
   readonly minUs: number;
   readonly maxUs: number;
-  /** For what strikes a moment: how many of them wait for a point of the run, such as the third sync. */
+  /**
+   * The share of these faults that wait for a trigger point, such as the third sync. Set only for kinds whose effect
+   * depends on the exact moment.
+   */
   readonly atPointsPerMillion?: number;
 };
 
 /**
- * Faults that slow a system down last longer than those that stop it: most operations should happen while something is
- * wrong.
+ * Returns a frequency with the default range of durations. Faults that slow a system down last longer than faults that
+ * stop it, so that most operations run during some fault.
  */
 export const usual = (perMille: number): Frequency => ({ perMille, minUs: 150_000, maxUs: 2_000_000 });
 
-/** What can strike a host that another fault has struck before. */
+/** The fault kinds that can be the second fault of a pair on the same host. */
 export type SecondKind = "kill" | "power-loss" | "pause" | "wipe" | "clock-step";
 
-/** What the drawn faults may name. */
+/** The hosts, groups, targets, trigger points and limits that a generated fault may use. */
 export type DrawContext = {
   readonly nodes: readonly string[];
   readonly clients: readonly string[];
@@ -100,9 +127,9 @@ export type DrawContext = {
   readonly targets: readonly string[];
   readonly startUs: number;
   readonly endUs: number;
-  /** The declared bound on drift. */
+  /** The bound on clock drift that the scenario declares, in parts per million. */
   readonly driftPpmMax: number;
-  /** Points that triggers may name. */
+  /** The points (disk operations, messages, marks and states) that triggers may wait for. */
   readonly points: Points;
 };
 
@@ -113,18 +140,18 @@ export type Points = {
   readonly state: readonly string[];
 };
 
-/** Whom a directed fault strikes. */
+/** The targets available to the fault of a directed plan, which demonstrates one fault kind. */
 export type Direction = {
   readonly host: string;
-  /** "leader", where the scenario can say who leads; else the host. */
+  /** The target "leader" if the scenario defines it. Otherwise the same as `host`. */
   readonly leader: string;
-  /** Throws RangeError where there are no groups. */
+  /** Returns the name of a host group. Throws RangeError if the scenario has no groups. */
   readonly group: () => string;
 };
 
-// ---- Striking ----
+// ---- Injection ----
 
-/** What a fault resolved to when it struck. */
+/** The hosts and links to which a fault's targets resolved when it was injected. */
 export type Where = {
   readonly hosts: readonly string[];
   readonly order: readonly string[];
@@ -137,9 +164,9 @@ export type Hosts = { readonly nodes: readonly string[]; readonly clients: reado
 
 export type Field = Hosts & {
   readonly control: Control;
-  /** Hosts that no heal boots any more. */
+  /** The hosts that stay down for the rest of the run. Healing a fault does not reboot them. */
   readonly keptDown: Set<string>;
 };
 
-/** Starts the fault and returns what ends it. */
+/** Starts a fault, and returns the function that heals it. */
 export type Executor<Fault> = (fault: Fault, where: Where, active: ActiveFault, field: Field) => () => void;

@@ -36,10 +36,13 @@ type FieldsOfKinds = PartitionFaults &
 
 export type FaultKind = keyof FieldsOfKinds;
 
-/** A fault of a plan, of one of these kinds. */
+/** The type of a planned fault whose kind is one of `Kind`. */
 export type FaultOf<Kind extends FaultKind> = { [K in Kind]: FaultFrom<K, FieldsOfKinds[K]> }[Kind];
 
-/** All kinds, in generation order. Faults with the same time are injected in this order. */
+/**
+ * The definitions of all fault kinds, in generation order. Generated faults with the same time are injected in this
+ * order.
+ */
 export const KINDS: RecordsOf<FieldsOfKinds> = {
   ...partitionKind,
   ...linkKinds,
@@ -52,20 +55,22 @@ export const KINDS: RecordsOf<FieldsOfKinds> = {
   ...actionKind,
 };
 
-export const PLAN_KINDS: readonly FaultKind[] = Object.keys(KINDS) as FaultKind[]; // the keys that the type lists
+export const PLAN_KINDS: readonly FaultKind[] = Object.keys(KINDS) as FaultKind[]; // `KINDS` has no other keys.
 
-/** Those that a scenario can list. Its programs name their actions themselves. */
+/**
+ * The fault kinds that a scenario can list. "action" is excluded, because programs declare their actions themselves.
+ */
 export const KNOWN_KINDS: readonly FaultKind[] = PLAN_KINDS.filter((kind) => kind !== "action");
 
 /**
- * All kinds but those that break connections, or need an outside service, a certain server or a second version.
- * Scenarios list these, so a kind that is added here changes their plans.
+ * All fault kinds except those that break connections, or that need an external service, a specific server or a second
+ * program version. Scenarios use this list, so adding a kind to it changes their plans.
  */
 export const EVERY_KIND: readonly FaultKind[] = KNOWN_KINDS.filter(
   (kind) => !(kind in outsideKinds) && !isServerKind(kind) && !(kind in connectionKinds) && kind !== "upgrade",
 );
 
-/** The kinds that apply to any program. A scenario must list the others, such as `stop`, explicitly. */
+/** The fault kinds that apply to any program. A scenario must list other kinds, such as `stop`, explicitly. */
 export const FAULT_KINDS: readonly FaultKind[] = KNOWN_KINDS.filter((kind) => KINDS[kind].isOptIn !== true);
 
 export function isFaultKind(text: string): text is FaultKind {
@@ -80,7 +85,10 @@ export function kindsOfFamily(family: FaultFamily): readonly FaultKind[] {
   return FAULT_KINDS.filter((kind) => familyOf(kind) === family);
 }
 
-/** A drift is one of the oscillator and moves timers, too; every other fault of a clock is on the wall clock alone. */
+/**
+ * The clock fault kinds that affect only the wall clock. Drift faults are excluded, because they also affect the
+ * monotonic clock and timers.
+ */
 export const WALL_CLOCK_KINDS: readonly FaultKind[] = kindsOfFamily("clock").filter(
   (kind) => KINDS[kind].lane !== "drift",
 );
@@ -97,18 +105,21 @@ export function isLasting(kind: FaultKind): boolean {
   return harmOf({ kind }) !== "passing";
 }
 
-/** What these leave behind no system can notice. */
+/** The fault kinds that cause permanent damage which no system can detect. */
 export const UNDETECTABLE_KINDS: readonly FaultKind[] = FAULT_KINDS.filter(
   (kind) => KINDS[kind].harm === "undetectable",
 );
 
-/** What of the host the fault takes for itself; null when any number of such faults may be on one host. */
+/**
+ * Returns the key of the per-host resource that a fault of this kind holds exclusively, such as "n1/drift". Returns
+ * null if any number of such faults may be active on one host.
+ */
 export function laneOf(kind: FaultKind, host: string): string | null {
   const { lane } = KINDS[kind];
   return lane === null ? null : `${host}/${lane === "own" ? kind : lane}`;
 }
 
-// The functions below are generic so that the compiler sees that a fault and its record belong together.
+// The functions below are generic in `Kind`, so that the compiler can match a fault with the definition of its kind.
 
 export function checkFields<Kind extends FaultKind>(
   kind: Kind,
@@ -135,7 +146,7 @@ export function directFault<Kind extends FaultKind>(kind: Kind, atUs: number, di
   return fault;
 }
 
-/** Starts the fault and returns what ends it. */
+/** Starts a fault, and returns the function that heals it. */
 export function strikeFault<Kind extends FaultKind>(
   kind: Kind,
   fault: FaultOf<Kind>,

@@ -1,4 +1,7 @@
-/** Faults that only one of Seedbed's own servers can have. The server carries them out, and reports their effects. */
+/**
+ * The fault kinds that are specific to Seedbed's emulated servers (S3, SQS, Redis, RabbitMQ). Each server implements
+ * its faults and reports their effects.
+ */
 import { z } from "zod";
 import type { EventKind } from "../../sim/kernel.ts";
 import type { Machine } from "../../sim/machine.ts";
@@ -25,36 +28,45 @@ export type ServerFaultKind = keyof ServerFaults;
 
 type Fault = { readonly kind: ServerFaultKind };
 
-/** What a server offers in its handle, under the name `seedbedFaults`. */
+/** The fault interface that an emulated server exposes in its handle, under the name `seedbedFaults`. */
 type FaultyServer = {
-  /** The kinds that would have had an effect so far. */
+  /** The fault kinds that could have affected this server, given how it has been used so far. */
   readonly kinds: readonly string[];
-  /** Returns what heals the fault, or undefined for a kind of another server. Both run in an event of the host. */
+  /**
+   * Starts a fault and returns the function that heals it, or undefined if this server does not implement the kind.
+   * Both functions are called in an event of the server's host.
+   */
   begin(fault: Fault, onEffect: () => void): (() => void) | undefined;
 };
 
 const CALL: EventKind = { name: "host.server-fault", sync: false, run: (call: () => void) => call() };
-/** From a replica in the same rack to one that has fallen behind. */
+/** Range of a Redis replica's lag: from a replica in the same rack to one that has fallen behind. */
 const LAG_US = { min: 10_000, max: 3_000_000 };
 
 function serversOn({ offers }: Machine): FaultyServer[] {
-  // A proxy may offer a function under any name.
+  // A handle that is a Proxy may return a function for any property name, so check the shape of the value.
   return offers.map((offer) => offer["seedbedFaults"] as FaultyServer).filter((each) => Array.isArray(each?.kinds));
 }
 
-/** For the profile. */
+/**
+ * Returns the server fault kinds that can affect the emulated servers on this machine. The learned profile records
+ * them.
+ */
 export function serverFaultsOn(machine: Machine): string[] {
   return serversOn(machine).flatMap(({ kinds }) => kinds);
 }
 
-/** The fault ends early if the server restarts. */
+/**
+ * Starts a fault on the emulated servers of the target hosts, or of all nodes if there is no target. The fault ends
+ * early if a server restarts.
+ */
 const strike: Executor<Fault> = (fault, { hosts }, active, { control, nodes }) => {
   const { world } = control;
   const machines = (hosts.length === 0 ? nodes : hosts).map((name) => control.host(name));
   let isHealed = false;
   const heals = machines.flatMap((machine) =>
     serversOn(machine).map((server) => {
-      const owner = machine.incarnation!; // only a running program has offers
+      const owner = machine.incarnation!; // A machine has servers only while its program runs.
       const call = (a: () => void): unknown => owner.isAlive && world.at(world.nowUs, { owner, kind: CALL, a });
       let heal: (() => void) | undefined;
       call(() => {
@@ -136,7 +148,7 @@ export const serverKinds: RecordsOf<ServerFaults> = {
   },
 };
 
-/** What a host must do for each kind to affect it. */
+/** For each server fault kind, what a host must do to be affected by it. Used in messages. */
 export const SERVER_NEEDS: { readonly [kind in ServerFaultKind]: string } = {
   "s3-slow-down": "serve S3 with aws()",
   "s3-conflict": "get a conditional write to S3",
@@ -156,10 +168,13 @@ export const AWS_KINDS: readonly ServerFaultKind[] = [
   "aws-batch-entry",
 ];
 export const REDIS_KINDS: readonly ServerFaultKind[] = ["redis-failover", "redis-switchover"];
-/** A single node cancels no consumer, so a test must ask for that. */
+/**
+ * The default fault kinds for RabbitMQ. A test must ask for "rabbitmq-cancel" explicitly, because a single-node broker
+ * does not cancel consumers by itself.
+ */
 export const RABBITMQ_KINDS: readonly ServerFaultKind[] = ["rabbitmq-close", "rabbitmq-late-confirms"];
 
-/** The faults that these kinds of servers add to the defaults of a test. */
+/** Returns the fault kinds that a test gets by default if it uses these emulated servers ("aws", "rabbitmq"). */
 export function usualKindsOf(servers: readonly string[]): ServerFaultKind[] {
   return [...(servers.includes("aws") ? AWS_KINDS : []), ...(servers.includes("rabbitmq") ? RABBITMQ_KINDS : [])];
 }

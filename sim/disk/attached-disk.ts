@@ -1,6 +1,6 @@
 /**
- * The Disk that one boot of a program holds: each call is submitted to the host's disk and does its work when it is
- * served.
+ * Implements the `Disk` interface for one boot of a program. Each call queues an operation on the host's disk, and
+ * takes effect when that operation is served.
  */
 import { checkedFile } from "../arguments.ts";
 import { behavioursOn } from "../behaviours.ts";
@@ -12,10 +12,13 @@ import type { OpenFile } from "./file-system.ts";
 import { hashPath } from "./paths.ts";
 import { type Effect, KINDS, type OperationKind } from "./service-queue.ts";
 
-/** What an operation is about: a path, and the hash that stands for it. */
+/** The path that a disk operation acts on, and the hash of that path. */
 export type Subject = Pick<OpenFile, "path" | "pathHash">;
 
-/** Queues one operation of this incarnation. The parameters are fields of Operation. */
+/**
+ * Queues one disk operation for the current boot, and returns a promise of its result. The parameters are described at
+ * `Operation`.
+ */
 export type Submit = <T>(
   kind: OperationKind,
   subject: Subject,
@@ -62,7 +65,10 @@ function attachFile(effects: DiskEffects, submit: Submit, file: OpenFile): File 
   };
 }
 
-/** What a length that makes no sense counts for in latencies: it fails with EINVAL when it is served. */
+/**
+ * Returns the length to use for computing a read's latency: at most 1 MiB, and 0 if `length` is invalid. An invalid
+ * read fails with EINVAL when it is served.
+ */
 export function sane(length: number): number {
   return Number.isSafeInteger(length) && length > 0 ? Math.min(length, 1 << 20) : 0;
 }

@@ -1,23 +1,30 @@
-/** A record of the operations that change a file system, from which replay.ts rebuilds it at any point. */
+/** Records the operations that change a file system, so that replay.ts can rebuild its state at any point. */
 import type { Flush } from "./flush.ts";
 import type { Node } from "./names.ts";
 import type { FileTimes } from "./system-calls.ts";
 
-/** `Ref` identifies a file or directory regardless of renames. `path` is the name under which it was opened. */
+/**
+ * One recorded change to a file system. `Ref` identifies a file or directory regardless of renames. `path` is the name
+ * under which it was opened.
+ */
 export type Change<Ref = number> = { readonly path: string; readonly site?: string | undefined } & (
   | { readonly verb: "install" | "create" | "mkdir" | "unlink" | "rmdir" }
   | { readonly verb: "rename"; readonly to: string }
   | { readonly verb: "write"; readonly node: Ref; readonly offset: number; readonly bytes: Uint8Array }
   | { readonly verb: "truncate"; readonly node: Ref; readonly length: number }
-  // `flush` and `later` are present if the sync left something out: its own part, or the number of later name changes.
+  // A sync that did not cover everything has `flush` (the data that it did cover) or `later` (the number of later
+  // directory operations that it did not cover).
   | { readonly verb: "sync" | "syncDir"; readonly node: Ref; readonly flush?: Flush; readonly later?: number }
   | { readonly verb: "touch"; readonly node: Ref; readonly times: FileTimes }
 );
 
-/** `bytes` is null if the file is missing. */
+/** A recorded read of a file. `bytes` is null if the file does not exist. */
 export type Read = Pick<Change, "path" | "site"> & { readonly verb: "read"; readonly bytes: Uint8Array | null };
 
-/** Numbers files and directories in the order in which they appear. */
+/**
+ * Reports each change to a file system to a listener. It identifies files and directories by numbers, assigned in order
+ * of creation.
+ */
 export class ChangeRecorder {
   readonly #numbers: Map<Node, number>;
   readonly #listener: (change: Change) => void;
@@ -25,17 +32,19 @@ export class ChangeRecorder {
   /** The source location that requested the operation in progress. */
   #site: string | undefined;
   onRead: ((read: Read) => void) | undefined;
-  /** A program begins an asynchronous call. The result is called at its end. */
+  /**
+   * Called when a program starts an asynchronous disk call. The function that it returns is called when that call ends.
+   */
   onCall: ((name: string, path: string) => () => void) | undefined;
 
-  /** `nodes` are those that exist already. */
+  /** `nodes` lists the files and directories that already exist. */
   constructor(nodes: readonly Node[], listener: (change: Change) => void, callSite: (() => string | undefined) | null) {
     this.#numbers = new Map(nodes.map((node, number) => [node, number]));
     this.#listener = listener;
     this.#callSite = callSite;
   }
 
-  /** `created` is the node that the change adds. */
+  /** Reports a change to the listener. `created` is the file or directory that the change creates, if any. */
   record(change: Change<Node>, created?: Node): void {
     if (created !== undefined) this.#numbers.set(created, this.#numbers.size);
     const site = this.#site;
@@ -46,17 +55,23 @@ export class ChangeRecorder {
     this.onRead?.({ verb: "read", path, bytes: bytes && new Uint8Array(bytes), site: this.#site });
   }
 
-  /** Attributes the following changes to the code that is running. */
+  /** Records the current call site as the source location of the changes that follow. */
   locate(): void {
     this.#site = this.#callSite?.();
   }
 
-  /** Attributes the changes of a queued operation to the code that is running, which submits it. */
+  /**
+   * Wraps the effect of an operation that is being queued, so that its changes are attributed to the current call site
+   * when it runs later.
+   */
   located<A, T>(effect: (argument: A) => T): (argument: A) => T {
     return this.#callSite === null ? effect : this.#at(this.#callSite(), effect);
   }
 
-  /** Attributes the changes of `effect` to the operation in progress, which it completes later. */
+  /**
+   * Wraps `effect`, which finishes the current operation later, so that its changes are attributed to that operation's
+   * call site.
+   */
   continued<A, T>(effect: (argument: A) => T): (argument: A) => T {
     return this.#at(this.#site, effect);
   }

@@ -1,6 +1,7 @@
 /**
- * All states in which a power loss can leave a file system. The simulator draws one of them (durability.ts,
- * NameTree.judge); this file lists the same choices, with three representatives for the contents of a torn sector.
+ * Enumerates all states in which a power loss can leave a file system. The simulator draws one of these at random
+ * (durability.ts and `NameTree.judge`). This file covers the same choices, but with only three representative contents
+ * for each torn sector.
  */
 import { avalanche, type Hash64, hashText32 } from "../hash.ts";
 import { partialLengths } from "./durability.ts";
@@ -13,22 +14,33 @@ import { applyTear, changedSpan, type Span, type Tear } from "./tears.ts";
 export const KEPT = 0;
 export const LOST = 1;
 
-/** Something unsynced, with the number of its fates. Those after KEPT and LOST are partial lengths or tears. */
+/**
+ * An unsynced directory operation, file length or sector. `fates` is the number of outcomes that a power loss can give
+ * it. Outcomes after KEPT and LOST are partial lengths or torn sectors.
+ */
 export type Unsynced = { readonly fates: number } & (
   | { readonly kind: "name"; readonly operation: NameOperation; readonly needs: readonly number[] }
   | { readonly kind: "length"; readonly data: FileData; readonly lengths: readonly number[] }
   | { readonly kind: "sector"; readonly data: FileData; readonly span: Span; readonly lengthIndex: number }
 );
 
-/** A fate for each unsynced item. */
+/**
+ * The outcome of a power loss for each unsynced item: KEPT, LOST, or a higher number for a partial length or a torn
+ * sector.
+ */
 export type Fates = readonly number[];
 
-/** Equal keys mean equal names and contents. */
+/**
+ * The contents of a disk after a power loss. `key` is a hash of all names and contents, for detecting duplicate states.
+ */
 export type CrashState = { readonly image: DiskImage; readonly key: string };
 
 export type Contents = Hash64 & { readonly bytes: Uint8Array };
 
-/** Old and new bytes, padded to whole sectors, and the range of the file's items, of which its length is the first. */
+/**
+ * A file with unsynced changes. `stable` and `cache` are its old and new bytes, padded to whole sectors. `from` and
+ * `to` delimit its items in `unsynced`, the first of which is its length.
+ */
 type DirtyFile = {
   readonly stable: Uint8Array;
   readonly cache: Uint8Array;
@@ -44,16 +56,22 @@ type Tree = {
 
 const TEARS = 3;
 
-/** New bytes and then old, the reverse, or garbage. */
+/**
+ * Returns one of three representative tears of a sector: new bytes followed by old ones, old followed by new, or all
+ * garbage.
+ */
 export function tearOf(fate: number, [from, to]: Span): Tear {
   const middle = (from + to) >> 1;
   const [first, last] = fate === LOST + TEARS ? [from, to] : [middle, middle];
   return { isNewFirst: fate === LOST + 1, first, last, bits: 0x5eedbed1 };
 }
 
-/** Valid until the file system changes. It must have no disk faults. */
+/**
+ * Enumerates the states in which a power loss can leave a file system. An instance is valid until the file system
+ * changes, and the file system must have no disk faults.
+ */
 export class CrashStates {
-  /** Names first, in the order of their operations; then for each file its length and its sectors. */
+  /** The unsynced items: first the directory operations in order, then for each file its length and its sectors. */
   readonly unsynced: Unsynced[] = [];
   readonly #root: DirectoryNode;
   readonly #operations: readonly NameOperation[];
@@ -61,7 +79,10 @@ export class CrashStates {
   readonly #clean: Map<FileData, Contents>;
   #tree: Tree | null = null;
 
-  /** `clean` caches the contents of synced files between instances; the caller deletes those that change. */
+  /**
+   * `clean` caches the contents of fully synced files across instances. The caller must delete the entries of files
+   * that change.
+   */
   constructor({ names }: FileSystem, clean: Map<FileData, Contents> = new Map()) {
     this.#root = names.root;
     this.#clean = clean;
@@ -79,7 +100,10 @@ export class CrashStates {
     }
   }
 
-  /** Every possible combination of fates, once, starting with everything kept. */
+  /**
+   * Yields every possible combination of outcomes for the unsynced items exactly once, starting with the one that keeps
+   * everything.
+   */
   *all(): Generator<Fates> {
     let fates = this.unsynced.map(() => KEPT);
     for (;;) {
@@ -91,20 +115,23 @@ export class CrashStates {
     }
   }
 
-  /** The combination of `all` that results from choosing these fates. */
+  /**
+   * Returns the wanted outcomes, adjusted to the dependencies between the unsynced items. The result is one of the
+   * combinations that `all` yields.
+   */
   possible(wanted: Fates): Fates {
     const fates = [...wanted];
     this.#constrain(fates);
     return fates;
   }
 
-  /** `fates` must be possible. */
+  /** Returns the disk contents that result from these outcomes. `fates` must come from `all` or `possible`. */
   state(fates: Fates): CrashState {
     let lo = 0;
     let hi = 0;
     const image = this.#treeOf(fates).entries.map(({ path, hash, node }) => {
       const contents = node.isDirectory ? null : this.#contents(node.data, fates);
-      // A sum, because the order of the entries is not part of the state.
+      // Combine the hashes by addition, so that the key does not depend on the order of the entries.
       lo = (lo + avalanche(hash ^ (contents?.lo ?? 0))) | 0;
       hi = (hi + avalanche(avalanche(hash) + (contents?.hi ?? 0))) | 0;
       return { path, bytes: contents?.bytes ?? null, times: node.times };
@@ -124,7 +151,7 @@ export class CrashStates {
     const lengths = [...new Set([size, stableSize, ...partial])];
     const from = this.unsynced.push({ kind: "length", fates: lengths.length, data, lengths }) - 1;
     for (const sector of dirtySectors(data).sort((a, b) => a - b)) {
-      // A sector beyond the new length is either cut off, or restored together with the old length.
+      // Skip sectors beyond the file's new length. They are either cut off, or restored together with the old length.
       const span = sector * space.sectorBytes < size ? changedSpan(stable, cache, sector, space.sectorBytes) : null;
       if (span !== null) this.unsynced.push({ kind: "sector", fates: 2 + TEARS, data, span, lengthIndex: from });
     }
@@ -132,8 +159,8 @@ export class CrashStates {
   }
 
   /**
-   * Loses each name operation that depends on a lost one, and sets to KEPT whatever cannot be read afterwards. Returns
-   * which items still had a choice.
+   * Makes `fates` consistent, in place. A directory operation that depends on a lost one becomes LOST, and data that is
+   * unreachable after the crash is normalized to KEPT. Returns, for each item, whether its outcome was free to vary.
    */
   #constrain(fates: number[]): boolean[] {
     let tree: Tree | undefined;

@@ -1,14 +1,13 @@
 /**
- * What a power loss leaves of a file.
+ * Simulates the effect of a power loss on the data of a file.
  *
- * Each unsynced sector is kept, lost or torn, and an unsynced length is kept, lost or (when it grew) kept in part; each
- * by a keyed outcome of its own, so any subset can happen. A mood is drawn for each file and power loss (how likely a
- * sector is kept: 0, 25, 50, 75 or 100 %), because with independent even odds "all of it" and "none of it" would hardly
- * ever be seen.
+ * Each unsynced sector is kept, lost or torn. An unsynced length is kept, lost or, if the file grew, kept in part. Each
+ * is decided by its own random draw, so any subset can survive. The probability of keeping a sector (0, 25, 50, 75 or
+ * 100%) is drawn per file and power loss, because a fixed 50% would almost never keep everything or nothing.
  *
- * Guarantee: a byte that was synced and not written since survives. A tear mixes old, new and garbage only in the span
- * of its sector that was written (SQLite calls this powersafe overwrite); a disk-torn fault with reach "sector" breaks
- * it.
+ * Guarantee: a byte that was synced and not written since survives. A tear mixes old, new and garbage bytes only within
+ * the written part of its sector, which SQLite calls powersafe overwrite. A `disk-torn` fault with reach "sector"
+ * breaks this guarantee.
  */
 import { scale } from "../hash.ts";
 import { type ActiveFault, type Consumer, type Kernel, PURPOSE } from "../kernel.ts";
@@ -19,11 +18,17 @@ import { settleHarm } from "./sector-harm.ts";
 import { applyTear, changedSpan, type Span } from "./tears.ts";
 
 export type TearRule = {
-  /** The odds without a fault, and with it. */
+  /**
+   * The chance that a power loss tears an unsynced sector if no fault is active. `perMillion` is the chance including
+   * `fault`.
+   */
   readonly basePerMillion: number;
   readonly perMillion: number;
   readonly fault: ActiveFault | null;
-  /** written: only bytes that were written may turn to garbage. sector: all bytes of the sector may. */
+  /**
+   * Which bytes of a torn sector may become garbage: only the bytes that were written ("written"), or all of them
+   * ("sector").
+   */
   readonly reach: "written" | "sector";
 };
 
@@ -38,11 +43,11 @@ export type PowerLossReport = {
 export type Judgement = {
   readonly kernel: Kernel;
   readonly consumer: Consumer;
-  /** Counts the power losses of this disk. */
+  /** The number of this power loss on this disk, counted from 1. */
   readonly lossNumber: number;
   readonly report: PowerLossReport;
   tearRule(path: string): TearRule;
-  /** A fault took bytes that were durable, or that a sync had claimed. */
+  /** Called when a fault destroys bytes that were durable, or that a sync had reported as durable. */
   onHarm(fault: ActiveFault, path: string, what: string): void;
 };
 
@@ -60,7 +65,7 @@ type TornSector = {
   readonly pageIndex: number;
   /** The part of the page that may be torn. */
   readonly span: Span;
-  /** A fault lets the tear reach synced bytes. */
+  /** True if a fault lets the tear affect the whole sector, including synced bytes. */
   readonly isWhole: boolean;
 };
 
@@ -70,12 +75,13 @@ export function judgeFile(judgement: Judgement, path: string, data: FileData): v
   if (isClean(data) && data.claims === null) return;
   const { kernel, consumer, lossNumber } = judgement;
   const ordinal = mixOrdinal(lossNumber, data.key, 0);
-  const keepPerMillion = MOODS[scale(kernel.outcome(consumer, ordinal, PURPOSE.diskMood), MOODS.length)]!; // In range: scaled.
+  const keepPerMillion = MOODS[scale(kernel.outcome(consumer, ordinal, PURPOSE.diskMood), MOODS.length)]!; // `scale` keeps the index in range.
   const length = judgeLength(judgement, data, ordinal, keepPerMillion);
   const file: FileJudgement = { judgement, path, data, tear: judgement.tearRule(path), keepPerMillion, length };
-  // From here on cache and device change apart from each other.
+  // Give each page a separate copy of its durable bytes, because the cache and the device are modified independently
+  // below.
   for (const page of data.pages.values()) stableOf(data, page);
-  for (const index of data.dirtyPages) judgePage(file, index, data.pages.get(index)!); // Listed pages exist.
+  for (const index of data.dirtyPages) judgePage(file, index, data.pages.get(index)!); // Every dirty page exists.
   checkClaims(file);
   forgetCache(data, length);
 }
@@ -99,7 +105,10 @@ function judgeLength(judgement: Judgement, data: FileData, ordinal: number, keep
   return data.stableSize;
 }
 
-/** The sector boundaries at which the unsynced growth of a file may stop. */
+/**
+ * Returns the partial lengths that a power loss can leave of a file's unsynced growth: `count` consecutive sector
+ * boundaries, starting at `first`.
+ */
 export function partialLengths({ size, stableSize, space }: FileData): { first: number; count: number } {
   const boundary = Math.ceil((stableSize + 1) / space.sectorBytes);
   const count = Math.max(0, Math.floor(size / space.sectorBytes) - boundary + 1);
@@ -116,7 +125,8 @@ function judgePage(file: FileJudgement, index: number, page: Page): void {
     page.stable ??= new Uint8Array(data.space.pageBytes);
     const span = changedSpan(page.stable, page.cache, s, sectorBytes);
     if (span === null) continue;
-    // A truncation that was lost: nothing was written behind the end that it had set.
+    // If a truncation was lost, the sectors beyond the truncated length keep their old contents, because nothing was
+    // written there.
     if (sector * sectorBytes >= data.size && file.length > data.size) continue;
     const ordinal = mixOrdinal(lossNumber, data.key, sector + 1);
     const { tear } = file;
@@ -148,13 +158,13 @@ function judgePage(file: FileJudgement, index: number, page: Page): void {
 }
 
 /**
- * Leaves a mix in the span: new then old, old then new, garbage between the two, or garbage throughout. False when the
- * mix is one of the two whole, as without a tear.
+ * Tears a sector. Its span becomes new bytes then old, old then new, new and old with garbage between them, or all
+ * garbage. Returns false if the result happens to equal the old or the new contents.
  */
 function tearSector(file: FileJudgement, { page, pageIndex, span, isWhole }: TornSector, ordinal: number): boolean {
   const { data, judgement } = file;
   const { kernel, consumer } = judgement;
-  const stable = page.stable!; // The caller made it.
+  const stable = page.stable!; // The caller has allocated `page.stable`.
   const pageStart = pageIndex * data.space.pageBytes;
   const [from, to] = span;
   const bits = kernel.outcome(consumer, ordinal, PURPOSE.diskTornByte);
@@ -188,7 +198,8 @@ function tearSector(file: FileJudgement, { page, pageIndex, span, isWhole }: Tor
 }
 
 /**
- * Tells which bytes that a sync had claimed are gone. Bytes that were written again since then are nobody's promise.
+ * Reports the data that a sync falsely reported as durable and that this power loss destroyed. Bytes that were
+ * overwritten after that sync are ignored.
  */
 function checkClaims(file: FileJudgement): void {
   const { data, judgement, path, length } = file;
@@ -218,10 +229,13 @@ function reportLoss(judgement: Judgement, fault: ActiveFault, path: string, what
   judgement.onHarm(fault, path, what);
 }
 
-/** Programs see what is stable again. Bytes behind the end become zeros, as they read when the file grows. */
+/**
+ * Discards a file's page cache after a power loss, so that programs see the durable bytes. Bytes beyond `length` are
+ * zeroed, because they must read as zeros if the file grows.
+ */
 function forgetCache(data: FileData, length: number): void {
   const { pageBytes } = data.space;
-  for (const index of data.dirtyPages) data.pages.get(index)!.dirty = 0; // Listed pages exist.
+  for (const index of data.dirtyPages) data.pages.get(index)!.dirty = 0; // Every index in `dirtyPages` has a page.
   data.dirtyPages.length = 0;
   data.dirtyHarm = null;
   data.orphans = null;

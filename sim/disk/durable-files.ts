@@ -1,4 +1,7 @@
-/** What a disk holds durably, for monitors that look at every step and read little of it. */
+/**
+ * Views of a disk's files that copy bytes only on demand. They serve monitors that inspect the disk at every step but
+ * read little of it.
+ */
 import { type FileData, readCache, stableBytes } from "./file-data.ts";
 import { type DirectoryNode, eachFile } from "./names.ts";
 
@@ -11,13 +14,15 @@ export class DurableFile {
     this.#data = data;
   }
 
-  /** A copy of what is durable when this is asked. */
+  /** A copy of the file's durable bytes at the time of the access. */
   get bytes(): Uint8Array {
     return stableBytes(this.#data);
   }
 }
 
-/** Every file as programs see it. The bytes are copied when they are read. */
+/**
+ * Returns every file as programs see it, including unsynced data. A file's bytes are copied when `bytes` is accessed.
+ */
 export function visibleFiles(root: DirectoryNode): readonly Pick<DurableFile, "path" | "bytes">[] {
   const files: Pick<DurableFile, "path" | "bytes">[] = [];
   eachFile(root, "entries", (path, { data }) => {
@@ -31,7 +36,7 @@ export function visibleFiles(root: DirectoryNode): readonly Pick<DurableFile, "p
   return files;
 }
 
-/** Every file with a durable name, in code point order. */
+/** Returns every file whose directory entry is durable, sorted by name in code point order. */
 export function durableFiles(root: DirectoryNode): readonly DurableFile[] {
   const files: DurableFile[] = [];
   eachFile(root, "stable", (path, { data }) => void files.push(new DurableFile(path, data)));

@@ -1,7 +1,7 @@
 /**
- * What each operation does when it is served: the file system's work, bent by the faults that are active.
+ * Executes disk operations when they are served. It calls the file system and applies the active faults.
  *
- * Without faults and without harmed sectors an operation costs one test more than the file system's own work.
+ * Without active faults or damaged sectors, this adds only one check to each operation.
  */
 import { scale } from "../hash.ts";
 import { DiskError } from "../host.ts";
@@ -36,10 +36,13 @@ export class DiskEffects {
   readonly #context: EffectsContext;
   readonly #files: FileSystem;
   readonly #faults: ActiveDiskFaults;
-  /** Counts what may have changed the durable state. */
+  /** A counter that increases whenever the disk's durable state may have changed. */
   durableVersion = 0;
   hasWritten = false;
-  /** True while an operation is done that nobody will hear of: faults that strike it make no observed difference. */
+  /**
+   * True while executing an operation whose process has died, and so never sees the result. Faults that affect such an
+   * operation do not count as effective.
+   */
   isUnseen = false;
 
   constructor(context: EffectsContext) {
@@ -90,7 +93,7 @@ export class DiskEffects {
     this.#maybeFailWrite(operation, file, offset, bytes);
     const latent = latentUnderPartialWrite(data, offset, offset + bytes.length);
     if (latent !== null) {
-      // The rest of the sector would have to be read first.
+      // A partial write to an unreadable sector fails, because the rest of the sector would have to be read first.
       this.#strike(latent, "disk.latent-write");
       throw diskError("EIO", operation.kind.name, file.path);
     }
@@ -163,7 +166,10 @@ export class DiskEffects {
     this.#files.recorder?.record({ verb: "sync", path: file.path, node: file.node });
   }
 
-  /** Whether a fault makes the sync report success and do nothing. Throws if one makes it fail. */
+  /**
+   * Applies the active faults to a sync. Returns true if the sync must report success without persisting anything, and
+   * throws if it must fail.
+   */
   losesSync(operation: Operation, file: OpenFile): boolean {
     this.#maybeFail(operation, file.path);
     if (isClean(file.node.data)) return false;
@@ -239,7 +245,10 @@ export class DiskEffects {
     return this.#context.limits.capacityPages;
   }
 
-  /** `opened` is the directory of a handle, which may have another path by now. */
+  /**
+   * Syncs a directory. If the call uses a handle, `opened` is that handle's directory, which may have been renamed
+   * since it was opened.
+   */
   syncDir(operation: Operation, path: string, opened?: DirectoryNode): void {
     if (!this.#faults.isEmpty && this.losesSyncDir(operation, path, opened)) return;
     const directory = opened ?? this.#files.names.directory("syncDir", path);
@@ -257,7 +266,7 @@ export class DiskEffects {
     return liar !== null;
   }
 
-  /** The disk-eio fault that strikes this operation. */
+  /** Returns the `disk-eio` fault that makes this operation fail, or null if there is none. */
   #failing(operation: Operation, path: string): ActiveFault | null {
     const active = this.#faults.striking("disk-eio", path, operation.ordinal, PURPOSE.diskEio);
     if (active === null) return null;
@@ -273,7 +282,10 @@ export class DiskEffects {
     throw diskError("EIO", operation.kind.name, path);
   }
 
-  /** Runs what may need room; when only a disk-full fault denied it, that is its effect. */
+  /**
+   * Runs `work`, which may need free space. If it fails with ENOSPC only because of a `disk-full` fault, that counts as
+   * an effect of the fault.
+   */
   #withRoom<T>(pagesNeeded: number, work: () => T): T {
     const usedBefore = this.#files.space.usedPages;
     try {

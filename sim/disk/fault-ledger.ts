@@ -1,6 +1,6 @@
 /**
- * The faults of one disk over a run: starts and ends them, keeps what they need to remember, and the list of harm for
- * good.
+ * Manages the faults of one disk during a run. It starts and ends them, holds their state, and logs the permanent
+ * damage that they cause.
  */
 import type { ActiveFault, Consumer, Kernel } from "../kernel.ts";
 import type { TearRule } from "./durability.ts";
@@ -13,16 +13,16 @@ import { showHarm } from "./sector-harm.ts";
 import type { ServiceQueue } from "./service-queue.ts";
 import { type StoredFile, strikeLatent, strikeRot } from "./strikes.ts";
 
-/** Something that this disk has lost or spoilt for good, for the budget of the nemesis. */
+/** A record of permanent data loss or corruption on a disk. */
 export type LastingHarm = {
-  /** The kind of the fault, or "wipe". */
+  /** The kind of the fault that caused the damage, or "wipe". */
   readonly kind: string;
   readonly path: string;
   readonly atUs: number;
   readonly what: string;
 };
 
-/** More entries than this would tell nothing new. */
+/** Maximum number of records of permanent damage per disk. More would add no information. */
 const HARM_MAX = 1_000;
 
 type Parts = {
@@ -38,9 +38,9 @@ export class FaultLedger {
   readonly harmDone: LastingHarm[] = [];
   readonly #parts: Parts;
   readonly #base: { readonly capacityPages: number; readonly tearPerMillion: number };
-  /** What was durable when each active rollback began. */
+  /** For each active `disk-rollback` fault, a copy of the disk's durable state when the fault began. */
   readonly #images: Map<ActiveFault, DirectoryNode> = new Map();
-  /** Pages in use when each active disk-full began. */
+  /** For each active `disk-full` fault, the number of pages that were in use when it began. */
   readonly #usedAtStart: Map<ActiveFault, number> = new Map();
 
   constructor(parts: Parts, base: { readonly capacityPages: number; readonly tearPerMillion: number }) {
@@ -85,7 +85,9 @@ export class FaultLedger {
     if (kernel.isTracing) kernel.trace("disk.harm", hostName, { kind, path, what });
   }
 
-  /** A stall is over and an operation goes on that it has held. */
+  /**
+   * Called for each operation that a `disk-stall` fault delayed, when the stall ends. Counts an effect of the fault.
+   */
   delayed(): void {
     for (const { fault } of this.active.of("disk-stall", null)) this.#parts.kernel.effect(fault);
     this.#parts.kernel.mark("disk.stalled");
@@ -101,7 +103,7 @@ export class FaultLedger {
     return slowUs;
   }
 
-  /** How many pages may be in use now. */
+  /** Returns the disk's current capacity in pages, which active `disk-full` faults reduce. */
   pagesMax(): number {
     let max = this.#base.capacityPages;
     if (this.active.isEmpty) return max;
@@ -123,7 +125,7 @@ export class FaultLedger {
     return rule;
   }
 
-  /** At a boot: each rollback that is active happens, once. */
+  /** Called at each boot. Applies every active `disk-rollback` fault that has not been applied yet. */
   rollBack(replaceRoot: (root: DirectoryNode) => void): void {
     const { files, kernel } = this.#parts;
     for (const { fault, spec } of this.active.of("disk-rollback", null)) {
@@ -132,7 +134,8 @@ export class FaultLedger {
       this.#images.delete(fault);
       const seenBefore = contentsOf(files.names.root, "entries", seenBytes);
       const durableBefore = contentsOf(files.names.root, "stable", stableBytes);
-      // Names stay when only the contents of some files go back.
+      // Note whether a sync falsely reported data as durable. Directory operations count only for a rollback of the
+      // whole disk, because one with `pathPrefix` leaves names unchanged.
       const wasPromised = hasClaims(files.names.root) || (spec.pathPrefix === undefined && files.names.hasClaims);
       if (spec.pathPrefix === undefined) {
         replaceRoot(image);
@@ -143,7 +146,8 @@ export class FaultLedger {
       if (isSameContents(seenBefore, contentsOf(files.names.root, "entries", seenBytes))) continue;
       kernel.effect(fault);
       kernel.mark("disk.rollback");
-      // A sync that lied makes a promise, too: the image lacks what it claimed, though nothing durable has changed.
+      // Losing data that a sync falsely reported as durable is permanent damage too, even if the durable state is
+      // unchanged.
       if (wasPromised || !isSameContents(durableBefore, contentsOf(files.names.root, "stable", stableBytes))) {
         this.harm(fault.kind, spec.pathPrefix ?? "/", "went back to an older state");
       }
@@ -151,7 +155,7 @@ export class FaultLedger {
   }
 }
 
-/** Whether some file holds bytes, or a length, that a sync claimed without making them durable. */
+/** True if some file has bytes or a length that a sync reported as durable without persisting them. */
 export function hasClaims(root: DirectoryNode): boolean {
   let found = false;
   eachFile(root, "entries", (_path, { data }) => {
@@ -160,7 +164,7 @@ export function hasClaims(root: DirectoryNode): boolean {
   return found;
 }
 
-/** What a program would read from the whole file. */
+/** Returns the whole file as a program would read it, including damaged bytes. */
 function seenBytes(data: FileData): Uint8Array {
   const bytes = readCache(data, 0, data.size);
   showHarm(data, 0, bytes);

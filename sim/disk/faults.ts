@@ -1,9 +1,9 @@
 /**
- * The faults of a disk: their parameters, and which are active.
+ * Defines the parameters of disk faults, and tracks which faults are active.
  *
- * Odds are integers per million, decided for each operation by its own keyed outcome. A fault counts an effect only
- * when it made an observed difference: an error given, a wrong byte read, a claimed byte lost, an operation delayed.
- * pathPrefix limits a fault to files and directories whose path begins with it.
+ * Probabilities are integers per million, and each operation has its own random draw. A fault counts an effect only if
+ * it makes an observable difference: an error is returned, a wrong byte is read, a byte reported as durable is lost, or
+ * an operation is delayed. `pathPrefix` limits a fault to the files and directories whose path begins with it.
  */
 import type { ActiveFault, Consumer, Kernel } from "../kernel.ts";
 import type { OperationName } from "./service-queue.ts";
@@ -12,60 +12,73 @@ type Scope = { readonly pathPrefix?: string };
 
 export type DiskFaultSpec =
   /**
-   * A power loss tears unsynced sectors with these odds; with reach "sector" garbage may hit synced bytes next to them
-   * (lasting harm).
+   * A power loss tears each unsynced sector with this probability. With reach "sector", synced bytes in a torn sector
+   * may also become garbage, which is permanent damage.
    */
   | (Scope & { readonly kind: "disk-torn"; readonly tearPerMillion: number; readonly reach?: "written" | "sector" })
   /**
-   * A sync of a file or directory says success and makes nothing durable; a later honest one makes all of it durable.
+   * A sync of a file or directory reports success but persists nothing. A later sync that is not affected persists all
+   * the data.
    */
   | (Scope & { readonly kind: "disk-lost-sync"; readonly perMillion: number })
   /**
-   * The sync of a file fails with EIO and forgets that its sectors were dirty: later syncs succeed without them. At
-   * most `times`.
+   * A sync of a file fails with EIO and marks the dirty sectors clean, so later syncs succeed without writing them. At
+   * most `times` syncs fail.
    */
   | (Scope & { readonly kind: "disk-failed-sync"; readonly perMillion: number; readonly times: number })
   /**
-   * At once flips `bits` bits in each of `sectors` stored sectors. The damage outlives the fault until it is written
-   * over.
+   * Immediately flips `bits` bits in each of `sectors` stored sectors. The damage remains after the fault ends, until
+   * it is overwritten.
    */
   | (Scope & { readonly kind: "disk-rot"; readonly sectors: number; readonly bits: number })
   /**
-   * At once makes `sectors` stored sectors unreadable: EIO until they are rewritten, also after the fault has ended.
+   * Immediately makes `sectors` stored sectors unreadable. Reads of them fail with EIO until they are rewritten, even
+   * after the fault ends.
    */
   | (Scope & { readonly kind: "disk-latent"; readonly sectors: number })
-  /** A write lands elsewhere: the place that was meant keeps its old bytes, another stored place gets the new ones. */
+  /**
+   * A write goes to the wrong place. Its destination keeps the old bytes, and other stored data is overwritten with the
+   * new ones.
+   */
   | (Scope & { readonly kind: "disk-misdirect"; readonly perMillion: number })
-  /** A write is acknowledged and not done. */
+  /** A write is acknowledged but not performed. */
   | (Scope & { readonly kind: "disk-phantom"; readonly perMillion: number })
   /**
-   * At the next boot while active the disk (with a prefix: the contents of those files) is what was durable when the
-   * fault began.
+   * If the host boots while the fault is active, the disk reverts to what was durable when the fault began. With
+   * `pathPrefix`, only the contents of the matching files revert.
    */
   | (Scope & { readonly kind: "disk-rollback" })
-  /** Operations fail with EIO; a failed write may have written a prefix. Default: all but close and size. */
+  /**
+   * The listed operations fail with EIO at the given rate. A failed write may have written a prefix. By default, all
+   * operations except `close` and `size` can fail.
+   */
   | (Scope & { readonly kind: "disk-eio"; readonly perMillion: number; readonly operations?: readonly OperationName[] })
-  /** Room for freeBytes more, shrinking by so much in a second of true time: then ENOSPC. */
+  /**
+   * Limits the free space to `freeBytes`, which shrinks by `shrinkBytesPerSecond` in true time. Operations that need
+   * more space fail with ENOSPC.
+   */
   | { readonly kind: "disk-full"; readonly freeBytes: number; readonly shrinkBytesPerSecond: number }
-  /** A read returns fewer bytes than there are, at least one. */
+  /** A read returns fewer bytes than are available, but at least one. */
   | (Scope & { readonly kind: "disk-short-read"; readonly perMillion: number })
   /** No operation completes until the fault ends. */
   | { readonly kind: "disk-stall" }
-  /** Operations take `factor` times as long, an integer from 2 on, and at least `minUs`. */
+  /** Operations take `factor` times as long, and at least `minUs`. `factor` is an integer of at least 2. */
   | { readonly kind: "disk-slow"; readonly factor: number; readonly minUs?: number };
 
 export type DiskFaultKind = DiskFaultSpec["kind"];
 
 export type SpecOf<K extends DiskFaultKind> = Extract<DiskFaultSpec, { readonly kind: K }>;
 
-/** The kinds that strike single operations by chance. */
+/** The disk fault kinds that affect individual operations at random, at the rate `perMillion`. */
 type ChanceKind = Extract<DiskFaultSpec, { readonly perMillion: number }>["kind"];
 
 export type Active<K extends DiskFaultKind = DiskFaultKind> = {
   readonly spec: SpecOf<K>;
   readonly fault: ActiveFault;
   readonly sinceUs: number;
-  /** How often it has struck. */
+  /**
+   * The number of syncs that this fault has failed. Only `disk-failed-sync` counts them, to enforce its limit `times`.
+   */
   strikes: number;
 };
 
@@ -83,7 +96,7 @@ export class ActiveDiskFaults {
     return this.#byKind.size === 0;
   }
 
-  /** Adds a fault; returns what removes it again. Throws RangeError when a parameter makes no sense. */
+  /** Activates a fault, and returns a function that removes it. Throws RangeError for an invalid parameter. */
   add(spec: DiskFaultSpec, fault: ActiveFault): () => void {
     requireSane(spec);
     const active: Active = { spec, fault, sinceUs: this.#kernel.nowUs, strikes: 0 };
@@ -95,18 +108,24 @@ export class ActiveDiskFaults {
     };
   }
 
-  /** The active faults of a kind that reach a path (null: whatever their prefix), oldest first. */
+  /**
+   * Returns the active faults of a kind that apply to `path`, oldest first. If `path` is null, returns all active
+   * faults of the kind.
+   */
   of<K extends DiskFaultKind>(kind: K, path: string | null): readonly Active<K>[] {
     const all = this.#byKind.get(kind);
     if (all === undefined) return [];
     const reaching = path === null ? all : all.filter((active) => reaches(active.spec, path));
-    return reaching as unknown as readonly Active<K>[]; // Kept by kind: add put them there.
+    return reaching as unknown as readonly Active<K>[]; // `add` stores each fault under its own kind.
   }
 
-  /** The first fault of a kind that strikes the operation with this ordinal, by its keyed outcome. */
+  /**
+   * Returns the first active fault of a kind whose random draw selects the operation with this ordinal, or null if none
+   * does.
+   */
   striking<K extends ChanceKind>(kind: K, path: string, ordinal: number, purpose: number): Active<K> | null {
     for (const active of this.of(kind, path)) {
-      const { perMillion } = active.spec as { readonly perMillion: number }; // Every ChanceKind has it.
+      const { perMillion } = active.spec as { readonly perMillion: number }; // Every `ChanceKind` has `perMillion`.
       if (this.#kernel.chance(perMillion, this.#consumer, ordinal, purpose)) return active;
     }
     return null;

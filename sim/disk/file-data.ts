@@ -1,8 +1,9 @@
 /**
- * The bytes of one file: what programs see (the cache) and what the device holds (stable), in pages of eight sectors.
+ * Stores the bytes of one file in pages of eight sectors. Each page has the cached bytes, which programs see, and the
+ * stable bytes, which the device holds.
  *
- * A page is made when a byte of it is first written, so holes cost nothing and an append touches one page. A sync
- * copies nothing: a stable sector gets a copy of its own when it is about to be overwritten, which few of a log ever are.
+ * A page is allocated when it is first written, so holes cost nothing and an append touches one page. A sync copies
+ * nothing. Instead, a stable sector is copied just before its cached bytes are overwritten, which is rare for a log.
  */
 import type { ActiveFault } from "../kernel.ts";
 import type { Flush } from "./flush.ts";
@@ -13,17 +14,25 @@ import { coverHarm, settleHarm, viewHarm } from "./sector-harm.ts";
 
 export type Page = {
   readonly cache: Uint8Array;
-  /** Stable sectors but for the shared ones; null: zeros. To be read through `stableOf`. */
+  /**
+   * The page's bytes on the device, except for the sectors marked in `shared`. Null means all zeros. Read it through
+   * `stableOf`.
+   */
   stable: Uint8Array | null;
-  /** Bit s: sector s is stable as the cache has it. */
+  /**
+   * Bit mask of the sectors whose bytes on the device equal those in `cache`, and have no separate copy in `stable`.
+   */
   shared: number;
-  /** Bit s: sector s of the page was changed since it was last made stable. */
+  /** Bit mask of the sectors that have changed since they were last written to the device. */
   dirty: number;
-  /** 1 for each durable byte that was overwritten or truncated since the last sync; null until the first one. */
+  /**
+   * Has a 1 for each durable byte of the page that was overwritten or truncated since the last sync. Null until that
+   * first happens.
+   */
   overwritten: Uint8Array | null;
 };
 
-/** What all files of a disk share: sizes, memory, and the count of pages in use. */
+/** State that all files of a disk share: the sector and page sizes, the allocator, and the number of pages in use. */
 export type Space = {
   readonly sectorBytes: number;
   readonly pageBytes: number;
@@ -31,28 +40,37 @@ export type Space = {
   usedPages: number;
 };
 
-/** Bytes that a sync claimed and that are not stable: if a power loss takes them, the fault has shown. */
+/**
+ * The bytes of a sector that a sync reported as durable without persisting them. If a power loss destroys them, that
+ * counts as an effect of `fault`.
+ */
 export type Claim = { readonly fault: ActiveFault; readonly bytes: Uint8Array };
 
 export type FileData = {
   readonly space: Space;
-  /** Names the file in keyed outcomes: a hash of the path it was created at. */
+  /** Identifies the file in the keys of random draws. It is a hash of the path at which the file was created. */
   readonly key: number;
   size: number;
   stableSize: number;
   readonly pages: Map<number, Page>;
-  /** Pages with a dirty sector, each once, in the order in which they became dirty. */
+  /** The indexes of the pages that have a dirty sector, without duplicates, in the order in which they became dirty. */
   dirtyPages: number[];
-  /** What is wrong with sectors on the device; null while nothing is. */
+  /** The damage to sectors on the device, by sector number. Null if there is none. */
   harm: Map<number, SectorHarm> | null;
-  /** What is wrong with the view of dirty sectors: none, or what a partial overwrite left of it. */
+  /**
+   * The damage that reads of dirty sectors see, by sector number, such as what a partial overwrite left of earlier
+   * damage. Null if there is none.
+   */
   dirtyHarm: Map<number, SectorHarm> | null;
-  /** Sectors whose dirty mark a failed sync dropped: the cache has the new bytes, no later sync writes them. */
+  /**
+   * The sectors that a failed sync marked clean without writing them, each with the responsible fault. The cache has
+   * their new bytes, but no later sync writes them.
+   */
   orphans: Map<number, ActiveFault> | null;
   claims: Map<number, Claim> | null;
-  /** The length that a sync claimed without making it stable. */
+  /** The file length that a sync reported as durable without persisting it. Null if there is none. */
   claimedSize: { readonly fault: ActiveFault; readonly size: number } | null;
-  /** The syncs of guests that have begun, oldest first. */
+  /** The syncs of this file that a guest program has started and that are still in progress, oldest first. */
   flushes: readonly Flush[] | null;
 };
 
@@ -77,7 +95,7 @@ export function isClean(data: FileData): boolean {
   return data.dirtyPages.length === 0 && data.size === data.stableSize && data.orphans === null;
 }
 
-/** The pages of [offset, end) that a write would have to allocate. */
+/** Returns the number of pages that a write to the byte range [offset, end) would have to allocate. */
 export function missingPages(data: FileData, offset: number, end: number): number {
   const { pageBytes } = data.space;
   let count = 0;
@@ -102,12 +120,15 @@ function pageAt(data: FileData, index: number): Page {
   return page;
 }
 
-/** Whether a sector of the page has ever reached the device. */
+/** True if any sector of the page has ever been written to the device. */
 export function isOnDevice(page: Page): boolean {
   return page.stable !== null || page.shared !== 0;
 }
 
-/** What the device holds of a page, from now on apart from the cache; null: nothing yet. */
+/**
+ * Returns the page's bytes on the device as a buffer separate from the cache, copying any shared sectors into it first.
+ * Returns null if the device has none of the page yet.
+ */
 export function stableOf({ space }: FileData, page: Page): Uint8Array | null {
   if (page.shared === 0) return page.stable;
   page.stable ??= space.slab.take(space.pageBytes);
@@ -116,7 +137,10 @@ export function stableOf({ space }: FileData, page: Page): Uint8Array | null {
   return page.stable;
 }
 
-/** Copies the shared sectors, adjacent ones together. The page begins at `offset` of `to`, which may end within it. */
+/**
+ * Copies the page's shared sectors from the cache to `to`, with one copy for each run of adjacent sectors. The page
+ * starts at `offset` in `to`, and `to` may end before the page does.
+ */
 function copyShared({ cache, shared }: Page, sectorBytes: number, to: Uint8Array, offset: number): void {
   for (let s = 0; shared >>> s !== 0; s += 1) {
     const start = s * sectorBytes;
@@ -126,7 +150,10 @@ function copyShared({ cache, shared }: Page, sectorBytes: number, to: Uint8Array
   }
 }
 
-/** To be called before these bytes of the cache change. */
+/**
+ * Marks a byte range of a page as dirty. It must be called before those bytes change in the cache, so that it can
+ * preserve their durable contents.
+ */
 function markDirty(data: FileData, index: number, page: Page, fromByte: number, toByte: number): void {
   const { sectorBytes } = data.space;
   const first = Math.floor(fromByte / sectorBytes);
@@ -139,20 +166,23 @@ function markDirty(data: FileData, index: number, page: Page, fromByte: number, 
   }
   if ((page.shared & page.dirty) !== 0) stableOf(data, page);
   if (data.orphans !== null) {
-    // Written again: the kernel marks the whole page dirty, so the next sync writes what the failed one dropped.
+    // Sectors that a failed sync dropped become dirty again when they are rewritten, so the next sync writes them.
     for (let s = first; s <= last; s += 1) data.orphans.delete(index * SECTORS_PER_PAGE + s);
     if (data.orphans.size === 0) data.orphans = null;
   }
 }
 
-/** Whether the byte at this position is durable, and untouched since the sync. */
+/** True if the byte at this position is durable, and has not been overwritten since it was synced. */
 export function isSynced(data: FileData, position: number): boolean {
   const { pageBytes } = data.space;
   const page = data.pages.get(Math.floor(position / pageBytes));
   return position < data.stableSize && page?.overwritten?.[position % pageBytes] !== 1;
 }
 
-/** Writes into the cache and grows the file; the caller has checked that there is room. */
+/**
+ * Writes bytes into the file's cache, and extends the file if necessary. The caller must have checked that there is
+ * free space.
+ */
 export function writeBytes(data: FileData, offset: number, bytes: Uint8Array): void {
   if (bytes.length === 0) return;
   const { pageBytes } = data.space;
@@ -172,7 +202,8 @@ export function writeBytes(data: FileData, offset: number, bytes: Uint8Array): v
 }
 
 /**
- * The bytes of [offset, offset + length) as a program reads them, short at the end of the file; harm is not applied.
+ * Returns the cached bytes of the range [offset, offset + length), or fewer at the end of the file. Sector damage is
+ * not applied.
  */
 export function readCache(data: FileData, offset: number, length: number): Uint8Array {
   const end = Math.min(offset + length, data.size);
@@ -233,17 +264,20 @@ function forgetPage(data: FileData, index: number, page: Page): void {
   }
 }
 
-/** Makes the contents and the length stable. Sectors that a failed sync orphaned stay as they are. */
+/**
+ * Makes the file's cached contents and length durable, as a sync does. Sectors that an earlier failed sync dropped are
+ * not written.
+ */
 export function makeStable(data: FileData): void {
   const isShrinking = data.size < data.stableSize;
   for (const index of data.dirtyPages) {
-    const page = data.pages.get(index)!; // A forgotten page leaves the list.
+    const page = data.pages.get(index)!; // Every index in `dirtyPages` has a page.
     page.shared |= page.dirty;
     if (data.harm !== null || data.dirtyHarm !== null) settleHarm(data, index, page.dirty);
     page.dirty = 0;
     page.overwritten?.fill(0);
   }
-  // Emptied in place: a new list would grow again at the next write.
+  // Empty the array in place, because a new array would have to grow again at the next write.
   while (data.dirtyPages.length > 0) data.dirtyPages.pop();
   data.stableSize = data.size;
   if (isShrinking) dropPagesBeyond(data, data.size);
@@ -253,7 +287,7 @@ export function copySector(to: Uint8Array, from: Uint8Array, sector: number, sec
   to.set(from.subarray(sector * sectorBytes, (sector + 1) * sectorBytes), sector * sectorBytes);
 }
 
-/** Frees whole pages at or after `length`. */
+/** Frees the file's pages that start at or after the byte offset `length`. */
 export function dropPagesBeyond(data: FileData, length: number): void {
   for (const [index, page] of data.pages) {
     if (index * data.space.pageBytes >= length) forgetPage(data, index, page);
@@ -261,8 +295,8 @@ export function dropPagesBeyond(data: FileData, length: number): void {
 }
 
 /**
- * The bytes on the device, as a boot after a power loss that keeps nothing unsynced would read them; unreadable sectors
- * are zeros.
+ * Returns the file's bytes on the device, as they would be read after a power loss that keeps no unsynced data.
+ * Unreadable sectors are returned as zeros.
  */
 export function stableBytes(data: FileData): Uint8Array {
   const { pageBytes } = data.space;
@@ -291,7 +325,7 @@ function cachedSector(data: FileData, sector: number): Uint8Array {
 export function dirtySectors(data: FileData): number[] {
   const sectors: number[] = [];
   for (const index of data.dirtyPages) {
-    const dirty = data.pages.get(index)!.dirty; // Listed pages exist.
+    const dirty = data.pages.get(index)!.dirty; // Every index in `dirtyPages` has a page.
     for (let s = 0; s < SECTORS_PER_PAGE; s += 1) {
       if (((dirty >>> s) & 1) === 1) sectors.push(index * SECTORS_PER_PAGE + s);
     }
@@ -299,7 +333,10 @@ export function dirtySectors(data: FileData): number[] {
   return sectors;
 }
 
-/** A sync that lied: remembers what it claimed. The sectors stay dirty, so that a later honest sync writes them. */
+/**
+ * Simulates a sync that falsely reports success, by recording the data that it claims to have persisted. The sectors
+ * stay dirty, so a later real sync writes them.
+ */
 export function claimDirty(data: FileData, fault: ActiveFault): void {
   data.claims ??= new Map();
   for (const sector of dirtySectors(data)) data.claims.set(sector, { fault, bytes: cachedSector(data, sector) });
@@ -307,14 +344,14 @@ export function claimDirty(data: FileData, fault: ActiveFault): void {
 }
 
 /**
- * A sync that failed: the cache keeps the bytes, and forgets that they must be written. True when the device lacks any
- * of them.
+ * Simulates a failed sync: marks the dirty sectors clean without writing them, while the cache keeps their bytes.
+ * Returns true if any of those bytes differ from the device's.
  */
 export function orphanDirty(data: FileData, fault: ActiveFault): boolean {
   const { sectorBytes } = data.space;
   let isLacking = false;
   for (const sector of dirtySectors(data)) {
-    const page = data.pages.get(Math.floor(sector / SECTORS_PER_PAGE))!; // It has a dirty sector.
+    const page = data.pages.get(Math.floor(sector / SECTORS_PER_PAGE))!; // A dirty sector's page exists.
     const start = (sector % SECTORS_PER_PAGE) * sectorBytes;
     const stable = stableOf(data, page);
     let isEqual = true;
@@ -325,12 +362,15 @@ export function orphanDirty(data: FileData, fault: ActiveFault): boolean {
     data.orphans ??= new Map();
     data.orphans.set(sector, fault);
   }
-  for (const index of data.dirtyPages) data.pages.get(index)!.dirty = 0; // Listed pages exist.
+  for (const index of data.dirtyPages) data.pages.get(index)!.dirty = 0; // Every index in `dirtyPages` has a page.
   data.dirtyPages.length = 0;
   return isLacking;
 }
 
-/** A sync said success: it claims also what an earlier failed sync dropped. */
+/**
+ * Called after a successful sync. Records the sectors that an earlier failed sync dropped as falsely reported durable,
+ * because the program now assumes that they are on the device.
+ */
 export function addOrphanClaims(data: FileData): void {
   if (data.orphans === null) return;
   data.claims ??= new Map();

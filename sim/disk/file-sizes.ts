@@ -1,17 +1,20 @@
-/** How large each file is, and how much of it would certainly survive a power loss. */
+/** Reports the size of each file, and how many of its bytes are certain to survive a power loss. */
 import type { FileData } from "./file-data.ts";
 import { type DirectoryNode, eachFile } from "./names.ts";
 import { SECTORS_PER_PAGE } from "./options.ts";
 
 export type FileSize = {
   readonly path: string;
-  /** As programs see it. */
+  /** The size of the file as programs see it. */
   readonly bytes: number;
-  /** Bytes of it that are on the device as programs see them; 0 while its name is not durable. */
+  /**
+   * The number of the file's bytes that are durable with their current contents. It is 0 while the file's directory
+   * entry is not durable.
+   */
   readonly durableBytes: number;
 };
 
-/** Every file that programs see, by path in code point order. */
+/** Returns the sizes of all files that programs see, sorted by name in code point order. */
 export function fileSizes(root: DirectoryNode): readonly FileSize[] {
   const named = new Map<string, FileData>();
   eachFile(root, "stable", (path, { data }) => void named.set(path, data));
@@ -32,10 +35,10 @@ function unsyncedBytes(data: FileData): number {
     bytes += Math.max(0, Math.min(start + sectorBytes, data.size - tail) - start);
   };
   for (const index of data.dirtyPages) {
-    const { dirty } = data.pages.get(index)!; // A forgotten page leaves the list.
+    const { dirty } = data.pages.get(index)!; // Every index in `dirtyPages` has a page.
     for (let s = 0; s < SECTORS_PER_PAGE; s += 1) if (((dirty >>> s) & 1) === 1) count(index * SECTORS_PER_PAGE + s);
   }
-  // What a failed sync dropped: no later sync writes it.
+  // Sectors that a failed sync dropped count as unsynced, because no later sync writes them.
   for (const sector of data.orphans?.keys() ?? []) count(sector);
   return bytes;
 }

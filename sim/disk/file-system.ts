@@ -1,8 +1,9 @@
 /**
- * The file system of one disk: what each operation does to names and bytes, without time, faults or events.
+ * The file system of one disk. It implements the effect of each operation on names and bytes, without latency, faults
+ * or events.
  *
- * Errors are those of POSIX on Linux, in the order in which Linux finds them; the conformance suite compares with
- * Node's fs.
+ * Errors are those of POSIX on Linux, checked in the same order as Linux checks them. The conformance suite compares
+ * them with Node's fs.
  */
 import { DiskError, type DiskErrorCode } from "../host.ts";
 import type { Kernel } from "../kernel.ts";
@@ -21,10 +22,13 @@ import { createDirectory, type DirectoryNode, diskError, eachFile, type FileNode
 import { SECTORS_PER_PAGE } from "./options.ts";
 import { hashPath } from "./paths.ts";
 
-/** A handle of the running incarnation. */
+/** An open file handle. It is valid until it is closed or the host's process ends. */
 export type OpenFile = { readonly path: string; readonly pathHash: number; readonly node: FileNode; isOpen: boolean };
 
-/** A directory by identity, so that the handle follows a rename. `path` is the name under which it was opened. */
+/**
+ * An open directory handle. It refers to the directory's node, so it stays valid across a rename. `path` is the name
+ * under which it was opened.
+ */
 export type OpenDirectory = { readonly path: string; readonly node: DirectoryNode };
 
 /** The error of a write whose first `writtenBytes` bytes were stored. */
@@ -41,14 +45,14 @@ export class PartialWriteError extends DiskError {
 export class FileSystem {
   readonly names: NameTree;
   readonly space: Space;
-  /** Set by the crash checker, and for a run that is explained. */
+  /** Records changes to the file system. Null unless the crash checker or the explanation of a run needs them. */
   recorder: ChangeRecorder | null = null;
-  /** Set by the crash checker, which rebuilds this file system from the recorded changes. */
+  /** True if the crash checker uses this file system, and so rebuilds it from the recorded changes. */
   isRebuilt = false;
-  /** The paths that have been read. Set only by episodes. */
+  /** Collects the paths that programs read. Null unless a service is being tested in episodes. */
   readPaths: Set<string> | null = null;
   readonly #handles: Set<OpenFile> = new Set();
-  /** How many pages may be in use now; faults lower it. */
+  /** Returns the disk's current capacity in pages, which faults can reduce. */
   readonly #pagesMax: () => number;
 
   constructor(kernel: Pick<Kernel, "mark">, sectorBytes: number, pagesMax: () => number) {
@@ -57,18 +61,20 @@ export class FileSystem {
     this.#pagesMax = pagesMax;
   }
 
-  /** Pages that can still be written, under the faults that are active. */
+  /** The number of free pages, taking active `disk-full` faults into account. */
   get freePages(): number {
     return Math.max(0, this.#pagesMax() - this.space.usedPages);
   }
 
-  /** See NameTree.install. */
+  /** Creates a durable directory as if it had always existed. Does nothing if the path exists. */
   install(path: string): void {
     const folder = createDirectory();
     if (this.names.install(path, folder)) this.recorder?.record({ verb: "install", path }, folder);
   }
 
-  /** Makes a durable file that was always there, unless there is something at the path. It is not recorded. */
+  /**
+   * Creates a durable file as if it had always existed. Does nothing if the path exists. The recorder is not notified.
+   */
   installFile(path: string, bytes: Uint8Array): void {
     const data = createFileData(this.space, hashPath(path));
     if (!this.names.install(path, { isDirectory: false, data, openCount: 0, isLinked: true })) return;
@@ -102,7 +108,7 @@ export class FileSystem {
     return this.#handles;
   }
 
-  /** Throws EBADF when the handle was closed. */
+  /** Throws EBADF if the file handle is closed. */
   require(file: OpenFile, verb: string): void {
     if (!file.isOpen) throw diskError("EBADF", verb, file.path);
   }
@@ -119,7 +125,7 @@ export class FileSystem {
     this.#freeIfGone(file.node);
   }
 
-  /** The handles of an incarnation end with it. */
+  /** Closes all file handles. Called when the host's process ends. */
   closeAll(): void {
     for (const file of this.#handles) this.#release(file);
     this.#handles.clear();
@@ -134,7 +140,7 @@ export class FileSystem {
     return bytes;
   }
 
-  /** Writes all bytes, or as many whole pages of them as there is room for and throws ENOSPC. */
+  /** Writes bytes at an offset. If the disk is too full, it writes the pages that fit and then throws ENOSPC. */
   write(file: OpenFile, offset: number, bytes: Uint8Array): void {
     this.require(file, "write");
     requireRange("write", file.path, offset, bytes.length);
@@ -178,7 +184,7 @@ export class FileSystem {
     if (moved === undefined) throw diskError("ENOENT", "rename", from);
     if (moved === target.node) return;
     if (moved.isDirectory && `${to}/`.startsWith(`${from}/`)) throw diskError("EINVAL", "rename", to);
-    // Linux says this of an ancestor before it compares the kinds.
+    // If the target is an ancestor of the source, Linux reports ENOTEMPTY before it compares the file types.
     if (from.startsWith(`${to}/`)) throw diskError("ENOTEMPTY", "rename", to);
     if (target.node !== undefined) requireReplaceable(moved.isDirectory, target.node, to);
     const replaced = target.node;
@@ -224,7 +230,10 @@ export class FileSystem {
     this.recorder?.record({ verb: "rmdir", path });
   }
 
-  /** Counts pages again after names or bytes were judged, and drops the handles. */
+  /**
+   * Recomputes the number of pages in use and drops all file handles. Called after a power loss, a rollback or a wipe
+   * has changed the files.
+   */
   recount(root: DirectoryNode): void {
     this.#handles.clear();
     this.space.usedPages = 0;
@@ -241,8 +250,8 @@ export class FileSystem {
   }
 
   /**
-   * Gives the room of a file back when neither a name nor a handle leads to it. Its bytes stay: a power loss may bring
-   * the name back.
+   * Releases a file's disk space if it has neither a name nor an open handle. Its bytes are kept, because a power loss
+   * may undo the unlink.
    */
   #freeIfGone(node: FileNode): void {
     if (!node.isLinked && node.openCount === 0) this.space.usedPages -= node.data.pages.size;

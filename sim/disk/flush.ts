@@ -1,6 +1,6 @@
 /**
- * What one sync of a guest covers. As on Linux, other operations go on while it waits for the device, so it keeps a
- * copy of the sectors that were unsynced when it began, and makes only those durable.
+ * Models the sync of a guest program. As on Linux, other operations continue while the sync waits for the device. The
+ * sync therefore copies the sectors that were dirty when it began, and makes only those copies durable.
  */
 import { copySector, dropPagesBeyond, type FileData, isOnDevice, stableOf } from "./file-data.ts";
 import type { NameTree, Node } from "./names.ts";
@@ -8,14 +8,19 @@ import { SECTORS_PER_PAGE } from "./options.ts";
 import { settleHarm } from "./sector-harm.ts";
 
 export type SyncScope = {
-  /** As `fdatasync` or `O_DSYNC`: times need not become durable, so the journal may stay as it is. */
+  /**
+   * True for `fdatasync` or `O_DSYNC`. Timestamps then need not become durable, so the sync may skip the journal
+   * commit.
+   */
   readonly isDataOnly?: boolean;
-  /** Only the pages of these bytes, as for a write with `O_SYNC` or `O_DSYNC`. */
+  /** Restricts the sync to the pages that overlap this byte range, as for a write with `O_SYNC` or `O_DSYNC`. */
   readonly range?: readonly [start: number, end: number];
 };
 
 export type Flush = {
-  /** Null once a later sync has made the length durable. */
+  /**
+   * The file length that this sync makes durable. Null if a later sync has overtaken it and already persisted a length.
+   */
   size: number | null;
   readonly pages: Map<number, { readonly dirty: number; readonly bytes: Uint8Array }>;
 };
@@ -24,7 +29,7 @@ export function beginFlush(data: FileData, { range: [start, end] = [0, Infinity]
   const { pageBytes } = data.space;
   const flush: Flush = { size: data.size, pages: new Map() };
   for (const index of data.dirtyPages) {
-    const { dirty, cache } = data.pages.get(index)!; // Listed pages exist.
+    const { dirty, cache } = data.pages.get(index)!; // Every index in `dirtyPages` has a page.
     if (index * pageBytes < end && (index + 1) * pageBytes > start)
       flush.pages.set(index, { dirty, bytes: cache.slice() });
   }
@@ -42,7 +47,10 @@ export function settleFlush(data: FileData, flush: Flush): void {
   if (data.stableSize < sizeBefore) dropPagesBeyond(data, Math.max(...sizes));
 }
 
-/** A blocking sync can overtake others, which must not bring their older bytes back. */
+/**
+ * Removes a completing sync from the file's pending syncs, and cancels the parts of earlier syncs that it covers. A
+ * blocking sync can overtake earlier ones, which must not write their older bytes afterwards.
+ */
 function supersede(data: FileData, flush: Flush): void {
   const flushes = data.flushes ?? [];
   for (const earlier of flushes.slice(0, Math.max(0, flushes.indexOf(flush)))) {
@@ -54,11 +62,11 @@ function supersede(data: FileData, flush: Flush): void {
 
 function settlePage(data: FileData, index: number, dirty: number, bytes: Uint8Array): void {
   const { sectorBytes, pageBytes, slab } = data.space;
-  const page = data.pages.get(index)!; // The caller has checked.
+  const page = data.pages.get(index)!; // The caller has checked that the page exists.
   if (page.dirty === 0) data.dirtyPages.push(index);
   let unchanged = 0;
   for (let s = 0; s < SECTORS_PER_PAGE; s += 1) {
-    // What a failed sync has dropped meanwhile is not written.
+    // Skip clean sectors, and sectors that a failed sync has dropped since this sync began.
     if (((dirty >>> s) & 1) === 0 || data.orphans?.has(index * SECTORS_PER_PAGE + s)) continue;
     const start = s * sectorBytes;
     const end = (s + 1) * sectorBytes;
@@ -80,8 +88,9 @@ function settlePage(data: FileData, index: number, dirty: number, bytes: Uint8Ar
 }
 
 /**
- * The number of the last change of names that ext4 commits if this sync begins now. It commits its journal only up to
- * the inode's last change (fs/ext4/fsync.c). Writing back new blocks or a new length is such a change.
+ * Returns the ordinal of the last directory operation that ext4 would commit for a sync of `node` that begins now, or 0
+ * if none. ext4 commits its journal only up to the inode's last change (fs/ext4/fsync.c). Writing back new blocks or a
+ * new length counts as such a change.
  */
 export function lastNameCommitted(names: NameTree, node: Node, { isDataOnly = false }: SyncScope): number {
   if (!node.isDirectory) {

@@ -1,11 +1,11 @@
 /**
- * The disk of one simulated host. It survives incarnations; each boot attaches and gets the Disk of its Host.
+ * The disk of one simulated host. It persists across boots, and each boot calls `attach` to get its `Disk`.
  *
- * Operations queue and complete in the order of submission, each in an event of the incarnation that asked for it. At
- * the end of an incarnation the queued operations have not happened; the one in service has happened as a whole or not
- * at all (a keyed outcome), as for a request that the kernel had or had not yet seen. At a power loss the latter then
- * is judged with all else that is unsynced, and a sync in service makes no promise. The syncs of guests have a queue of
- * their own (linux-files.ts).
+ * Operations are queued and complete in the order of submission, each in an event of the boot that submitted it. When
+ * the process ends, queued operations are dropped. The operation in service takes effect either completely or not at
+ * all, by a random draw, like a request that the kernel had or had not yet received. After a power loss, its changes
+ * are kept or lost like all other unsynced data, and a sync in service guarantees nothing. The syncs of guest programs
+ * have a separate queue (linux-files.ts).
  */
 import { behavioursOn } from "../behaviours.ts";
 import { avalanche } from "../hash.ts";
@@ -44,16 +44,19 @@ import {
 
 export type HostDiskOptions = Partial<DiskOptions>;
 
-/** The odds that the operation in service at the end of an incarnation has happened. */
+/** The chance that the operation in service takes effect when the host's process ends. */
 const IN_SERVICE_PER_MILLION = 500_000;
 const NAME_MOODS = [0, 300_000, 500_000, 700_000, 1_000_000] as const;
-/** Servers refuse to start on a disk with little free space. Only what is written takes memory. */
+/**
+ * Default disk capacity for guest programs. It is large because servers refuse to start with little free space. Only
+ * written data uses memory.
+ */
 const GUEST_CAPACITY_BYTES = 64 * 1024 * 1024 * 1024;
 
 export class HostDisk {
   readonly hostName: string;
   readonly options: DiskOptions;
-  /** The syncs and reads that have completed, and the bytes of the writes. */
+  /** Counts of the completed syncs and reads, and the total number of bytes written. */
   readonly usage: { syncs: number; reads: number; written: number } = { syncs: 0, reads: 0, written: 0 };
   readonly #kernel: Kernel;
   readonly #consumer: Consumer;
@@ -106,7 +109,7 @@ export class HostDisk {
     return this.#faults.harmDone;
   }
 
-  /** Whether a program has written a file, or synced one that it may have mapped. */
+  /** True if a program has written a file, or has synced a file that it may have modified through a memory mapping. */
   get hasWritten(): boolean {
     return this.#effects.hasWritten;
   }
@@ -125,12 +128,15 @@ export class HostDisk {
     return heal;
   }
 
-  /** Changes whenever what is durable may have changed: a cheap test for monitors that read the durable view. */
+  /**
+   * A counter that changes whenever the durable state may have changed. Monitors compare it to avoid rereading the
+   * durable files.
+   */
   get durableVersion(): number {
     return this.#effects.durableVersion;
   }
 
-  /** The handles of the running process, each with the path under which it was opened. */
+  /** Returns the open files of the running process, each with the path under which it was opened. */
   openFiles(): { readonly path: string; readonly isDeleted: boolean }[] {
     return [...this.#files.handles].map(({ path, node }) => ({ path, isDeleted: !node.isLinked }));
   }
@@ -139,18 +145,19 @@ export class HostDisk {
     return this.#files.space.usedPages * this.#files.space.pageBytes;
   }
 
-  /** The recorder only listens, so it changes no digest. */
+  /** Reports all further changes to the file system to `recorder`. Recording does not affect the run or its digest. */
   recordChanges(recorder: ChangeRecorder): void {
     this.#files.recorder = recorder;
   }
 
-  /** The Disk for one boot. Whatever an earlier incarnation left in the queue has not happened. */
+  /** Returns the `Disk` for a new boot. Operations that an earlier boot left in the queue are dropped. */
   attach(incarnation: Incarnation): Disk {
     this.#queue.drop();
     this.#syncs.drop();
     this.#files.closeAll();
     if (!this.#faults.active.isEmpty) this.#faults.rollBack((root) => this.#replaceRoot(root));
-    // A guest reports its own calls, which begin before a thread submits them.
+    // For a guest program, `onCall` is not invoked here. The guest's runtime reports its calls itself, because they
+    // begin before a pool thread submits them.
     const submitter =
       (isOfGuest: boolean): Submit =>
       (kind, subject, length, effect, linkedSync) => {
@@ -188,7 +195,10 @@ export class HostDisk {
     return behavioursOn(this.#kernel).followsLinux ? this.#linux.over(files, operation, defer) : files;
   }
 
-  /** Does the work at once, except for what waits for the device. */
+  /**
+   * Submits a guest's sync. Its first part runs immediately, and the part that waits for the device runs when the sync
+   * queue serves it.
+   */
   #submitSync<T>(incarnation: Incarnation, { name, path, work }: SystemCall<T>): Promise<T> {
     if (!this.#kernel.enter(incarnation)) return new Promise(nobody);
     return new Promise((resolve, reject) => {
@@ -214,7 +224,10 @@ export class HostDisk {
     });
   }
 
-  /** Does at once what `submit` and `#complete` do in turn; the latency is the thread's to wait for. */
+  /**
+   * Executes a blocking system call immediately, bypassing the queue, and blocks the program's thread for its latency.
+   * Returns null if the program has ended.
+   */
   #block<T>(
     incarnation: Incarnation,
     { name, path, length = 0, work }: SystemCall<T>,
@@ -241,7 +254,7 @@ export class HostDisk {
     return done;
   }
 
-  /** The process ended, the operating system lives on: cached pages stay. */
+  /** Simulates the death of the process. The operating system keeps running, so the page cache survives. */
   kill(): void {
     this.#endService(false);
     this.#files.closeAll();
@@ -285,24 +298,30 @@ export class HostDisk {
   }
 
   /**
-   * What would certainly survive a power loss now: every file with a durable name, in code point order, and its durable
-   * bytes.
+   * Returns what is certain to survive a power loss now: every file whose directory entry is durable, with its durable
+   * bytes, sorted by name in code point order.
    */
   durableView(): readonly { readonly path: string; readonly bytes: Uint8Array }[] {
     return this.durableFiles().map(({ path, bytes }) => ({ path, bytes }));
   }
 
-  /** The same, but the bytes of a file are copied only when they are asked for. */
+  /**
+   * Like `durableView`, returns the files that are certain to survive a power loss, but copies a file's bytes only when
+   * they are accessed.
+   */
   durableFiles(): readonly DurableFile[] {
     return durableFiles(this.#files.names.root);
   }
 
-  /** What a killed process would leave. */
+  /**
+   * Returns the files as programs see them, including unsynced data. This is the state that remains if the process is
+   * killed.
+   */
   visibleFiles(): ReturnType<typeof visibleFiles> {
     return visibleFiles(this.#files.names.root);
   }
 
-  /** Every file that programs see, with its size and how much of it is durable. */
+  /** Returns every file that programs see, with its size and the number of its durable bytes. */
   fileSizes(): readonly FileSize[] {
     return fileSizes(this.#files.names.root);
   }
@@ -313,7 +332,7 @@ export class HostDisk {
     return names.hasClaims || hasClaims(names.root);
   }
 
-  /** The durable bytes of one file, or null when a power loss could take its name. */
+  /** Returns the durable bytes of one file, or null if the file has no durable directory entry. */
   durableFile(path: string): Uint8Array | null {
     let node: DirectoryNode = this.#files.names.root;
     const names = splitPath(path);
@@ -347,7 +366,7 @@ export class HostDisk {
   #judgeNames(report: PowerLossReport): void {
     const kernel = this.#kernel;
     const mood = kernel.outcome(this.#consumer, this.#powerLosses, PURPOSE.diskNameMood) % NAME_MOODS.length;
-    const keepPerMillion = NAME_MOODS[mood]!; // A remainder of the length.
+    const keepPerMillion = NAME_MOODS[mood]!; // `mood` is a remainder of the array's length.
     this.#files.names.judge(
       (operation) => kernel.chance(keepPerMillion, this.#consumer, operation.ordinal, PURPOSE.diskNameFate),
       (operation) => {
@@ -359,7 +378,7 @@ export class HostDisk {
     );
   }
 
-  /** Ends the service of an incarnation: an operation in service happens or not. */
+  /** Empties the disk's queues when the process ends. An operation that is in service may or may not take effect. */
   #endService(isPowerLoss: boolean): void {
     for (const operation of [this.#queue.drop(), this.#syncs.drop()])
       if (operation !== null) this.#interrupt(operation, isPowerLoss);
@@ -367,7 +386,7 @@ export class HostDisk {
 
   #interrupt(operation: Operation, isPowerLoss: boolean): void {
     this.#traceInterrupted(operation);
-    if (isPowerLoss && isSync(operation.kind)) return; // Its sectors and names are judged one by one.
+    if (isPowerLoss && isSync(operation.kind)) return; // The power loss keeps or loses each unsynced item separately.
     if (!this.#kernel.chance(IN_SERVICE_PER_MILLION, this.#consumer, operation.ordinal, PURPOSE.diskInService)) return;
     this.#kernel.mark("disk.done-unseen");
     this.#effects.isUnseen = true;
@@ -440,7 +459,7 @@ export class HostDisk {
     const { kind, incarnation, linkedSync, resolve, reject } = operation;
     kernel.point("disk", kind.name, incarnation);
     if (!incarnation.isAlive) {
-      // A trigger crashed the host: the operation has not happened.
+      // A triggered fault has just crashed the host, so the operation does not take effect.
       this.#traceInterrupted(operation);
       return;
     }
@@ -454,7 +473,7 @@ export class HostDisk {
     }
     this.#record(operation, failure);
     kernel.point("disk", operation.kind.done, incarnation);
-    if (!incarnation.isAlive) return; // It has happened, and it is unknown.
+    if (!incarnation.isAlive) return; // The operation took effect, but the program never sees its result.
     if (failure !== null) {
       kernel.requireBarrier();
       reject(failure);

@@ -1,27 +1,31 @@
 /**
- * Images of what was durable at a moment, for rollbacks: a disk, or some of its files, that reverts to an older state.
+ * Takes and restores snapshots of a disk's durable state. Rollback faults use them to revert a disk, or some of its
+ * files, to an older state.
  */
 import { createFileData, type FileData, type Space, stableBytes, writeBytes } from "./file-data.ts";
 import { createDirectory, type DirectoryNode, eachFile } from "./names.ts";
 
-/** A copy of a file's durable bytes, all of them stable again. Its harm becomes part of the bytes. */
+/**
+ * Returns a fully synced copy of a file's durable bytes. Damaged sectors are copied with the contents that a read would
+ * return.
+ */
 function copyStable(data: FileData, space: Space): FileData {
   const copy = createFileData(space, data.key);
   writeBytes(copy, 0, stableBytes(data));
   for (const index of copy.dirtyPages) {
-    const page = copy.pages.get(index)!; // Listed pages exist.
+    const page = copy.pages.get(index)!; // Every index in `dirtyPages` has a page.
     page.stable = page.cache.slice();
     page.dirty = 0;
   }
   copy.dirtyPages.length = 0;
-  // An image takes no room on the disk; the pages are counted when it becomes the disk.
+  // A snapshot uses no disk space. Its pages are counted when it is restored.
   space.usedPages -= copy.pages.size;
   copy.size = data.stableSize;
   copy.stableSize = data.stableSize;
   return copy;
 }
 
-/** A copy of the durable names and bytes below a directory. */
+/** Returns a deep copy of a directory's durable entries and file contents. */
 export function copyImage(directory: DirectoryNode, space: Space): DirectoryNode {
   const copy = createDirectory();
   for (const [name, node] of directory.stable) {
@@ -34,7 +38,10 @@ export function copyImage(directory: DirectoryNode, space: Space): DirectoryNode
   return copy;
 }
 
-/** Puts the contents that files have in the image back into the files of the same path that exist now. */
+/**
+ * Restores the contents of existing files from the files with the same paths in the snapshot `image`. Only paths that
+ * pass `reaches` are restored.
+ */
 export function restoreFiles(root: DirectoryNode, image: DirectoryNode, reaches: (path: string) => boolean): void {
   const old = new Map<string, FileData>();
   eachFile(image, "stable", (path, file) => {
@@ -59,7 +66,10 @@ function become(data: FileData, image: FileData): void {
   data.claimedSize = null;
 }
 
-/** The contents of all files, by path, through the names that programs see or the durable ones. */
+/**
+ * Returns the contents of all files by path. `which` selects the directory entries that programs see ("entries") or the
+ * durable ones ("stable").
+ */
 export function contentsOf(
   root: DirectoryNode,
   which: "entries" | "stable",

@@ -1,4 +1,7 @@
-/** Where a guest's disk is weaker than that of a `Host`, because Linux promises no more (docs/simulation/disk.md). */
+/**
+ * Weakens the guarantees of the simulated disk for guest programs, to match what Linux guarantees. A `Host` program
+ * gets stronger ones (docs/simulation/disk.md).
+ */
 import { avalanche, hashText32, scale } from "../hash.ts";
 import { PURPOSE } from "../kernel.ts";
 import type { DiskEffects, EffectsContext } from "./effects.ts";
@@ -9,7 +12,10 @@ import type { Node } from "./names.ts";
 import type { Operation } from "./service-queue.ts";
 import type { SystemFiles } from "./system-calls.ts";
 
-/** Gets the part of a sync that is done when the device has answered. That part throws DiskError. */
+/**
+ * Schedules the second part of a sync, `finish`, to run when the device has completed the sync. `finish` may throw
+ * DiskError.
+ */
 export type Defer = (finish: () => void) => void;
 
 export class LinuxFiles {
@@ -21,7 +27,7 @@ export class LinuxFiles {
     this.#effects = effects;
   }
 
-  /** Changes `files`, and returns them. */
+  /** Overrides methods of `files`, in place, with versions that behave like Linux. Returns `files`. */
   over(files: SystemFiles, operation: Operation, defer: Defer): SystemFiles {
     files.sync = (file, scope = {}) => defer(this.#beginSync(operation, file, scope));
     files.syncDir = (of) => defer(this.#beginSyncDir(operation, typeof of === "string" ? files.openDirectory(of) : of));
@@ -68,7 +74,10 @@ export class LinuxFiles {
     };
   }
 
-  /** Returns what commits the other names that a sync takes along. */
+  /**
+   * Returns a function that commits the earlier directory operations which a sync of `node` also makes durable. It does
+   * nothing without the option `syncCommitsNames`.
+   */
   #namesOf(node: Node, scope: SyncScope): () => void {
     const { syncCommitsNames, files } = this.#context;
     const last = syncCommitsNames ? lastNameCommitted(files.names, node, scope) : 0;
@@ -79,7 +88,10 @@ export class LinuxFiles {
     };
   }
 
-  /** As on ext4, the order is that of a hash whose seed belongs to the disk. */
+  /**
+   * Returns directory entries in the order of a hash of their names, with a seed that is specific to the disk, as on
+   * ext4.
+   */
   #inHashOrder<T>(entries: readonly T[], nameOf: (entry: T) => string): T[] {
     const { kernel, consumer } = this.#context;
     const salt = kernel.outcome(consumer, 0, PURPOSE.diskListing);
@@ -87,7 +99,10 @@ export class LinuxFiles {
     return ranked.sort((x, y) => x.rank - y.rank || x.i - y.i).map(({ entry }) => entry);
   }
 
-  /** Linux looks for a fatal signal before each page of a write (`generic_perform_write`). */
+  /**
+   * Returns the prefix of a write that is performed if the process is killed during it. Linux checks for a fatal signal
+   * before each page (`generic_perform_write`), so the write can stop at any page boundary.
+   */
   #interrupted({ ordinal }: Operation, offset: number, bytes: Uint8Array): Uint8Array {
     const { kernel, consumer, files } = this.#context;
     const { pageBytes } = files.space;

@@ -1,13 +1,17 @@
 /**
- * Directories: the names programs see, and those that are durable.
+ * Models directories: the entries that programs see, and the entries that are durable.
  *
- * Each change of names (create, unlink, mkdir, rmdir, rename) is one atomic operation that waits for the sync of each
- * directory it touches; a rename between two directories waits for both. A power loss keeps or loses each waiting
- * operation. Kept sets are closed under need: an operation on a name needs the earlier waiting operation on that name,
- * the removal of a directory needs all that waits inside it, and moves of directories need each other in order. Within
- * that any subset may happen: ext2 and btrfs persist independent directory operations out of order (Pillai et al., "All
- * File Systems Are Not Created Equal", OSDI 2014, table 1), while a prefix, which is all that ext4 shows, is one of the
- * subsets.
+ * Each directory operation (create, unlink, mkdir, rmdir, rename) is atomic. It becomes durable once every directory
+ * that it touches is synced, so a rename between two directories needs both syncs. A power loss keeps or loses each
+ * pending operation, but keeps one only together with its dependencies:
+ *
+ * - An operation on a name depends on the previous pending operation on that name.
+ * - The removal of a directory depends on all pending operations inside it.
+ * - A move of a directory depends on the previous move of a directory.
+ *
+ * Any subset that respects these dependencies can survive, because ext2 and btrfs persist independent directory
+ * operations out of order (Pillai et al., "All File Systems Are Not Created Equal", OSDI 2014, table 1). ext4 keeps
+ * only prefixes, which are among these subsets.
  */
 import type { DiskErrorCode } from "../host.ts";
 import { DiskError } from "../host.ts";
@@ -20,19 +24,19 @@ export type FileNode = {
   readonly isDirectory: false;
   readonly data: FileData;
   openCount: number;
-  /** False once no name leads to it: it goes with its last handle. */
+  /** False once the file has been unlinked. Its space is then freed when its last handle is closed. */
   isLinked: boolean;
-  /** Only where a system call gave them (system-calls.ts). */
+  /** The file's timestamps. Absent unless a system call has set them (system-calls.ts). */
   times?: FileTimes;
 };
 
 export type DirectoryNode = {
   readonly isDirectory: true;
   entries: Map<string, Node>;
-  /** The durable names. */
+  /** The directory's durable entries. */
   stable: Map<string, Node>;
   pending: NameOperation[];
-  /** The last waiting operation on each name. */
+  /** For each name in the directory, the latest operation on it that is not yet durable. */
   readonly lastByName: Map<string, NameOperation>;
   times?: FileTimes;
 };
@@ -43,14 +47,14 @@ export type NameChange = { readonly directory: DirectoryNode; readonly name: str
 
 export type NameOperation = {
   readonly verb: "create" | "mkdir" | "unlink" | "rmdir" | "rename";
-  /** Names the operation in keyed outcomes. */
+  /** The sequence number of this directory operation. It is also the key of the operation's random draws. */
   readonly ordinal: number;
   readonly changes: readonly NameChange[];
   needs: NameOperation[];
-  /** Directories that must still be synced. */
+  /** The directories that must still be synced before this operation is durable. */
   awaits: DirectoryNode[];
   state: "waiting" | "durable" | "lost";
-  /** A sync that lied has claimed it. */
+  /** The fault that made a sync falsely report this operation as durable, or null. */
   claimedBy: ActiveFault | null;
 };
 
@@ -76,7 +80,10 @@ export function diskError(code: DiskErrorCode, verb: string, path: string): Disk
   return new DiskError(code, `${verb} ${JSON.stringify(path)}: ${REASONS[code]}`);
 }
 
-/** So many operations wait at most: then the journal is full, and the file system commits the older half by itself. */
+/**
+ * Maximum number of unsynced directory operations. Beyond it the journal counts as full, and the file system commits
+ * the older half by itself.
+ */
 const WAITING_MAX = 4_096;
 
 export class NameTree {
@@ -94,24 +101,24 @@ export class NameTree {
     return this.#root;
   }
 
-  /** The ordinal of the latest operation. */
+  /** The ordinal of the latest directory operation. */
   get operationCount(): number {
     return this.#operationCount;
   }
 
-  /** The operations that a power loss may keep or lose, in order. */
+  /** The unsynced directory operations, oldest first. A power loss may keep or lose each of them. */
   get waiting(): readonly NameOperation[] {
     return this.#waiting.filter(({ state }) => state === "waiting");
   }
 
-  /** Replaces the whole tree (wipe, rollback). */
+  /** Replaces the whole directory tree, for a wipe or a rollback. */
   reset(root: DirectoryNode): void {
     this.#root = root;
     this.#waiting = [];
     this.#lastDirectoryMove = null;
   }
 
-  /** Finds the node at a path. Throws ENOENT, ENOTDIR, EINVAL. */
+  /** Returns the file or directory at a path. Throws DiskError ENOENT, ENOTDIR or EINVAL. */
   node(verb: string, path: string): Node {
     let node: Node = this.#root;
     for (const name of splitPath(path)) {
@@ -130,23 +137,27 @@ export class NameTree {
   }
 
   /**
-   * Finds where a path's last name is, or would be. Null for "/". Throws ENOENT, ENOTDIR, EINVAL about the way there.
+   * Resolves a path to its parent directory, its last component, and the node of that name if it exists. Returns null
+   * for "/". Throws ENOENT or ENOTDIR for a bad parent, and EINVAL for an invalid path.
    */
   place(verb: string, path: string): Place | null {
     const names = splitPath(path);
     if (names.length === 0) return null;
     let directory: DirectoryNode = this.#root;
     for (let i = 0; i < names.length - 1; i += 1) {
-      const next = directory.entries.get(names[i]!); // i is below names.length.
+      const next = directory.entries.get(names[i]!); // `i` is below `names.length`.
       if (next === undefined) throw diskError("ENOENT", verb, path);
       if (!next.isDirectory) throw diskError("ENOTDIR", verb, path);
       directory = next;
     }
-    const name = names[names.length - 1]!; // Not empty: checked above.
+    const name = names[names.length - 1]!; // `names` is not empty, as checked above.
     return { directory, name, node: directory.entries.get(name) };
   }
 
-  /** Gives a node a name that was always there, unless there is something at the path: then it returns false. */
+  /**
+   * Adds a durable directory entry for `node`, as if it had always existed. Returns false and does nothing if the path
+   * exists.
+   */
   install(path: string, node: Node): boolean {
     const place = this.place("install", path);
     if (place === null || place.node !== undefined) return false;
@@ -159,7 +170,10 @@ export class NameTree {
     return [...this.directory("list", path).entries.keys()].sort(compareCodePoints);
   }
 
-  /** Applies one atomic operation to the names that programs see; it waits to become durable. */
+  /**
+   * Applies one atomic directory operation to the entries that programs see, and records it as unsynced. `removed` is
+   * the directory that the operation deletes or replaces, if any.
+   */
   apply(verb: NameOperation["verb"], changes: readonly NameChange[], removed: DirectoryNode | null): void {
     this.#operationCount += 1;
     const operation: NameOperation = {
@@ -198,7 +212,7 @@ export class NameTree {
     this.commit(WAITING_MAX / 2);
   }
 
-  /** Makes the oldest operations durable, by default all. */
+  /** Makes the oldest `count` unsynced directory operations durable. By default, it commits all of them. */
   commit(count: number = this.#waiting.length): void {
     for (const operation of this.#waiting.splice(0, count)) {
       settle(operation);
@@ -212,7 +226,10 @@ export class NameTree {
     this.commit(this.#waiting.findLastIndex((operation) => operation.ordinal <= ordinal) + 1);
   }
 
-  /** Makes what waits in this directory durable, up to an ordinal, as far as it does not wait for another one. */
+  /**
+   * Syncs a directory. Its pending operations up to the ordinal `last` become durable, unless they also need the sync
+   * of another directory.
+   */
   sync(directory: DirectoryNode, last: number = this.#operationCount): void {
     for (const operation of directory.pending) {
       if (operation.ordinal > last) break;
@@ -220,25 +237,29 @@ export class NameTree {
       if (operation.awaits.length === 0) settle(operation);
     }
     directory.pending = directory.pending.filter(({ ordinal }) => ordinal > last);
-    // Kept in order, and short: a sync usually settles all that waits.
+    // Remove the operations that are now durable. The list stays short, because a sync usually makes all of them
+    // durable.
     this.#waiting = this.#waiting.filter((operation) => operation.state === "waiting");
     if (this.#lastDirectoryMove?.state === "durable") this.#lastDirectoryMove = null;
   }
 
-  /** A sync of the directory that says success and does nothing. Returns how many operations it lied about. */
+  /**
+   * Simulates a directory sync that reports success but persists nothing. Returns the number of operations that it
+   * falsely reported as durable.
+   */
   claim(directory: DirectoryNode, fault: ActiveFault): number {
     for (const operation of directory.pending) operation.claimedBy ??= fault;
     return directory.pending.length;
   }
 
-  /** Whether a sync has claimed operations that still wait. */
+  /** True if a sync has falsely reported a pending directory operation as durable. */
   get hasClaims(): boolean {
     return this.#waiting.some(({ claimedBy }) => claimedBy !== null);
   }
 
   /**
-   * Power loss: keeps or loses what waits, then forgets the names that programs saw. `onLost` hears of each lost
-   * operation.
+   * Simulates a power loss. Each unsynced directory operation is kept or lost, and programs then see only the durable
+   * entries. `onLost` is called for each lost operation.
    */
   judge(isKept: (operation: NameOperation) => boolean, onLost: (operation: NameOperation) => void): void {
     for (const operation of this.#waiting) {
@@ -257,7 +278,7 @@ export class NameTree {
   }
 }
 
-/** Writes an operation, and before it those it needs, into the durable names. */
+/** Applies a directory operation to the durable entries, after first applying the operations that it depends on. */
 function settle(operation: NameOperation): void {
   if (operation.state !== "waiting") return;
   for (const need of operation.needs) settle(need);
@@ -270,7 +291,7 @@ function settle(operation: NameOperation): void {
   }
 }
 
-/** From here down programs see the durable names again. */
+/** Resets the entries that programs see to the durable entries, in this directory and all its subdirectories. */
 function forgetCachedNames(directory: DirectoryNode): void {
   directory.entries = new Map(directory.stable);
   directory.pending = [];
@@ -278,7 +299,10 @@ function forgetCachedNames(directory: DirectoryNode): void {
   for (const node of directory.entries.values()) if (node.isDirectory) forgetCachedNames(node);
 }
 
-/** Calls back for each file below a directory with its path, in code point order of the names. */
+/**
+ * Calls `visit` with the path and node of each file below a directory, in code point order of the names. `which`
+ * selects the visible ("entries") or the durable ("stable") entries.
+ */
 export function eachFile(
   directory: DirectoryNode,
   which: "entries" | "stable",
@@ -286,7 +310,7 @@ export function eachFile(
   prefix = "",
 ): void {
   for (const name of [...directory[which].keys()].sort(compareCodePoints)) {
-    const node = directory[which].get(name)!; // Just listed.
+    const node = directory[which].get(name)!; // `name` is one of the map's keys.
     if (node.isDirectory) eachFile(node, which, visit, `${prefix}/${name}`);
     else visit(`${prefix}/${name}`, node);
   }

@@ -1,14 +1,17 @@
 /**
- * What a simulated disk is made of: its geometry and how long operations take.
+ * The options of a simulated disk: its geometry and the latencies of its operations.
  *
- * The defaults are those of a small cloud SSD: writes end in the page cache, a sync is what costs. FoundationDB
- * simulates 5,000 operations/s and 50 MB/s, turmoil 50 us to 5 ms; the ranges here lie between.
+ * The defaults model a small cloud SSD, where writes only reach the page cache and syncs are the expensive operation.
+ * They lie between those of FoundationDB (5,000 operations/s, 50 MB/s) and turmoil (50 us to 5 ms).
  */
 import { scale } from "../hash.ts";
 import type { Consumer, Kernel } from "../kernel.ts";
 import { PURPOSE } from "../kernel.ts";
 
-/** Uniform from minUs to maxUs; in tailPerMillion of the cases uniform from maxUs to tailMaxUs instead. */
+/**
+ * A distribution of latencies. Most are uniform from `minUs` to `maxUs`. A share of `tailPerMillion` is instead uniform
+ * from `maxUs` to `tailMaxUs`.
+ */
 export type LatencyRange = {
   readonly minUs: number;
   readonly maxUs: number;
@@ -32,13 +35,13 @@ export type DiskOptions = {
   /** The transfer rate of reads and writes; 0 is unlimited. */
   readonly bytesPerUs: number;
   /**
-   * The share of changed, unsynced sectors that a power loss tears even without a `disk-torn` fault. With 0, sectors
-   * are otherwise written whole. Default: 100,000.
+   * The share of changed, unsynced sectors that a power loss tears even without a `disk-torn` fault. With 0, only that
+   * fault tears sectors. Default: 100,000.
    */
   readonly tearPerMillion: number;
   /**
-   * A successful `sync` or `syncDir` also makes earlier creations, renames and deletions durable, as the journal of
-   * ext4 does. Guests get less (docs/simulation/disk.md#guests). Default: false.
+   * If true, a successful `sync` or `syncDir` also makes earlier creations, renames and deletions durable, as the
+   * journal of ext4 does. Guest programs get a weaker guarantee (docs/simulation/disk.md#guests). Default: false.
    */
   readonly syncCommitsNames?: boolean;
 };
@@ -55,7 +58,7 @@ export const DEFAULT_DISK_OPTIONS: DiskOptions = {
   syncCommitsNames: false,
 };
 
-/** Each kind of operation always takes the middle of its default range. */
+/** Disk options with constant latencies: each kind of operation takes the middle of its default range. */
 export const STEADY_DISK: Partial<DiskOptions> = {
   read: steady(DEFAULT_DISK_OPTIONS.read),
   write: steady(DEFAULT_DISK_OPTIONS.write),
@@ -70,7 +73,7 @@ function steady({ minUs, maxUs }: LatencyRange): LatencyRange {
 
 export const SECTORS_PER_PAGE = 8;
 
-/** Fills in the defaults. Throws a RangeError that names the option when one makes no sense. */
+/** Returns the disk options with defaults filled in. Throws a RangeError that names any invalid option. */
 export function diskOptions(given: Partial<DiskOptions>): DiskOptions {
   const options = { ...DEFAULT_DISK_OPTIONS, ...given };
   const { sectorBytes, capacityBytes } = options;
@@ -106,7 +109,7 @@ function requireCount(name: string, value: number): void {
   }
 }
 
-/** How long the operation with this ordinal takes, decided by its key. */
+/** Draws the latency of a disk operation from `range`. The draw is keyed by the operation's ordinal. */
 export function drawLatencyUs(kernel: Kernel, consumer: Consumer, ordinal: number, range: LatencyRange): number {
   const bits = kernel.outcome(consumer, ordinal, PURPOSE.diskLatency);
   if (range.tailPerMillion > 0 && kernel.chance(range.tailPerMillion, consumer, ordinal, PURPOSE.diskLatencyTail)) {

@@ -1,5 +1,6 @@
 /**
- * Paths and names of the simulated file system, and the integer hashes that stand for them in digests and keys.
+ * Parses, compares and hashes the paths of the simulated file system. The hashes represent paths in digests and in the
+ * keys of random draws.
  */
 import { avalanche, hashText32 } from "../hash.ts";
 import { DiskError } from "../host.ts";
@@ -7,13 +8,13 @@ import { DiskError } from "../host.ts";
 const NAME_UNITS_MAX = 255;
 
 /**
- * The names along an absolute path; [] for "/". Throws DiskError EINVAL unless it is canonical: no "", ".", ".." or NUL
- * in it.
+ * Splits an absolute path into its components, and returns [] for "/". Throws DiskError EINVAL if a component is empty,
+ * ".", ".." or too long, or contains NUL.
  */
 export function splitPath(path: string): readonly string[] {
   if (path === "/") return [];
   if (typeof path !== "string" || !path.startsWith("/")) throw badPath(path, "is not absolute");
-  // `split` calls into the engine's runtime, which is slow for so short a text.
+  // Split by hand, because `split` calls into the engine's runtime, which is slow for such short strings.
   const names: string[] = [];
   for (let start = 1; start <= path.length; ) {
     const slash = path.indexOf("/", start);
@@ -31,7 +32,7 @@ function badPath(path: string, why: string): DiskError {
   return new DiskError("EINVAL", `the path ${JSON.stringify(path)} ${why}`);
 }
 
-/** Order by code points, which is also the order of the UTF-8 bytes. */
+/** Compares two strings by code points, which is also the order of their UTF-8 bytes. */
 export function compareCodePoints(a: string, b: string): number {
   const length = Math.min(a.length, b.length);
   for (let i = 0; i < length; i += 1) {
@@ -42,17 +43,23 @@ export function compareCodePoints(a: string, b: string): number {
   return a.length - b.length;
 }
 
-/** Surrogates stand for code points above all single units, so they rank above 0xe000 to 0xffff. */
+/**
+ * Returns the sort rank of a UTF-16 code unit. Surrogates encode code points above 0xffff, so they must rank above the
+ * units 0xe000 to 0xffff.
+ */
 function codePointRank(unit: number): number {
   return unit >= 0xd800 && unit <= 0xdfff ? unit + 0x10000 : unit;
 }
 
-/** Stands for a path in digests and in the keys of outcomes. */
+/** Returns the 32-bit hash that represents a path in digests and in the keys of random draws. */
 export function hashPath(path: string): number {
   return hashText32(path) | 0;
 }
 
-/** One 32-bit ordinal for what has an address of three parts (a power loss, a file, a sector). */
+/**
+ * Hashes three integers (such as a power loss, a file and a sector) into one 32-bit ordinal, for use as the key of a
+ * random draw.
+ */
 export function mixOrdinal(a: number, b: number, c: number): number {
   return avalanche(avalanche(avalanche(a) ^ b) ^ c);
 }

@@ -10,17 +10,17 @@ import type { FileTimes } from "./system-calls.ts";
 /** The contents of a disk on which everything is durable. A directory precedes its entries; the root is implied. */
 export type DiskImage = readonly {
   readonly path: string;
-  /** Null for a directory. */
+  /** The contents of the file, or null if the entry is a directory. */
   readonly bytes: Uint8Array | null;
   readonly times: FileTimes | undefined;
 }[];
 
 export class Replay {
   readonly files: FileSystem;
-  /** Indexed by the numbers that changes use. */
+  /** The files and directories, indexed by the numbers with which recorded changes refer to them. */
   readonly nodes: Node[];
 
-  /** `files` must be empty. */
+  /** Loads `image` into the file system `files`, which must be empty. */
   constructor(files: FileSystem, image: DiskImage) {
     this.files = files;
     this.nodes = [files.names.root];

@@ -1,21 +1,21 @@
 /**
- * Harm to sectors: what the device returns instead of what a correct one would.
+ * Models damaged sectors, for which the device returns wrong bytes or an error.
  *
- * The page buffers always hold the pristine bytes; harm lies over them, so reads of a bad sector are sticky, each wrong
- * byte can be told from the right one, and a rewrite heals exactly what it covers (TigerBeetle's storage keeps
- * misdirected writes as overlays in the same way). Clean sectors count as evicted from the cache: they show the harm
- * of the device. Dirty ones show what a partial overwrite left of it.
+ * The page buffers always hold the correct bytes, and damage is an overlay on them, as in TigerBeetle's handling of
+ * misdirected writes. Repeated reads of a bad sector therefore agree, each wrong byte can be identified, and a rewrite
+ * repairs exactly the bytes that it covers. Clean sectors count as evicted from the cache, so reads see the device's
+ * damage. Reads of dirty sectors see the damage that a partial overwrite left.
  */
 import type { ActiveFault } from "../kernel.ts";
 import type { FileData } from "./file-data.ts";
 import { SECTORS_PER_PAGE } from "./options.ts";
 
 export type SectorHarm = {
-  /** The last fault that hurt the sector: differences that are seen count for it. */
+  /** The last fault that damaged the sector. Reading a wrong byte from the sector counts as an effect of this fault. */
   readonly fault: ActiveFault;
-  /** Reads fail until the sector is rewritten. */
+  /** True if reads of the sector fail until it is rewritten. */
   readonly isLatent: boolean;
-  /** 1 at each byte for which the device returns `seen`. */
+  /** Has a 1 for each byte of the sector that the device replaces with the corresponding byte of `seen`. */
   readonly mask: Uint8Array;
   readonly seen: Uint8Array;
 };
@@ -24,7 +24,10 @@ export function latentHarm(fault: ActiveFault, sectorBytes: number): SectorHarm 
   return { fault, isLatent: true, mask: new Uint8Array(sectorBytes), seen: new Uint8Array(sectorBytes) };
 }
 
-/** Harm that shows `bytes` from byte `from` of the sector on, on top of the harm that was there. */
+/**
+ * Returns sector damage that makes reads return `bytes` from the sector offset `from` on, in addition to the earlier
+ * damage `before`.
+ */
 export function replacingHarm(
   fault: ActiveFault,
   sectorBytes: number,
@@ -43,7 +46,7 @@ export function replacingHarm(
   return { fault, isLatent: before?.isLatent ?? false, mask, seen };
 }
 
-/** What is left of a sector's harm when bytes [from, to) of it are rewritten. */
+/** Returns the damage that remains in a sector after its bytes [from, to) are rewritten, or null if none remains. */
 function trimHarm(harm: SectorHarm, from: number, to: number): SectorHarm | null {
   const mask = harm.mask.slice();
   mask.fill(0, from, to);
@@ -55,7 +58,7 @@ export function isSectorDirty(data: FileData, sector: number): boolean {
   return page !== undefined && ((page.dirty >>> (sector % SECTORS_PER_PAGE)) & 1) === 1;
 }
 
-/** The harm that a read of this sector meets now. */
+/** Returns the damage that a read of this sector would see now, or undefined if there is none. */
 export function harmInView(data: FileData, sector: number): SectorHarm | undefined {
   if (isSectorDirty(data, sector)) return data.dirtyHarm?.get(sector);
   return data.orphans?.has(sector) ? undefined : data.harm?.get(sector);
@@ -71,7 +74,10 @@ export function setDirtyHarm(data: FileData, sector: number, harm: SectorHarm): 
   data.dirtyHarm.set(sector, harm);
 }
 
-/** Before bytes [offset, end) are written: the harm of what they cover goes, that of the rest of each sector stays. */
+/**
+ * Called before the bytes [offset, end) are written. Clears the damage to those bytes, and keeps the damage in the rest
+ * of each sector.
+ */
 export function coverHarm(data: FileData, offset: number, end: number): void {
   const { sectorBytes } = data.space;
   for (const sector of harmedSectors(data)) {
@@ -85,7 +91,10 @@ export function coverHarm(data: FileData, offset: number, end: number): void {
   }
 }
 
-/** Dirty sectors of a page were written to the device: their harm is now the device's. */
+/**
+ * Called when the page's sectors in the bit mask `dirty` have been written to the device. The damage of their cached
+ * contents replaces their damage on the device.
+ */
 export function settleHarm(data: FileData, pageIndex: number, dirty: number): void {
   for (let s = 0; s < SECTORS_PER_PAGE; s += 1) {
     if (((dirty >>> s) & 1) === 0) continue;
@@ -100,7 +109,7 @@ export function settleHarm(data: FileData, pageIndex: number, dirty: number): vo
   if (data.dirtyHarm?.size === 0) data.dirtyHarm = null;
 }
 
-/** Sectors with any harm, on the device or in the cache, each once. */
+/** Returns the numbers of all sectors that are damaged on the device or in the cache, without duplicates. */
 export function harmedSectors(data: FileData): readonly number[] {
   const sectors = data.harm === null ? [] : [...data.harm.keys()];
   if (data.dirtyHarm !== null) {
@@ -110,8 +119,8 @@ export function harmedSectors(data: FileData): readonly number[] {
 }
 
 /**
- * Shows the harm in `out`, whose first byte is at file offset `outOffset`. True when a byte changed; unreadable bytes
- * become 0.
+ * Applies one sector's damage to the buffer `out`, which starts at file offset `outOffset`. Unreadable bytes become 0.
+ * Returns true if any byte changed.
  */
 export function viewHarm(harm: SectorHarm, out: Uint8Array, sectorStart: number, outOffset: number): boolean {
   let isChanged = false;
@@ -119,7 +128,7 @@ export function viewHarm(harm: SectorHarm, out: Uint8Array, sectorStart: number,
   const last = Math.min(harm.mask.length, outOffset + out.length - sectorStart);
   for (let i = first; i < last; i += 1) {
     if (!harm.isLatent && harm.mask[i] === 0) continue;
-    const shown = harm.isLatent ? 0 : harm.seen[i]!; // mask and seen have the same length.
+    const shown = harm.isLatent ? 0 : harm.seen[i]!; // `mask` and `seen` have the same length.
     const position = sectorStart + i - outOffset;
     if (out[position] !== shown) isChanged = true;
     out[position] = shown;
@@ -127,7 +136,10 @@ export function viewHarm(harm: SectorHarm, out: Uint8Array, sectorStart: number,
   return isChanged;
 }
 
-/** The fault of the first unreadable sector that a read of [offset, end) meets. */
+/**
+ * Returns the fault that caused the first unreadable sector in the byte range [offset, end), or null if the whole range
+ * is readable.
+ */
 export function firstLatent(data: FileData, offset: number, end: number): ActiveFault | null {
   if (data.harm === null || offset >= end) return null;
   const { sectorBytes } = data.space;
@@ -139,7 +151,10 @@ export function firstLatent(data: FileData, offset: number, end: number): Active
   return data.harm.get(first)?.fault ?? null;
 }
 
-/** The fault of an unreadable sector of which a write to [offset, end) covers only a part of the file's bytes. */
+/**
+ * If a write to [offset, end) would overwrite only part of the data in an unreadable sector, returns the fault that
+ * made that sector unreadable. Otherwise returns null.
+ */
 export function latentUnderPartialWrite(data: FileData, offset: number, end: number): ActiveFault | null {
   if (data.harm === null || offset >= end) return null;
   const { sectorBytes } = data.space;
@@ -152,7 +167,10 @@ export function latentUnderPartialWrite(data: FileData, offset: number, end: num
   return null;
 }
 
-/** Shows all harm in the bytes of a read at `offset`. Returns the faults that changed a byte, once for each sector. */
+/**
+ * Applies all sector damage to `bytes`, which were read at `offset`. Returns the responsible fault for each sector in
+ * which a byte changed.
+ */
 export function showHarm(data: FileData, offset: number, bytes: Uint8Array): readonly ActiveFault[] {
   const faults: ActiveFault[] = [];
   const { sectorBytes } = data.space;

@@ -1,8 +1,8 @@
 /**
- * The service queue of one disk: operations complete one after the other, in the order in which they were submitted.
+ * The operation queue of one disk. Operations complete one at a time, in the order of submission.
  *
- * Only the operation in service has an event, so a stall needs to hold back one event, and latencies are at least 1 us,
- * so completions never tie.
+ * Only the operation in service has a scheduled event, so a stall needs to hold back only that event. Latencies are at
+ * least 1 us, so no two completions are simultaneous.
  */
 import type { EventKind, Incarnation, Kernel } from "../kernel.ts";
 
@@ -25,12 +25,12 @@ export const OPERATIONS = [
 
 export type OperationName = (typeof OPERATIONS)[number];
 
-/** What follows from the name of an operation. */
+/** A type of disk operation, with the constants that are derived from its name. */
 export type OperationKind = {
   readonly name: OperationName;
-  /** The point that triggers see when it has happened. */
+  /** The name of the trigger point that follows the operation, such as "sync-done". */
   readonly done: string;
-  /** Stands for the name in digests. */
+  /** The number that represents this type of operation in digests. */
   readonly code: number;
 };
 
@@ -42,17 +42,20 @@ export type Effect<T = unknown> = (operation: Operation) => T;
 
 export type Operation = {
   readonly kind: OperationKind;
-  /** The how-manieth operation of this disk: names it in keyed outcomes. */
+  /** The sequence number of the operation on its disk. It is also the key of the operation's random draws. */
   readonly ordinal: number;
   readonly incarnation: Incarnation;
   readonly path: string;
-  /** Stands for the path in digests. */
+  /** The hash that represents the path in digests. */
   readonly pathHash: number;
-  /** Bytes to move. */
+  /** The number of bytes to read or write. */
   readonly length: number;
-  /** Does the work and returns what the promise must hold; throws DiskError. */
+  /** Performs the operation and returns the value for its promise. Throws DiskError. */
   readonly effect: Effect;
-  /** Of a sync that is submitted once this operation has succeeded, and takes over its promise. */
+  /**
+   * The effect of a sync that is queued when this operation succeeds, and that then settles this operation's promise.
+   * Null except for `writeAndSync`.
+   */
   readonly linkedSync: Effect | null;
   resolve: (value: never) => void;
   reject: (error: unknown) => void;
@@ -61,11 +64,11 @@ export type Operation = {
 };
 
 export type ServiceHooks = {
-  /** How long the operation will be in service; asked when its service begins. At least 1. */
+  /** Returns how long the operation takes, at least 1 us. Called when the operation reaches the head of the queue. */
   latencyUs(operation: Operation): number;
-  /** The service is over: does the work. */
+  /** Performs the operation. Called when its latency has elapsed. */
   complete(operation: Operation): void;
-  /** A stalled operation goes on. */
+  /** Called for each operation that a stall delayed, when the stall ends. */
   onDelayed(operation: Operation): void;
 };
 
@@ -80,7 +83,7 @@ export class ServiceQueue {
   #head: Operation | null = null;
   #tail: Operation | null = null;
   #serving: Operation | null = null;
-  /** Stalls may overlap: the queue moves when all have ended. */
+  /** The number of active stalls. Operations complete only while it is 0. */
   #stalls = 0;
 
   constructor(kernel: Kernel, hooks: ServiceHooks) {
@@ -114,7 +117,9 @@ export class ServiceQueue {
     }
   }
 
-  /** Forgets all operations. Returns the one that was in service, unless a stall held it. */
+  /**
+   * Empties the queue. Returns the operation that was in service, or null if there was none or a stall was holding it.
+   */
   drop(): Operation | null {
     const serving = this.#serving;
     this.#head = null;
@@ -133,7 +138,7 @@ export class ServiceQueue {
   }
 
   #served(operation: Operation): void {
-    if (this.#head !== operation) return; // Dropped at the end of its incarnation.
+    if (this.#head !== operation) return; // The operation was dropped when its process ended.
     if (this.#stalls > 0) {
       operation.isHeld = true;
       return;
@@ -142,7 +147,7 @@ export class ServiceQueue {
     this.#head = operation.next;
     if (operation.next === null) this.#tail = null;
     this.#hooks.complete(operation);
-    // The work may have ended the incarnation, or begun a new one with a queue of its own.
+    // Check the head again: completing the operation may have crashed or rebooted the host, which resets the queue.
     const head = this.#head;
     if (head !== null && head === operation.next) this.#serve(head);
   }

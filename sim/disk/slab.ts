@@ -1,16 +1,16 @@
 /**
- * Byte arrays cut from larger blocks. An array above 64 bytes has its memory outside of the heap, and to allocate and
- * free it costs more than the disk operation that it is for.
+ * A slab allocator that cuts byte arrays from larger blocks. V8 keeps arrays above 64 bytes outside the heap, and
+ * allocating and freeing one costs more than simulating the disk operation that needs it.
  */
 
-/** One array that stays keeps its whole block alive, so blocks are small. */
+/** Size of a block. It is small because a single live array keeps its whole block from being collected. */
 const BLOCK_BYTES = 65_536;
 
 export class Slab {
   #block: ArrayBuffer | null = null;
   #used = 0;
 
-  /** Zeros that are never handed out again. Their `buffer` is shared with other arrays. */
+  /** Returns a zero-filled array whose memory is never reused. Its `buffer` may be shared with other arrays. */
   take(length: number): Uint8Array {
     if (length > BLOCK_BYTES / 4) return new Uint8Array(length);
     if (this.#block === null || this.#used + length > BLOCK_BYTES) {

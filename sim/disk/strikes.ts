@@ -1,5 +1,6 @@
 /**
- * Strikes on stored sectors: rot, latent errors, phantom and misdirected writes. Each leaves harm over pristine bytes.
+ * Injects damage into stored sectors: bit rot, latent errors, phantom writes and misdirected writes. The damage is an
+ * overlay on the correct bytes (sector-harm.ts).
  */
 import { scale } from "../hash.ts";
 import { type ActiveFault, type Consumer, type Kernel, PURPOSE } from "../kernel.ts";
@@ -13,13 +14,13 @@ type StoredSector = { readonly file: StoredFile; readonly sector: number };
 
 export type Striker = { readonly kernel: Kernel; readonly consumer: Consumer };
 
-/** The sectors that hold durable bytes, in the order of the files and then of the sectors. */
+/** Returns the sectors that hold durable bytes, ordered by file and then by sector number. */
 function storedSectors(files: readonly StoredFile[]): StoredSector[] {
   const all: StoredSector[] = [];
   for (const file of files) {
     const { pages, stableSize, space } = file.data;
     for (const index of [...pages.keys()].sort((a, b) => a - b)) {
-      if (!isOnDevice(pages.get(index)!)) continue; // Just listed.
+      if (!isOnDevice(pages.get(index)!)) continue; // `index` is one of the map's keys.
       for (let s = 0; s < SECTORS_PER_PAGE; s += 1) {
         const sector = index * SECTORS_PER_PAGE + s;
         if (sector * space.sectorBytes < stableSize) all.push({ file, sector });
@@ -29,7 +30,7 @@ function storedSectors(files: readonly StoredFile[]): StoredSector[] {
   return all;
 }
 
-/** Takes `count` different sectors, or all when there are fewer. */
+/** Picks `count` distinct stored sectors at random, or all of them if there are fewer. */
 function pickSectors(
   striker: Striker,
   files: readonly StoredFile[],
@@ -46,7 +47,7 @@ function pickSectors(
   return picked;
 }
 
-/** What the device returns for a sector, its harm included, up to the durable end. */
+/** Returns the bytes that the device holds for a sector, including corrupted bytes, up to the file's durable length. */
 function deviceBytes({ file, sector }: StoredSector): Uint8Array {
   const { data } = file;
   const { sectorBytes } = data.space;
@@ -59,7 +60,7 @@ function deviceBytes({ file, sector }: StoredSector): Uint8Array {
   return bytes.subarray(0, Math.min(sectorBytes, data.stableSize - sector * sectorBytes));
 }
 
-/** Flips bits of stored sectors. Returns the paths that were hit. */
+/** Flips bits in randomly chosen stored sectors. Returns the path of the file of each damaged sector. */
 export function strikeRot(
   striker: Striker,
   files: readonly StoredFile[],
@@ -74,12 +75,12 @@ export function strikeRot(
     const flipped = new Set<number>();
     for (let draw = 0; flipped.size < bits; draw += 1) {
       const outcome = kernel.outcome(consumer, mixOrdinal(strike.fault.index, i, draw + 1), PURPOSE.diskRotBit);
-      // After many collisions the next free bit is taken, so that the loop ends.
+      // After many draws, a collision takes the next unflipped bit instead of drawing again, so that the loop ends.
       let bit = scale(outcome, bytes.length * 8);
       while (draw > 64 && flipped.has(bit)) bit = (bit + 1) % (bytes.length * 8);
       flipped.add(bit);
     }
-    for (const bit of flipped) bytes[bit >>> 3]! ^= 1 << (bit & 7); // Below the length: scaled.
+    for (const bit of flipped) bytes[bit >>> 3]! ^= 1 << (bit & 7); // `scale` keeps `bit` in range.
     setHarm(
       data,
       hit.sector,
@@ -90,7 +91,7 @@ export function strikeRot(
   return hits.map((hit) => hit.file.path);
 }
 
-/** Makes stored sectors unreadable. Returns the paths that were hit. */
+/** Makes randomly chosen stored sectors unreadable. Returns the path of the file of each damaged sector. */
 export function strikeLatent(
   striker: Striker,
   files: readonly StoredFile[],
@@ -105,8 +106,8 @@ export function strikeLatent(
 }
 
 /**
- * Calls back for each sector of [offset, offset + bytes.length): its number, the first byte in it, and its part of the
- * bytes.
+ * Splits `bytes`, placed at file offset `offset`, at sector boundaries. Calls `visit` for each part with the sector's
+ * number, the part's offset in that sector, and its bytes.
  */
 function eachPart(
   sectorBytes: number,
@@ -125,7 +126,8 @@ function eachPart(
 }
 
 /**
- * After a write that was acknowledged and not done: the written sectors go on showing `before`. True when that differs.
+ * Simulates a write that was acknowledged but not performed: reads of the written range keep returning `before`.
+ * Returns true if `before` differs from `written`.
  */
 export function hideWrite(
   data: FileData,
@@ -145,8 +147,8 @@ export function hideWrite(
 }
 
 /**
- * Where a misdirected write of this many bytes at this offset lands: another place of its file, else of another file;
- * null: outside all.
+ * Draws the destination of a misdirected write: another offset in the same file if possible, or else an offset in
+ * another file. Returns null if no file has enough stored data.
  */
 export function misdirectTarget(
   striker: Striker,
@@ -170,10 +172,12 @@ export function misdirectTarget(
   if (file === undefined) return null;
   const starts = file === own ? ownPlaces : places(file);
   const pick = striker.kernel.outcome(striker.consumer, ordinal, PURPOSE.diskPick);
-  return { file, offset: starts[scale(pick, starts.length)]! }; // Not empty: filtered.
+  return { file, offset: starts[scale(pick, starts.length)]! }; // The chosen file has at least one place.
 }
 
-/** The device now shows `bytes` at a place where they were not meant to go. */
+/**
+ * Applies a misdirected write at its wrong destination, so that the device returns `bytes` at `offset` of this file.
+ */
 export function landWrite(data: FileData, offset: number, bytes: Uint8Array, fault: ActiveFault): void {
   const { sectorBytes } = data.space;
   eachPart(sectorBytes, offset, bytes, (sector, from, part) => {

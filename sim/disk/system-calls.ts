@@ -1,9 +1,9 @@
 /**
- * The disk as an operating system gives it to programs that were not written for a Host: calls that block, calls that
- * complete later, and what `stat` tells. Both kinds are operations of the same disk, with its latencies and faults.
+ * The system-call interface of the simulated disk, for programs that were not written for a `Host`. It offers blocking
+ * calls, asynchronous calls and `stat`. All calls are operations of the same disk, with its latencies and faults.
  *
- * A call that blocks is done at once, ahead of what waits in the queue, as a system call overtakes other threads. Its
- * time is paid when the present event is over: the thread of the program is taken for as long.
+ * A blocking call executes immediately, ahead of the queued operations, as a real system call can overtake other
+ * threads. The program's thread is then blocked for the call's latency, starting when the current event ends.
  */
 import type { Disk } from "../host.ts";
 import { sane } from "./attached-disk.ts";
@@ -13,13 +13,19 @@ import type { SyncScope } from "./flush.ts";
 import { diskError, type Node } from "./names.ts";
 import type { Operation, OperationName } from "./service-queue.ts";
 
-/** Milliseconds since 1970 on the clock of the host. Whoever changes a file says when: the disk has no clock. */
+/**
+ * The timestamps of a file, in milliseconds since 1970 on the host's clock. The caller that changes a file must set
+ * them, because the disk has no clock.
+ */
 export type FileTimes = {
   accessedMs: number;
   modifiedMs: number;
   changedMs: number;
   bornMs: number;
-  /** The nanoseconds beyond the last whole microsecond, which the numbers above cannot hold. */
+  /**
+   * The nanoseconds of the access time beyond its last whole microsecond, which `accessedMs` cannot represent.
+   * `modifiedNs` does the same for `modifiedMs`.
+   */
   accessedNs?: number;
   modifiedNs?: number;
 };
@@ -29,40 +35,52 @@ export type FileStatus = {
   readonly size: number;
   /** False for an open file whose name was removed. */
   readonly isLinked: boolean;
-  /** Null for what no call has given times. */
+  /** The timestamps of the file or directory, or null if no call has set them. */
   readonly times: FileTimes | null;
 };
 
 export type DiskSpace = { readonly pageBytes: number; readonly pages: number; readonly freePages: number };
 
-/** One operation: which it counts as (for latency, faults and triggers), on what, and what it does. */
+/**
+ * One system call. `name` is the type of disk operation that it counts as, for latency, faults and triggers. `work`
+ * performs the call.
+ */
 export type SystemCall<T> = {
   readonly name: OperationName;
   readonly path: string;
-  /** Bytes to move. Default 0. */
+  /** The number of bytes to read or write. Default: 0. */
   readonly length?: number;
-  /** May do several things; they happen as one. Throws DiskError. */
+  /**
+   * Performs the call. It may use several file operations, which together count as one disk operation. Throws
+   * DiskError.
+   */
   readonly work: (files: SystemFiles) => T;
 };
 
 export type SystemCalls = {
-  /** Throws DiskError. Null when the program has ended: nothing was done, and its code must not go on. */
+  /**
+   * Executes a blocking call, and throws DiskError if it fails. Returns null if the program has ended, in which case
+   * the caller must not run any more of the program's code.
+   */
   block<T>(call: SystemCall<T>): { readonly value: T } | null;
-  /** In the order of submission, but a sync begins at once and holds up only other syncs. Rejects with DiskError; never settles once the program has ended. */
+  /**
+   * Queues an asynchronous call. Calls complete in the order of submission, except that a sync begins at once and
+   * delays only other syncs. The promise rejects with DiskError, and never settles once the program has ended.
+   */
   submit<T>(call: SystemCall<T>): Promise<T>;
   /**
-   * Folders that the machine had before its first boot: durable whatever fails, and no operation. Those above one must
-   * come first; one that is there stays as it is.
+   * Creates directories as if they had existed before the first boot. They are durable, and creating them is not a disk
+   * operation. Parents must be listed before their children, and existing paths are left unchanged.
    */
   install(folders: readonly string[]): void;
-  /** For the crash checker, which loads and records it. */
+  /** The underlying file system. The crash checker loads images into it and records its changes. */
   readonly fileSystem: FileSystem;
 };
 
-/** What one call may do. Paths are absolute and canonical. */
+/** The file operations available to one system call. Paths must be absolute and canonical. */
 export type SystemFiles = {
   open(path: string, options: { readonly create: boolean; readonly exclusive: boolean }): OpenFile;
-  /** The handle holds no resources and needs no `close`. */
+  /** Opens a directory. The returned handle holds no resources and need not be closed. */
   openDirectory(path: string): OpenDirectory;
   close(file: OpenFile): void;
   read(file: OpenFile, offset: number, length: number): Uint8Array;
@@ -74,30 +92,34 @@ export type SystemFiles = {
   mkdir(path: string): void;
   rmdir(path: string): void;
   list(path: string): readonly string[];
-  /** The order in which the disk gives these entries of a directory to a call that does not sort them. */
+  /**
+   * Returns a directory's entries in the order in which the file system lists them if the caller does not sort them.
+   */
   inStoredOrder<T>(entries: readonly T[], nameOf: (entry: T) => string): readonly T[];
   syncDir(of: string | OpenDirectory): void;
   status(of: string | OpenFile | OpenDirectory): FileStatus;
   space(): DiskSpace;
-  /** Sets the times that are given. They survive everything but the file. */
+  /**
+   * Sets the given timestamps of a file or directory. They need no sync, and survive any crash that the file survives.
+   */
   touch(of: string | OpenFile | OpenDirectory, times: Partial<FileTimes>): void;
 };
 
 const SYSTEM_CALLS = Symbol("system calls");
 
-/** The same disk with its system calls. */
+/** Attaches the system-call interface to `disk`, where `systemCallsOf` finds it. Returns `disk`. */
 export function withSystemCalls(disk: Disk, calls: SystemCalls): Disk {
   return Object.defineProperty(disk, SYSTEM_CALLS, { value: calls });
 }
 
-/** The system calls of a simulated disk. Throws TypeError for another one. */
+/** Returns the system-call interface of a simulated disk. Throws TypeError if the disk is not simulated. */
 export function systemCallsOf(disk: Disk): SystemCalls {
   const calls = (disk as { [SYSTEM_CALLS]?: SystemCalls })[SYSTEM_CALLS];
   if (calls === undefined) throw new TypeError("This disk has no system calls: it is not a simulated one.");
   return calls;
 }
 
-/** `Disk.readSync` as one blocking call. */
+/** Returns an implementation of `Disk.readSync` that opens, reads and closes the file in one blocking system call. */
 export function readSyncBy(block: SystemCalls["block"]): NonNullable<Disk["readSync"]> {
   return (path, { offset, length }) => {
     const work = (files: SystemFiles): Uint8Array => {

@@ -1,18 +1,24 @@
-/** The contents of a torn sector. */
+/** Computes the contents of a sector that a power loss has torn. */
 
-/** Positions in a buffer: the first, and the one after the last. */
+/** A half-open range of positions in a buffer: `from` is included and `to` is not. */
 export type Span = readonly [from: number, to: number];
 
-/** Garbage lies from `first` up to `last`, new bytes on one side of it, and old bytes on the other. */
+/**
+ * The shape of a torn sector. The positions from `first` up to `last` hold garbage, with new bytes on one side and old
+ * bytes on the other.
+ */
 export type Tear = {
   readonly isNewFirst: boolean;
   readonly first: number;
   readonly last: number;
-  /** Determines the garbage. */
+  /** The seed from which the garbage bytes are generated. */
   readonly bits: number;
 };
 
-/** The bytes of a sector from the first that differs to the last; null when all are equal. */
+/**
+ * Returns the range of a sector from the first to the last byte in which `stable` and `cache` differ, or null if they
+ * are equal.
+ */
 export function changedSpan(stable: Uint8Array, cache: Uint8Array, sector: number, sectorBytes: number): Span | null {
   let from = sector * sectorBytes;
   let to = from + sectorBytes;
@@ -22,7 +28,10 @@ export function changedSpan(stable: Uint8Array, cache: Uint8Array, sector: numbe
   return [from, to];
 }
 
-/** Tears a span of `stable`, which holds the old bytes. Garbage spares synced bytes, which can lie between two writes. */
+/**
+ * Tears a range of `stable`, in place, by mixing its old bytes with new bytes from `cache` and with garbage. Synced
+ * bytes, which can lie between two writes in the range, never become garbage.
+ */
 export function applyTear(
   stable: Uint8Array,
   cache: Uint8Array,

@@ -8,23 +8,37 @@ import type { Flow } from "./link.ts";
 
 export type BreakOptions = {
   readonly how: "reset" | "blackhole";
-  /** Whether connections between these hosts may be hit. It is called for both orders. */
+  /**
+   * Returns true if the fault may affect connections between these two hosts. It is tried with both orders of the
+   * arguments.
+   */
   readonly isBetween: (host: string, peer: string) => boolean;
-  /** Waits for data to ("request") or from ("reply") the end that accepted a connection, and loses that data. */
+  /**
+   * If set, the fault waits for data sent to ("request") or by ("reply") the end that accepted a connection, and drops
+   * that data.
+   */
   readonly loses?: "request" | "reply" | undefined;
-  /** Hits only the connection at this position, modulo their number, in the order of opening. */
+  /**
+   * If set, the fault affects one connection. This is its index, modulo the number of connections, in the order of
+   * opening.
+   */
   readonly pick?: number | undefined;
-  /** Hits only the connection with this number, if it is open and between such hosts. */
+  /**
+   * If set, the fault affects only the connection with this number, provided that it is open and passes `isBetween`.
+   */
   readonly connection?: number | undefined;
-  /** New connections between such hosts are refused until the fault ends. */
+  /** If true, new connections between hosts that pass `isBetween` are refused until the fault ends. */
   readonly refuses?: boolean | undefined;
-  /** For "blackhole": data is acknowledged and discarded, also after the fault, until an end closes the connection. */
+  /**
+   * For "blackhole": if true, data is acknowledged and discarded, even after the fault ends, until one side closes the
+   * connection.
+   */
   readonly isSilent?: boolean | undefined;
   readonly fault: ActiveFault;
 };
 
 type Established = {
-  /** Counts from 1 in a run. */
+  /** The connection's number. Connections are numbered from 1 in each run. */
   readonly number: number;
   readonly ends: readonly [connecting: Endpoint, accepting: Endpoint];
   isBroken: boolean;
@@ -32,24 +46,30 @@ type Established = {
 };
 
 type Break = BreakOptions & {
-  /** The connection that `connection` names. */
+  /**
+   * The only connection that the fault may affect, as selected by the option `connection`. Undefined if there is no
+   * such restriction.
+   */
   readonly only: Established | undefined;
   readonly hit: Established[];
   isOver: boolean;
 };
 
-/** What happens to a segment of a broken connection: it is dropped, and perhaps answered with a reset. */
+/** Says that a segment of a broken connection is dropped. If `isRefused`, the sender gets a reset in response. */
 export type Interception = { readonly fault: ActiveFault; readonly isRefused: boolean };
 
 export class Breaks {
   openedCount = 0;
   brokenCount = 0;
   readonly #kernel: Kernel;
-  /** Both directions of each connection. A segment can outlive both ends. */
+  /**
+   * Maps the flow of either direction to its connection. The flow is the key because a segment can outlive both
+   * endpoints.
+   */
   readonly #byFlow: WeakMap<Flow, Established> = new WeakMap();
-  /** Those of which neither end has closed, in the order of opening. */
+  /** The connections that neither end has closed, in the order of opening. */
   readonly #open: Set<Established> = new Set();
-  /** The faults that wait for data. */
+  /** The faults that are waiting for a connection to carry data. */
   readonly #waiting: Set<Break> = new Set();
   readonly #refusing: Set<Break> = new Set();
 
@@ -72,13 +92,16 @@ export class Breaks {
     if (end.closeError?.code === "ETIMEDOUT" && end.process !== null) this.#countBroken(connection);
   }
 
-  /** Call it before the process at this end loses its connections. */
+  /**
+   * Counts a connection as broken if both its ends are in use. Call it when the process at `end` crashes, before its
+   * connections are closed.
+   */
   crashing(end: Endpoint): void {
     const connection = this.#byFlow.get(end.start.flow);
     if (connection?.ends.every(isInUse) === true) this.#countBroken(connection);
   }
 
-  /** Whether a process still uses this end of a connection that a `blackhole` has hit. */
+  /** True if a process still uses this end of a connection that a `blackhole` fault has affected. */
   isSilenced(end: Endpoint): boolean {
     return isInUse(end) && Boolean(end.silencedBy ?? this.#byFlow.get(end.start.flow)?.blackhole);
   }
@@ -99,7 +122,8 @@ export class Breaks {
       if (this.#waiting.delete(fault)) this.#hitIdle(fault, options.pick ?? 0);
       fault.isOver = true;
       if (options.isSilent) return;
-      // Keep-alive would find out, but its default interval is two hours, which no run waits for.
+      // Reset the ends that use keep-alive. They would detect the dead connection eventually, but the default interval
+      // of two hours is longer than any run.
       for (const end of fault.hit.flatMap(({ ends }) => ends)) {
         if (!end.hasKeepAlive) continue;
         this.#kernel.effect(fault.fault);
@@ -119,7 +143,10 @@ export class Breaks {
     return false;
   }
 
-  /** Null if the arriving segment passes. */
+  /**
+   * Checks an arriving segment against the connection faults. Returns how the segment is dropped, or null if it may be
+   * delivered.
+   */
   intercept(flow: Flow, isData: boolean): Interception | null {
     const connection = this.#byFlow.get(flow);
     if (connection === undefined) return null;
@@ -148,7 +175,10 @@ export class Breaks {
     return [...this.#open].filter((connection) => this.#canHit(options, connection));
   }
 
-  /** Hits connections without waiting for their data. */
+  /**
+   * Applies the fault to the matching connections immediately, without waiting for data. With `pick`, it affects only
+   * one of them.
+   */
   #hitIdle(fault: Break, pick: number | undefined): void {
     const all = this.#candidates(fault).filter((connection) => (fault.only ?? connection) === connection);
     for (const [i, connection] of all.entries()) {

@@ -1,12 +1,15 @@
 /**
- * Names the moment between two consecutive commands of a client, for triggers. No protocol is parsed: a command is
- * named by its first word, which is its verb in Redis's protocol, in SQL and in HTTP.
+ * Names the trigger point between two consecutive commands of a client. No protocol is parsed: a command is named by
+ * its first word, which is the verb in Redis's protocol, SQL and HTTP.
  */
 
-/** A verb comes early, after at most a header. */
+/** Number of leading bytes that are searched for a command's verb, which follows at most a short header. */
 const BYTES_MAX = 32;
 const WORD = /[A-Za-z]{3,}/;
-/** Masked WebSocket frames begin with such a byte, and any word in them is an accident. */
+/**
+ * Data whose first byte is at least this value is treated as binary. Masked WebSocket frames start that way, and any
+ * word in them is accidental.
+ */
 const BINARY_MIN = 0x80;
 
 export function verbOf(bytes: Uint8Array): string {
@@ -14,14 +17,14 @@ export function verbOf(bytes: Uint8Array): string {
   return WORD.exec(String.fromCharCode(...bytes.subarray(0, BYTES_MAX)))?.[0].toUpperCase() ?? "data";
 }
 
-/** What one end of a connection has written. */
+/** Tracks the last command that one end of a connection has written. */
 export class Commands {
   #verb: string | null = null;
   #writtenUs = -1;
 
   /**
-   * Returns a name such as "SETNX > EXPIRE" if these bytes follow the command before them, or data from the peer,
-   * without a pause. Otherwise null.
+   * Records a write. Returns a trigger point name such as "SETNX > EXPIRE" if the write occurs at the same instant as
+   * the previous write or as the last segment from the peer. Otherwise, and for the first write, returns null.
    */
   next(bytes: Uint8Array, { nowUs, heardUs }: { readonly nowUs: number; readonly heardUs: number }): string | null {
     const before = this.#verb;

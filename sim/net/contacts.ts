@@ -1,20 +1,29 @@
-/** What explains a run in which programs do not hear from each other. Nothing here changes the simulation. */
+/** Collects diagnostics for runs in which programs fail to reach each other. Nothing here changes the simulation. */
 import type { Link } from "./link.ts";
 import { type NetHost, PORT_DYNAMIC_MIN } from "./net-host.ts";
 
-/** How far the attempts to reach one port have come. "unheard" is for datagrams, the others for connections. */
+/**
+ * The furthest state that attempts to reach one port have got to. "unheard" means that a datagram found no socket. The
+ * other states are for connections.
+ */
 export type Contact = { readonly from: string; readonly state: (typeof STATES)[number] };
 
 const STATES = ["unheard", "refused", "asked", "answered"] as const;
 
-/** A port that was contacted and never answered. `openPorts` are those that its host has open for the same protocol. */
+/**
+ * A port that was contacted and never replied. `openPorts` lists the ports that its host has open for the same
+ * protocol.
+ */
 export type Unanswered = Contact & {
   readonly host: string;
   readonly port: number;
   readonly openPorts: readonly number[];
 };
 
-/** A connection that the process of `host` still has open, although `peer` has lost it. `port` is the accepting one. */
+/**
+ * A connection that the process of `host` still has open, although `peer` has lost it. `port` is the port of the
+ * accepting end.
+ */
 export type HalfOpen = {
   readonly host: string;
   readonly peer: string;
@@ -30,7 +39,10 @@ export function noteContact({ from, to }: Pick<Link, "from" | "to">, port: numbe
     to.contacts.set(port, { from: from.name, state });
 }
 
-/** Leaves out a port that was only opened late. */
+/**
+ * Returns the host's ports that were contacted and never replied. A port that was closed when it was contacted, but is
+ * open now, is omitted.
+ */
 export function unansweredOf(host: NetHost): Unanswered[] {
   return [...host.contacts].flatMap(([port, { from, state }]) => {
     const openPorts = [...(state === "unheard" ? host.datagramPorts : host.listeners).keys()];

@@ -1,5 +1,6 @@
 /**
- * Handlers of a connection run in the asynchronous context in which they were made, as the listeners of a socket do.
+ * Runs the handlers of a connection in the async context (AsyncLocalStorage) in which they were created, as Node does
+ * for a socket's listeners.
  */
 import type { Connection, ConnectionHandlers } from "../host.ts";
 import type { Kernel } from "../kernel.ts";
@@ -10,8 +11,8 @@ type Run = (call: () => void | Promise<void>) => void | Promise<void>;
 const runPlainly: Run = (call) => call();
 
 /**
- * `make` in the context of now, and what it returns in the context that `make` leaves; both as they are while no
- * context is in use.
+ * Wraps `make` so that it runs in the current async context, and the handlers that it returns run in the context that
+ * is current when it finishes. Nothing is bound while no async context is in use.
  */
 export function keepingContexts(kernel: Kernel, make: MakeHandlers): MakeHandlers {
   return kernel.bindContext((connection: Connection): ConnectionHandlers => {

@@ -1,9 +1,9 @@
 /**
- * Datagrams: unreliable messages between ports.
+ * Implements datagrams: unreliable messages between ports.
  *
- * One event for each message on the usual way. It belongs to the incarnation that was up at the target when the message
- * was sent; when that one ends, what is in flight moves to events of the world, which find out on arrival who is up
- * then. So a message may outlive a restart of its target, as on a real network.
+ * Normally each message takes one event, which is owned by the boot that was running on the destination when the
+ * message was sent. If that boot ends, its messages in flight move to ownerless events, which look up the running boot
+ * on arrival. A message can therefore survive a restart of its destination, as on a real network.
  */
 import { hashText } from "../hash.ts";
 import { type Address, type Codec, DATAGRAM_BYTES_MAX, NetError, type PlainData } from "../host.ts";
@@ -23,11 +23,12 @@ import type { Topology } from "./topology.ts";
 import type { Wire } from "./wire.ts";
 
 /**
- * What arrives for a paused host waits in the buffers of its sockets: this many messages a host, as a full UDP buffer.
+ * Maximum number of datagrams that are buffered for a paused host. Further datagrams are dropped, as by a full UDP
+ * buffer.
  */
 export const WAITING_DATAGRAMS_MAX = 1_024;
 
-/** Counts the datagrams that UDP could not carry, whether or not they are delivered. */
+/** The mark that counts datagrams which are too large for UDP, whether or not they are delivered. */
 export const OVERSIZED_MARK = "net.oversized-datagram";
 
 const DROPPED = Symbol("dropped");
@@ -51,24 +52,36 @@ export class Datagrams implements Protocol {
   checkCodec: CheckCodec | null = null;
   meter: Meter | null = null;
   readonly watchers: OnDelivery[] = [];
-  /** The datagram that the triggers are being offered, if its codec describes it. */
+  /**
+   * The datagram whose arrival is being reported to the fault triggers right now, if its codec has `describe`.
+   * Otherwise null.
+   */
   offered: Packet | null = null;
-  /** When a datagram was last lost, on its way or with the process that may have received it. */
+  /**
+   * The last time at which a datagram was lost, in transit or through the crash of a process that may have received it.
+   * It is -1 if that never happened.
+   */
   lostUs = -1;
-  /** The ports that any host has had open. A datagram to another one, as to an absent collector, expects no reply. */
+  /**
+   * The port numbers that any host has ever had open. A datagram to any other port, such as that of an absent metrics
+   * collector, expects no reply, so losing it does not update `lostUs`.
+   */
   readonly #served: Set<number> = new Set();
   readonly #kernel: Kernel;
   readonly #topology: Topology;
   readonly #wire: Wire;
   readonly #typeHashes: Map<string, number> = new Map();
-  /** Kernel work: it also runs while the host is paused, because the message then goes into a buffer. */
+  /**
+   * The event for a datagram's arrival. It is operating-system work, so it also runs while the host is paused, and then
+   * buffers the message.
+   */
   readonly #arrival: EventKind = {
     name: "net.arrive",
     sync: null,
     isKernelWork: true,
     run: (packet: Packet, expected: DatagramPort) => this.#arrive(packet, expected),
   };
-  /** The target was down, or had no such port, when the message was sent. */
+  /** The arrival event for a datagram whose destination was down, or had no such port, when the event was scheduled. */
   readonly #seek: EventKind = { name: "net.seek", sync: true, run: (packet: Packet) => this.#find(packet) };
   readonly #resume: EventKind = { name: "net.resume", sync: false, run: (packet: Packet) => this.#take(packet) };
 
@@ -106,7 +119,7 @@ export class Datagrams implements Protocol {
     };
   }
 
-  /** The process of the host has ended: its ports and what waited in their buffers are gone. */
+  /** Called when the host's process has ended. Closes its datagram ports, and drops the messages buffered for it. */
   endProcess(host: NetHost): void {
     if (host.datagramPorts.size > 0) this.lostUs = this.#kernel.nowUs;
     for (const port of host.datagramPorts.values()) port.isOpen = false;
@@ -116,7 +129,7 @@ export class Datagrams implements Protocol {
     this.#wire.rescheduleArrivals(host, (packet) => packet.protocol === this);
   }
 
-  /** The host runs again: what waited is handed over, in order for each link. */
+  /** Called when a paused host resumes. Delivers its buffered datagrams, in order for each link. */
   resume(host: NetHost): void {
     const { waiting } = host;
     host.waiting = [];
@@ -206,7 +219,10 @@ export class Datagrams implements Protocol {
       this.#kernel.trace("net.drop", host.name, { to: to.group, reason: "no-host" });
   }
 
-  /** The arrival of a message at a host that was not ready for it when it was sent. */
+  /**
+   * Handles the arrival of a datagram whose destination port was not open when the arrival was scheduled. Delivers it
+   * if the port is open now, and drops it otherwise.
+   */
   #find(packet: Packet): void {
     if (this.isAwaited(packet)) {
       packet.arriveUs = this.#kernel.nowUs;
@@ -218,12 +234,16 @@ export class Datagrams implements Protocol {
     }
   }
 
-  /** `expected` had the port when the arrival was scheduled. */
+  /**
+   * Handles the arrival of a datagram. `expected` is the socket that had the destination port when the arrival was
+   * scheduled.
+   */
   #arrive(packet: Packet, expected: DatagramPort): void | Promise<void> {
     const { to } = packet.flow.link;
     const port = expected.isOpen ? expected : to.datagramPorts.get(packet.port);
     if (port !== undefined && expected.isSync && !port.isSync) {
-      // The port was opened again by somebody whose handler needs the barrier.
+      // The port now belongs to a socket with an asynchronous handler, but this event was scheduled as synchronous, so
+      // reschedule it.
       packet.event = this.schedule(packet);
       return;
     }
@@ -231,7 +251,7 @@ export class Datagrams implements Protocol {
     return this.#deliver(packet, to, port);
   }
 
-  /** After a wait: the packet has landed before. */
+  /** Delivers a datagram that was buffered while its host was paused. It has already left the wire. */
   #take(packet: Packet): void | Promise<void> {
     const { to } = packet.flow.link;
     return this.#deliver(packet, to, to.datagramPorts.get(packet.port));
@@ -284,10 +304,13 @@ export class Datagrams implements Protocol {
         port: packet.port,
       });
     }
-    return port.onMessage(message, packet.sender!.address); // a datagram has a sender
+    return port.onMessage(message, packet.sender!.address); // Every datagram has a sender.
   }
 
-  /** A trigger may have cut the link, paused the host or ended it at this very message. */
+  /**
+   * True if the datagram can still be delivered after its trigger point was reported. A triggered fault may have cut
+   * the link, or paused or killed the host. The datagram is then dropped or buffered.
+   */
   #isStillOn(packet: Packet, host: NetHost, incarnation: Incarnation, before: Effective): boolean {
     const { effective } = packet.flow.link;
     if (!incarnation.isAlive) {
@@ -314,12 +337,15 @@ export class Datagrams implements Protocol {
     host.waiting.push(packet);
   }
 
-  /** The receiver's own copy, or DROPPED if its codec refuses the bytes. */
+  /**
+   * Returns the message to deliver: a decoded copy in runs that copy messages, and otherwise the original. Returns
+   * DROPPED if the receiver's codec rejects the bytes.
+   */
   #decode(packet: Packet, port: DatagramPort, type: string): unknown {
     const { payload, snapshot } = packet;
-    const { codec } = packet.sender!; // a datagram has a sender
+    const { codec } = packet.sender!; // Every datagram has a sender.
     const { host } = port.address;
-    // The receiver's codec was unknown at the time of sending, if its port was not open yet.
+    // Check the codecs now if that was not done at sending, when the receiver's port may not have been open yet.
     if (snapshot === null || (!snapshot.isChecked && snapshot.matches(payload)))
       this.checkCodec?.(host, type, payload, codec, port.codec);
     let message = payload;
@@ -334,9 +360,12 @@ export class Datagrams implements Protocol {
     return message;
   }
 
-  /** What the receiver makes of the damaged bytes; DROPPED when it saw that they are no message. */
+  /**
+   * Corrupts the datagram's bytes, and returns what the receiver's codec decodes from them. Returns DROPPED if the
+   * codec rejects them.
+   */
   #garble(packet: Packet, port: DatagramPort): unknown {
-    const { codec } = packet.sender!; // a datagram has a sender
+    const { codec } = packet.sender!; // Every datagram has a sender.
     const outcome = this.#kernel.outcome(packet.flow.consumer, packet.ordinal, PURPOSE.netCorruptBits);
     const bytes = flipBits(packet.snapshot?.bytes() ?? codec.encode(packet.payload), packet.damageBitsMax, outcome);
     if (bytes === null) return packet.snapshot === null ? packet.payload : this.#decode(packet, port, typeOf(packet));
@@ -369,7 +398,8 @@ export class Datagrams implements Protocol {
       if (isTaken(wanted)) throw new NetError("EADDRINUSE", `datagram port ${wanted} of ${host.name} is open already`);
       return wanted;
     }
-    // A system may hand out a port again at once, so that a late reply reaches the next socket or the next boot.
+    // Some runs reuse the previous port immediately, as an operating system may. A late reply then reaches the next
+    // socket or the next boot.
     const isReusing = host.nextDatagramPort > PORT_DYNAMIC_MIN && variesPorts(this.#kernel);
     const port = freePort(host.nextDatagramPort - (isReusing ? 1 : 0), isTaken);
     if (port === null) throw new NetError("EADDRINUSE", `${host.name} has no free datagram port`);
@@ -380,10 +410,10 @@ export class Datagrams implements Protocol {
 
 export function describedName({ sender, payload, snapshot }: Packet): string | undefined {
   if (snapshot !== null) return snapshot.name();
-  return sender!.codec.describe?.(payload).name; // a datagram has a sender
+  return sender!.codec.describe?.(payload).name; // Every datagram has a sender.
 }
 
-/** The open socket at the end of a link. */
+/** Returns the open datagram socket with this port number at the link's destination, or null. */
 function portOf(link: Link, number: number): DatagramPort | null {
   const { lastPort } = link;
   if (lastPort === null || !lastPort.isOpen || lastPort.address.port !== number)
@@ -392,7 +422,7 @@ function portOf(link: Link, number: number): DatagramPort | null {
 }
 
 function typeOf({ sender, payload, snapshot }: Packet): string {
-  return snapshot?.type ?? sender!.codec.typeOf(payload); // a datagram has a sender
+  return snapshot?.type ?? sender!.codec.typeOf(payload); // Every datagram has a sender.
 }
 
 function checkSize(packet: Packet, codec: Codec<unknown>, message: unknown): void {

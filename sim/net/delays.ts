@@ -1,4 +1,4 @@
-/** The delay that one rule adds to a packet. */
+/** Computes the delay that one network rule adds to a packet. */
 import { type Kernel, PURPOSE } from "../kernel.ts";
 import { drawLatencyUs, type LatencyPurposes } from "./latency.ts";
 import type { Packet } from "./link.ts";
@@ -14,7 +14,8 @@ export function delayUsBy(kernel: Kernel, rule: Rule, packet: Packet): number {
   if (delay.withRetriesUntilUs === undefined) return drawDelayUs(kernel, rule, packet);
   const { flow, sender, snapshot, payload } = packet;
   if (sender === null) return 0;
-  // A retry would overtake the late message and make it harmless. Once both have been released, further copies pass.
+  // Delay identical datagrams until the same time, because a retry would otherwise overtake the late message and make
+  // the delay harmless. Copies sent after that time are not delayed.
   const bytes = snapshot?.bytes() ?? sender.codec.encode(payload);
   const key = `${flow.link.key} ${ONE_BYTE_EACH.decode(bytes)}`;
   rule.releasesUs ??= new Map();
@@ -33,7 +34,10 @@ function drawDelayUs(kernel: Kernel, rule: Rule, { flow, ordinal }: Packet): num
   return drawLatencyUs(kernel, rule.delay, flow.consumer, ordinal, DELAY);
 }
 
-/** Types are those of message triggers. */
+/**
+ * True if the packet has this message type, or if `type` is undefined. As for triggers, the data of a connection has
+ * the type "stream".
+ */
 function hasType({ sender, payload, snapshot }: Packet, type: string | undefined): boolean {
   if (type === undefined) return true;
   if (sender === null) return type === "stream" && (payload as Segment).kind === "data";

@@ -1,10 +1,11 @@
 /**
- * One end of a connection, as the operating system of its host keeps it: a small TCP (RFC 9293) with handshake,
- * cumulative acknowledgements, retransmission with backoff, fast retransmission (RFC 5681), a receive window, half
- * close, reset and TIME-WAIT. No congestion window: the bandwidth and capacity of the link limit it.
+ * One end of a connection, as its host's operating system implements it. This is a small TCP (RFC 9293) with a
+ * handshake, cumulative acknowledgements, retransmission with backoff, fast retransmission (RFC 5681), a receive
+ * window, half-close, reset and TIME-WAIT. There is no congestion window; the link's bandwidth and capacity limit the
+ * rate.
  *
- * It outlives its process: after a kill it sends what was written, then its FIN. What the process is told is
- * process-side.ts.
+ * An endpoint outlives its process: after a kill it sends the data that was written, and then a FIN. process-side.ts
+ * delivers events to the process.
  */
 import { behavioursOn } from "../behaviours.ts";
 import { avalanche, scale } from "../hash.ts";
@@ -22,23 +23,29 @@ import { SendSide, type Unit } from "./send-side.ts";
 
 export type EndpointState = "syn-sent" | "syn-received" | "open" | "time-wait" | "closed";
 
-/** What an endpoint needs from those around it. */
+/** The services that a TCP endpoint needs from the network. */
 export type EndpointContext = {
   readonly kernel: Kernel;
   readonly options: StreamOptions;
-  /** In place of `options.sendBufferBytes`, for an endpoint that follows Linux. */
+  /** The size of the send buffer for an endpoint that behaves like Linux. It replaces `options.sendBufferBytes`. */
   readonly linuxSendBufferBytes: number;
   readonly meter?: Meter | null;
   transmit(endpoint: Endpoint, kind: SegmentKind, seq: number, bytes: Uint8Array | null, writes?: Unit["writes"]): void;
-  /** The handshake is done. */
+  /** Called when the endpoint's handshake has completed. */
   opened(endpoint: Endpoint): void;
-  /** There may be something to tell the process. */
+  /** Called when the endpoint may have a new event for its process, such as data or a close. */
   wake(endpoint: Endpoint): void;
-  /** True while a process is being told something: then `flushNow` is called when it has returned. */
+  /**
+   * Defers the endpoint's flush if a connection handler is running. Returns true in that case, and calls `flushNow`
+   * when the handler returns.
+   */
   cork(endpoint: Endpoint): boolean;
-  /** The endpoint takes no more segments. */
+  /** Removes the endpoint from its host's table, so that it receives no more segments. */
   forget(endpoint: Endpoint): void;
-  /** The process is about to write the second of these two commands. */
+  /**
+   * Reports a `command` trigger point. `name` consists of the previous command and the one that the process is about to
+   * write.
+   */
   offerCommand(endpoint: Endpoint, name: string): void;
 };
 
@@ -48,7 +55,7 @@ export type EndpointStart = {
   readonly flow: Flow;
   readonly localPort: number;
   readonly remotePort: number;
-  /** Tells this connection from an older one between the same ports. */
+  /** A number that distinguishes this connection from earlier ones between the same ports. */
   readonly connection: number;
   readonly tieKey: number;
   readonly state: "syn-sent" | "syn-received";
@@ -56,11 +63,16 @@ export type EndpointStart = {
   readonly timeoutUs: number;
 };
 
-/** So many acknowledgements for the same place mean that the segment there was lost (RFC 5681). */
+/** Number of duplicate acknowledgements that trigger a fast retransmission (RFC 5681). */
 const DUPLICATE_ACKS = 3;
-/** One segment in eight is cut short, so that readers never rely on the boundaries of writes. */
+/**
+ * Bit mask that selects one segment in eight to be cut short, so that readers cannot rely on the boundaries of writes.
+ */
 const CUT_MASK = 7;
-/** Linux probes the closed window of a closed socket until the backoff reaches 120 s (`tcp_probe_timer`). */
+/**
+ * How long Linux keeps a closed socket whose peer's window is zero. It probes the window until the backoff reaches 120
+ * s (`tcp_probe_timer`).
+ */
 const LINUX_ORPHAN_US = 240_000_000;
 /** The size to which Linux lets a send buffer grow (tcp_wmem). */
 const GROWN_BUFFER_BYTES = 4 << 20;
@@ -72,25 +84,39 @@ const LINGER: EventKind = { name: "net.linger", sync: true, run: (endpoint: Endp
 export class Endpoint {
   readonly start: EndpointStart;
   readonly receiveSide: ReceiveSide;
-  /** Null when the process has ended, or has not been told of the connection yet. */
+  /**
+   * The process that uses this endpoint. Null if it has ended or closed the connection, or has not accepted the
+   * connection yet.
+   */
   process: ProcessSide | null = null;
-  /** Undefined while the connection lives; null after an orderly end. */
+  /**
+   * The error with which the connection closed. Null after an orderly close, and undefined while the connection is not
+   * closed.
+   */
   closeError: NetError | null | undefined = undefined;
-  /** The fault because of which data is acknowledged and never reaches the process. */
+  /** The fault that makes this endpoint acknowledge and discard incoming data, or null. */
   silencedBy: ActiveFault | null = null;
-  /** When the other end was forgotten. */
+  /** The time at which the peer's endpoint ceased to exist, or null if it still exists. */
   aloneSinceUs: number | null = null;
-  /** Its process is, or was, a guest. */
+  /**
+   * True if the endpoint behaves like a Linux socket, because its process is or was a guest (an unmodified program).
+   */
   followsLinux = false;
 
   readonly #context: EndpointContext;
   readonly #sendSide: SendSide = new SendSide();
   #state: EndpointState;
   #isOrphan = false;
-  /** The connection has failed, but its process finds out only if it writes. */
+  /**
+   * The error of a connection that has failed without its process knowing. The process gets the error at its next
+   * write.
+   */
   #unnoticed: NetError | null = null;
   #isFlushPending = false;
-  /** What came is acknowledged when the process has been told, perhaps together with its answer. */
+  /**
+   * True if an acknowledgement is pending. It is delayed until the process has handled the data, so that it can be sent
+   * together with the reply.
+   */
   #isAckDue = false;
   #mustDrain = false;
   #isFinFirst = false;
@@ -101,15 +127,24 @@ export class Endpoint {
   #heardUs = 0;
   #backoff = 0;
   #duplicateAcks = 0;
-  /** Until this is acknowledged, every acknowledgement that is not enough asks for the next lost segment (NewReno). */
+  /**
+   * The sequence number at which loss recovery ends. Until it is acknowledged, each partial acknowledgement can trigger
+   * further retransmissions (NewReno).
+   */
   #recoverSeq = 0;
-  /** The end of what was last sent again. */
+  /** The sequence number just after the last retransmitted segment. */
   #resentSeq = 0;
-  /** How many units the next round trip of a recovery sends again. */
+  /** The number of segments to retransmit in the next round trip of loss recovery. */
   #resendCount = 1;
-  /** Duplicate acknowledgements up to here may answer needless copies, and tell of no loss (RFC 6582, section 4). */
+  /**
+   * Duplicate acknowledgements up to this sequence number are ignored, because unnecessary retransmissions may have
+   * caused them (RFC 6582, section 4).
+   */
   #echoSeq = -1;
-  /** When the oldest thing in flight was first sent, or something was last acknowledged. */
+  /**
+   * The time of the last progress: when data was last acknowledged, or sending last started from idle. Timeouts are
+   * measured from it.
+   */
   #progressUs = 0;
   #windowTold = 0;
 
@@ -124,7 +159,7 @@ export class Endpoint {
     return this.#state;
   }
 
-  /** The next sequence number that is expected; -1 before the peer's SYN. */
+  /** The next sequence number expected from the peer, or -1 before the peer's SYN has arrived. */
   get ack(): number {
     return this.receiveSide.expectedSeq === 0 ? -1 : this.receiveSide.expectedSeq;
   }
@@ -141,7 +176,10 @@ export class Endpoint {
     return this.#keepAlive !== null;
   }
 
-  /** It behaves like a connection of the production host. Guests have their own layer above the system's socket. */
+  /**
+   * True if the endpoint behaves like a connection of the production host. This does not apply to guests, which have
+   * their own layer above the socket.
+   */
   get followsProduction(): boolean {
     return behavioursOn(this.#context.kernel).closesAsInProduction && !this.followsLinux;
   }
@@ -151,15 +189,18 @@ export class Endpoint {
     return this.#sendSide.bufferedBytes >= (this.followsLinux ? linuxSendBufferBytes : options.sendBufferBytes);
   }
 
-  // ---- What the process asks for ----
+  // ---- Calls from the process ----
 
-  /** Sends the SYN: of a connect, or of the answer to one. */
+  /** Sends the SYN of a connection attempt, or the SYN-ACK in reply to the peer's SYN. */
   open(): void {
     this.#progressUs = this.#context.kernel.nowUs;
     this.#launch(this.#sendSide.syn(this.#progressUs));
   }
 
-  /** Call it before `write`. Only the side that has connected sends commands. */
+  /**
+   * Reports the `command` trigger point for bytes that are about to be written. Call it before `write`. It applies only
+   * to the end that initiated the connection.
+   */
   offerCommand(bytes: Uint8Array): void {
     if (this.start.state !== "syn-sent" || this.#state !== "open" || bytes.length === 0) return;
     this.#commands ??= new Commands();
@@ -175,7 +216,7 @@ export class Endpoint {
     if (this.#state !== "open" || this.#sendSide.isEnding) return false;
     if (bytes.length > 0) {
       this.#context.meter?.onWrite(this.start, bytes);
-      // A Buffer's `slice` does not copy.
+      // Copy with the constructor, because `slice` on a Node Buffer does not copy. Old repros keep using `slice`.
       this.#sendSide.queue(behavioursOn(this.#context.kernel).copiesBuffers ? new Uint8Array(bytes) : bytes.slice());
       this.#flush();
     }
@@ -191,16 +232,17 @@ export class Endpoint {
     this.#flush();
   }
 
-  /** RST: both directions are dropped at once. */
+  /** Aborts the connection in both directions, and sends a RST. */
   reset(): void {
     const error = new NetError("ECONNABORTED", `connection to ${this.#peerName()} was reset by this side`);
     if (this.closeError !== undefined && this.followsProduction) {
-      // The process may not have heard of the close yet.
+      // The connection is already closed, but the process may not have been notified yet. Report the reset instead, and
+      // discard unread data.
       this.closeError = error;
       this.receiveSide.read();
     }
     if (this.closeError !== undefined) return;
-    // Linux sends during the write, so what fits into the window is ahead of the reset.
+    // Linux transmits during the write call, so data that fits into the window is sent before the reset.
     if (this.followsLinux || (this.followsProduction && this.#keepsLastWrites())) this.flushNow();
     this.#context.transmit(this, "rst", this.#sendSide.nextSeq, null);
     this.receiveSide.read();
@@ -220,25 +262,31 @@ export class Endpoint {
     });
   }
 
-  /** The process has taken what was ready: tells the peer when the window had become small. */
+  /**
+   * Called after the process has read the available data. Schedules a window update if the advertised window had shrunk
+   * below half of the buffer.
+   */
   afterRead(): void {
     const { receiveBufferBytes } = this.#context.options;
     if (this.#state === "open" && this.#windowTold < receiveBufferBytes / 2) this.#isAckDue = true;
   }
 
-  /** The process reads again. */
+  /** Called when the process resumes reading from the connection. */
   resumed(): void {
     this.#context.wake(this);
   }
 
-  /** The process has been told something. */
+  /** Called after an event has been delivered to the process. Sends the acknowledgement if it is still pending. */
   afterTelling(): void {
     if (this.#isAckDue && this.#state !== "closed") this.#answer("ack");
   }
 
-  // ---- What the system does by itself ----
+  // ---- Work of the operating system ----
 
-  /** The process has ended, and with it the data that the system's send buffer had not taken yet. */
+  /**
+   * Called when the process has ended. Discards written data that had not yet fit into the operating system's send
+   * buffer.
+   */
   dropQueued(): void {
     if (!this.followsProduction || !this.#isFull) return;
     this.#sendSide.truncate(
@@ -246,13 +294,19 @@ export class Endpoint {
     );
   }
 
-  /** In production, timing decides how much of the last writes the system has taken. */
+  /**
+   * Decides at random, once per connection, whether the operating system had accepted the process's last writes. In
+   * production, that depends on timing.
+   */
   #keepsLastWrites(): boolean {
     const { kernel } = this.#context;
     return kernel.chance(500_000, kernel.consumer("run"), this.start.connection, PURPOSE.netLastWrites);
   }
 
-  /** The process was killed. Unread data means a reset, as in Linux; else what was written goes out, then a FIN. */
+  /**
+   * Called when the process is killed or closes the socket. As on Linux, unread data causes a reset. Otherwise the
+   * endpoint sends the remaining data and then a FIN.
+   */
   orphan(): void {
     this.process = null;
     if (this.#unnoticed !== null) this.vanish();
@@ -275,14 +329,14 @@ export class Endpoint {
     this.#linger(Math.max(2 * this.#context.options.userTimeoutUs, this.followsLinux ? LINUX_ORPHAN_US : 0));
   }
 
-  /** Power loss: gone without a word. */
+  /** Removes the endpoint without sending anything to the peer, as after a power loss. */
   vanish(): void {
     this.process = null;
     this.#close(null);
     this.#leave();
   }
 
-  /** The peer opens a new connection between the same ports: it has forgotten this one. */
+  /** Ends this connection because the peer, which has lost its state, is opening a new one between the same ports. */
   supersede(): void {
     if (this.#state === "time-wait") this.#leave();
     else this.#fail("ECONNRESET", "was replaced by a new one after the peer had lost its memory");
@@ -298,7 +352,8 @@ export class Endpoint {
     this.#heardUs = this.#context.kernel.nowUs;
     this.#keepAlive?.heard();
     if (kind === "rst") {
-      // After `end`, the production host may only close its socket. A reset then comes in reply to the next write.
+      // After its `end`, the production host may close its socket without sending a RST. Model that by sometimes
+      // ignoring the RST on an idle connection; the next write then provokes another.
       const isIdle = this.followsProduction && this.receiveSide.hasFin && this.#timer === null;
       if (!isIdle || !this.#keepsLastWrites()) this.receiveReset();
       return;
@@ -324,7 +379,7 @@ export class Endpoint {
     if (this.#state === "open" && this.#sendSide.isFinAcked && this.receiveSide.hasFin) this.#finish(this.#isFinFirst);
   }
 
-  /** Sends what may be sent now. */
+  /** Sends as much queued data as the peer's window allows. */
   flushNow(): void {
     this.#isFlushPending = false;
     if (this.#state !== "open") return;
@@ -339,7 +394,7 @@ export class Endpoint {
     this.#arm(false);
   }
 
-  /** The retransmission timer has run out. */
+  /** Called when the retransmission timer expires. */
   retry(): void {
     this.#timer = null;
     const { kernel, options } = this.#context;
@@ -350,14 +405,16 @@ export class Endpoint {
       return;
     }
     this.#backoff++;
-    // All that is in flight counts as lost (RFC 6582, section 4): otherwise each segment would wait for a timeout.
+    // Treat all data in flight as lost (RFC 6582, section 4). Otherwise each segment would wait for its own timeout.
     this.#recoverSeq = this.#sendSide.nextSeq;
     if (this.#sendSide.oldest !== undefined) this.#retransmit();
     else if (this.#sendSide.isWindowClosed) this.#answer("probe");
     this.#arm(false);
   }
 
-  /** TIME-WAIT is over, or nobody has answered what a killed process left behind. */
+  /**
+   * Called when the linger timer expires: TIME-WAIT is over, or an orphaned connection did not finish closing in time.
+   */
   expire(): void {
     if (this.#state === "time-wait") this.#leave();
     else this.vanish();
@@ -420,11 +477,14 @@ export class Endpoint {
     this.#context.opened(this);
   }
 
-  /** Both directions have ended. `isFirst`: this side ended first, and the peer is still there. */
+  /**
+   * Closes the connection normally after both directions have ended. If `isFirst`, this side sent its FIN first, and so
+   * enters TIME-WAIT.
+   */
   #finish(isFirst: boolean): void {
     this.#close(null);
     if (isFirst) {
-      // The peer may not know yet that we have its FIN: stay and repeat the acknowledgement.
+      // The peer may not have received the acknowledgement of its FIN, so stay in TIME-WAIT to repeat it.
       this.#state = "time-wait";
       this.#linger(this.#context.options.userTimeoutUs);
     } else {
@@ -434,7 +494,8 @@ export class Endpoint {
   }
 
   #fail(code: "ETIMEDOUT" | "ECONNRESET" | "ECONNREFUSED", what: string): void {
-    // Node stops reading at the peer's FIN, so that only a write can fail afterwards, and Linux then reports EPIPE.
+    // Node stops reading at the peer's FIN. After that, only a write can detect a failure, and Linux then reports
+    // EPIPE.
     const isAfterEnd = this.followsProduction && this.receiveSide.hasFin && this.process !== null;
     const error = new NetError(
       isAfterEnd && code === "ECONNRESET" ? "EPIPE" : code,
@@ -464,7 +525,7 @@ export class Endpoint {
     this.setKeepAlive(null);
   }
 
-  /** Out of the tables: the connection takes no more segments. */
+  /** Removes the endpoint from its host's table, so that it receives no more segments. */
   #leave(): void {
     this.#state = "closed";
     if (this.#lingerTimer !== null) this.#context.kernel.cancel(this.#lingerTimer);
@@ -472,7 +533,9 @@ export class Endpoint {
     this.#context.forget(this);
   }
 
-  /** An event of the connection itself: it outlives the process. */
+  /**
+   * Returns an event of this endpoint that belongs to no process, so that it still runs after the process has ended.
+   */
   #own(kind: EventKind): Schedule {
     return { owner: null, kind, a: this, isSync: true, tieKey: this.start.tieKey };
   }
@@ -483,7 +546,10 @@ export class Endpoint {
     this.#lingerTimer = kernel.at(kernel.nowUs + forUs, this.#own(LINGER));
   }
 
-  /** When the process has returned, or later in this instant: so that small writes of one event share a segment. */
+  /**
+   * Schedules sending the queued data when the current handler returns, or later at the same instant. Small writes of
+   * one event can then share a segment.
+   */
   #flush(): void {
     if (this.#isFlushPending) return;
     this.#isFlushPending = true;
@@ -497,14 +563,17 @@ export class Endpoint {
     this.#arm(false);
   }
 
-  /** Begins a recovery, with the oldest unit alone. */
+  /** Starts loss recovery by retransmitting only the oldest unacknowledged segment. */
   #retransmit(): void {
     this.#resentSeq = 0;
     this.#resendCount = 1;
     this.#recover();
   }
 
-  /** Slow start (RFC 5681, section 3.1): once all that was sent again is acknowledged, twice as much follows. */
+  /**
+   * Continues loss recovery with slow start (RFC 5681, section 3.1): once all retransmitted segments are acknowledged,
+   * it retransmits twice as many.
+   */
   #recover(): void {
     if (this.#sendSide.ackedSeq < this.#resentSeq) return;
     for (const unit of this.#sendSide.oldestUnits(this.#resendCount)) {
@@ -528,13 +597,19 @@ export class Endpoint {
     this.#context.transmit(this, kind, this.#sendSide.nextSeq, null);
   }
 
-  /** Every segment acknowledges what has come and tells the window. */
+  /**
+   * Called for each outgoing segment. Every segment carries the acknowledgement and the window, so no separate
+   * acknowledgement is due afterwards.
+   */
   #noteAcked(): void {
     this.#isAckDue = false;
     this.#windowTold = this.receiveSide.windowBytes;
   }
 
-  /** Keeps the retransmission timer running exactly while something waits for an answer. */
+  /**
+   * Starts or stops the retransmission timer, so that it runs exactly while a segment is unacknowledged or the peer's
+   * window is closed. `isRestart` also restarts a running timer.
+   */
   #arm(isRestart: boolean): void {
     const { kernel, options } = this.#context;
     const isNeeded = this.#sendSide.oldest !== undefined || this.#sendSide.isWindowClosed;

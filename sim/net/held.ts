@@ -1,4 +1,4 @@
-/** A hold of chosen messages, each of which the test can deliver or drop. */
+/** Holds selected messages, so that a test can deliver or drop each one individually. */
 import type { ActiveFault } from "../kernel.ts";
 import type { Packet } from "./link.ts";
 import type { Segment } from "./segment.ts";
@@ -6,11 +6,11 @@ import type { Wire } from "./wire.ts";
 
 /** A datagram, or a segment of a TCP connection. TCP resends a segment that is held or dropped. */
 export type NetworkMessage = {
-  /** The host that sent it. */
+  /** The name of the sending host. */
   readonly from: string;
-  /** The host that it is for. */
+  /** The name of the destination host. */
   readonly to: string;
-  /** The type that its codec gives it. For a segment: "syn", "data", "ack", "fin", "probe" or "rst". */
+  /** The message type according to its codec. For a TCP segment: "syn", "data", "ack", "fin", "probe" or "rst". */
   readonly type: string;
   /** The message as it was sent, or the bytes of a segment. It must not be changed. */
   readonly content: unknown;
@@ -18,31 +18,37 @@ export type NetworkMessage = {
   readonly text: string;
 };
 
-/** What the predicate of a hold gets. */
+/** A message as it is passed to the predicate that selects which messages to hold. */
 export type OfferedMessage = NetworkMessage & {
-  /** The whole text of the writes that a segment is a part of, however TCP has split them. For a datagram, its `text`. */
+  /**
+   * For a TCP segment, the full text of the writes that it contains parts of, however TCP has split them. For a
+   * datagram, the same as `text`.
+   */
   readonly wholeText: string;
 };
 
-/** A message that waits for a decision. A second decision throws. */
+/** A held message, which waits until `deliver` or `drop` is called. A second call of either throws. */
 export type HeldMessage = NetworkMessage & {
-  /** Lets it arrive now, unless another fault stops it. */
+  /** Delivers the message now, unless another fault stops it. */
   deliver(): void;
-  /** Loses it. */
+  /** Drops the message. */
   drop(): void;
 };
 
 export type HoldOptions = {
   readonly fault: ActiveFault;
-  /** The hold keeps its waiting messages here. */
+  /** The set in which the currently held messages are stored. The caller can inspect it. */
   readonly held: Set<HeldMessage>;
   readonly matches: (message: OfferedMessage) => boolean;
   readonly onChoice: (text: string) => void;
-  /** For an error of `matches`, which would otherwise crash the receiver. */
+  /** Called with any error that `matches` throws. Such an error would otherwise crash the receiving host. */
   readonly onError: (error: unknown) => void;
 };
 
-/** Returns the function that delivers the remaining messages, and ends the hold. */
+/**
+ * Starts holding the arriving messages that `matches` selects. Returns a function that ends the hold and delivers the
+ * remaining messages.
+ */
 export function holdMessages(wire: Wire, { fault, held, matches, onChoice, onError }: HoldOptions): () => void {
   const seen = new Map<Packet, HeldMessage>();
   const filter = (packet: Packet): ActiveFault | null => {
@@ -86,7 +92,7 @@ function contentOf({ payload, snapshot, sender }: Packet): unknown {
   try {
     return snapshot === null || snapshot.matches(payload) ? payload : snapshot.decodeWith(sender!.codec);
   } catch {
-    // A codec need not decode what it encodes.
+    // A codec may be unable to decode its own output, so fall back to the original object.
     return payload;
   }
 }

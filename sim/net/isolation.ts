@@ -1,4 +1,7 @@
-/** Notifies a program when its host is cut off from all others and when that ends, as a device's operating system does. */
+/**
+ * Notifies a program when its host is cut off from all other hosts, and when that ends, as the operating system of a
+ * mobile device does.
+ */
 import type { Net } from "../host.ts";
 import type { ActiveFault, EventKind, Incarnation, Kernel } from "../kernel.ts";
 import type { Topology } from "./topology.ts";
@@ -9,14 +12,17 @@ const CHANGE: EventKind = { name: "net.isolation", sync: false, run: (check) => 
 
 const watchers = new WeakMap<Net, (listener: Listener) => boolean>();
 
-/** Returns whether the host is isolated now. `listener` gets each change in an event of this boot. */
+/**
+ * Returns whether the host is cut off from all other hosts now. `listener` is called at each later change, in an event
+ * of the current boot.
+ */
 export function watchIsolation(net: Net, listener: Listener): boolean {
   const watch = watchers.get(net);
   if (watch === undefined) throw new TypeError("Only the network of a simulated host can report that it is offline.");
   return watch(listener);
 }
 
-/** Makes `watchIsolation` work for `net`, which it returns. */
+/** Enables `watchIsolation` for `net`, and returns `net`. */
 export function withIsolation(net: Net, kernel: Kernel, topology: Topology, owner: Incarnation): Net {
   const host = topology.hostAt(owner.hostIndex);
   const observe = (): boolean => {

@@ -1,13 +1,16 @@
-/** TCP keep-alive (RFC 9293, section 3.8.4): how an end that only waits finds out that its peer is gone. */
+/** Implements TCP keep-alive (RFC 9293, section 3.8.4), with which an idle endpoint detects that its peer is gone. */
 import type { KeepAliveOptions } from "../host.ts";
 import type { EventId, EventKind, Kernel } from "../kernel.ts";
 import { assertInteger } from "../arguments.ts";
 
 export type Probed = {
   readonly tieKey: number;
-  /** When the last segment of the peer came, before keep-alive was turned on. */
+  /** The time at which the last segment from the peer arrived before keep-alive was enabled. */
   readonly heardUs: number;
-  /** Retransmission is at work, and has a limit of its own. */
+  /**
+   * True while the retransmission timer is running. No probes are sent then, because retransmission has its own
+   * timeout.
+   */
   isSending(): boolean;
   probe(): void;
   giveUp(): void;
@@ -31,7 +34,7 @@ export class KeepAlive {
     this.#timer = this.#after(Math.max(0, probed.heardUs + options.idleUs - kernel.nowUs));
   }
 
-  /** A segment of the peer has come. */
+  /** Called when a segment from the peer arrives. Restarts the idle timer. */
   heard(): void {
     this.#unanswered = 0;
     this.#timer = this.#kernel.move(this.#timer, this.#kernel.nowUs + this.#options.idleUs);

@@ -1,7 +1,7 @@
 /**
- * Latencies in whole microseconds, from keyed 32-bit outcomes.
+ * Draws network latencies in whole microseconds from 32-bit random outcomes.
  *
- * A draw costs one outcome, and a second one only for the slow tail.
+ * A latency needs one outcome, and a second one only if it falls in the slow tail.
  */
 import { scale } from "../hash.ts";
 import type { Consumer, Kernel } from "../kernel.ts";
@@ -10,21 +10,24 @@ import type { Latency } from "./properties.ts";
 
 const TWO_32 = 4_294_967_296;
 
-/** A Latency ready to draw from. */
+/** A latency distribution, with the values that each draw needs precomputed. */
 export type CompiledLatency = {
   readonly isExponential: boolean;
   readonly minUs: number;
-  /** Uniform: the number of values. Exponential: the mean above minUs. */
+  /** For a uniform distribution, the number of possible values. For an exponential one, the mean minus `minUs`. */
   readonly spanUs: number;
-  /** Outcomes from here up take the slow tail. */
+  /** A 32-bit random outcome at or above this value selects the slow tail of the distribution. */
   readonly tailFrom: number;
   readonly tailSpanUs: number;
 };
 
-/** The purposes of the keyed outcomes for the usual case and for the slow tail. */
+/** The `PURPOSE` numbers that key the two random draws of a latency: the usual draw, and the draw for the slow tail. */
 export type LatencyPurposes = { readonly usual: number; readonly tail: number };
 
-/** `times` multiplies every time of the latency, as a slow link does. */
+/**
+ * Precomputes a latency distribution for drawing. All its durations are multiplied by `times`, which models a slow
+ * link.
+ */
 export function compileLatency(latency: Latency, times = 1): CompiledLatency {
   const isConstant = latency.shape === "constant";
   const isExponential = latency.shape === "exponential";
@@ -40,12 +43,12 @@ export function compileLatency(latency: Latency, times = 1): CompiledLatency {
   };
 }
 
-/** Outcomes below this value have the given probability. */
+/** Returns the value below which a uniform 32-bit outcome falls with the given probability. */
 export function threshold(perMillion: number): number {
   return Math.floor((perMillion * TWO_32) / 1_000_000);
 }
 
-/** The least and the most that `drawLatencyUs` can return. */
+/** Returns the minimum and the maximum latency that `drawLatencyUs` can return for this distribution. */
 export function rangeOf({ minUs, spanUs, isExponential, tailSpanUs }: CompiledLatency): {
   minUs: number;
   maxUs: number;

@@ -1,8 +1,8 @@
 /**
- * Links, flows and packets: the records of what is on the wire.
+ * Defines links, flows and packets, which represent the traffic on the simulated network.
  *
- * A link is one direction between two hosts and exists from its first packet on. A flow numbers the packets whose
- * fates are keyed together: the datagrams of a link, or one direction of one connection.
+ * A link is one direction between two hosts, and is created for its first packet. A flow is a sequence of numbered
+ * packets whose random draws share one key: the datagrams of a link, or one direction of one connection.
  */
 import type { PlainData } from "../host.ts";
 import { assertInvariant } from "../invariant.ts";
@@ -16,51 +16,62 @@ export type Link = {
   readonly from: NetHost;
   readonly to: NetHost;
   /**
-   * Also the place of the link in the digest and its tie key: packets of one link that arrive together keep their
-   * order.
+   * A unique number for the link, which identifies it in the digest. It is also the tie key of its events, so packets
+   * of one link that arrive at the same time keep their order.
    */
   readonly key: number;
-  /** The datagrams of this link. */
+  /** The flow that carries all datagrams of this link. */
   readonly flow: Flow;
   own: LinkProperties;
   effective: Effective;
-  /** When the last byte that was queued will have left. */
+  /** The time at which the link will have finished transmitting all queued bytes. */
   busyUntilUs: number;
-  /** The same at the link's own bandwidth, without rules: what is later than that is later because of a rule. */
+  /**
+   * The time at which the link would finish transmitting at its own bandwidth, without fault rules. Any delay beyond it
+   * is an effect of a rule.
+   */
   ownBusyUntilUs: number;
-  /** Invariant: inFlight[i].slot === i. */
+  /** The packets in transit on this link. Invariant: inFlight[i].slot === i. */
   readonly inFlight: Packet[];
-  /** What a hold keeps, in the order it came. */
+  /** The packets that a hold is keeping back, in the order in which they were held. */
   held: Packet[];
   /** How many connections were opened in this direction. */
   connectionCount: number;
-  /** Resets that belong to no connection; made at the first. */
+  /** The flow for RST segments that belong to no connection. Null until the first one is sent. */
   strays: Flow | null;
-  /** Where the last datagram went, as most of a link do; it may have been closed since. */
+  /**
+   * Caches the socket to which the link's last datagram went, because most datagrams of a link go to the same socket.
+   * It may have been closed since.
+   */
   lastPort: DatagramPort | null;
 };
 
 export type Flow = {
   readonly link: Link;
-  /** Small and unique in a run: rules remember bursts by it. */
+  /** A small number that identifies the flow within a run. Fault rules use it to track bursts for each flow. */
   readonly number: number;
   readonly consumer: Consumer;
   nextOrdinal: number;
-  /** The highest ordinal that has arrived: a lower one after it was overtaken. */
+  /**
+   * The highest ordinal of the flow's packets that have arrived. A packet with a lower ordinal that arrives later was
+   * overtaken.
+   */
   highestArrived: number;
-  /** A flow in order never lets a packet arrive before one sent earlier, unless reordering says so. */
+  /**
+   * If true, a packet never arrives before an earlier packet of the flow, unless reordering is configured or injected.
+   */
   readonly isOrdered: boolean;
   lastArriveUs: number;
 };
 
-/** What happens to packets at their ends. */
+/** The interface through which the wire hands packets to their protocol: datagrams or connections. */
 export type Protocol = {
-  /** Schedules the arrival at packet.arriveUs and returns the event. */
+  /** Schedules the packet's arrival at `packet.arriveUs`, and returns the ID of that event. */
   schedule(packet: Packet): EventId;
-  /** Whether somebody at the target would take the packet if it arrived now. */
+  /** True if a socket at the destination would receive the packet if it arrived now. */
   isAwaited(packet: Packet): boolean;
   dropped?(packet: Packet): void;
-  /** For the trace. */
+  /** Returns the fields that describe the packet in trace records. */
   describe(packet: Packet): { readonly [key: string]: PlainData };
 };
 
@@ -72,27 +83,30 @@ export type Packet = {
   readonly isCopy: boolean;
   /** The datagram's message, or the segment of a connection. */
   readonly payload: unknown;
-  /** Datagrams: the socket that sent it, and the port it goes to. */
+  /** For a datagram, the socket that sent it; `port` is the destination port. Null for a segment of a connection. */
   readonly sender: DatagramPort | null;
   readonly port: number;
-  /** Datagrams in runs that copy. The sender may have changed `payload` since. */
+  /**
+   * A copy of the datagram's message from the time of sending, because the sender may change `payload` later. Null for
+   * segments, and in runs that do not copy messages.
+   */
   snapshot: Snapshot | null;
-  /** Whether the triggers of the plan have seen it. */
+  /** True once the packet's arrival has been reported to the fault triggers. */
   isOffered: boolean;
   sentUs: number;
   arriveUs: number;
   event: EventId;
-  /** Its place in link.inFlight; -1 when it is not in flight. */
+  /** The packet's index in `link.inFlight`, or -1 if it is not in flight. */
   slot: number;
   isDamaged: boolean;
-  /** At most this many bits are flipped. */
+  /** Maximum number of bits that are flipped if the packet is corrupted. */
   damageBitsMax: number;
-  /** Whom to credit once the packet arrives: for its delay, for being a copy. */
+  /** The faults that delayed or duplicated this packet. Each counts an effect when the packet arrives. */
   credits: ActiveFault[] | null;
   damageFault: ActiveFault | null;
-  /** Whom to credit if it was overtaken. */
+  /** The fault that counts an effect if a later packet overtakes this one, or null. */
   reorderFault: ActiveFault | null;
-  /** Whose hold kept it last. */
+  /** The fault that last held this packet, or null. */
   holdFault: ActiveFault | null;
 };
 
@@ -113,7 +127,7 @@ export function makeLink(
     from,
     to,
     key: linkKey(from.index, to.index),
-    flow: undefined as unknown as Flow, // set below: the two refer to each other
+    flow: undefined as unknown as Flow, // Set below, because the link and its flow refer to each other.
     own,
     effective,
     busyUntilUs: 0,
@@ -143,13 +157,13 @@ export function makeFlow(link: Link, start: FlowStart, isOrdered: boolean): Flow
 }
 
 /**
- * No integer: so the engine gives these fields a representation for floating point from the start. Times and event ids
- * outgrow its small integers in the middle of a run, and changing the layout of every packet then costs 1 us each
- * (measured).
+ * Placeholder for the times and the event ID of a packet. It is not an integer, so that V8 stores these fields as
+ * floating point from the start. Their values outgrow V8's small integers during a run, and changing the layout then
+ * costs 1 us per packet (measured).
  */
 const NOT_YET = -0.5;
 
-/** The next packet of its flow. */
+/** Creates a packet, by default with the next ordinal of its flow. */
 export function makePacket(
   protocol: Protocol,
   flow: Flow,
@@ -183,7 +197,10 @@ export function makePacket(
   };
 }
 
-/** A spread would give the copy another hidden class, which slows down every function that reads packets. */
+/**
+ * Returns a duplicate of a packet. It does not use a spread, which would give the copy a different hidden class and
+ * slow down every function that reads packets.
+ */
 export function copyPacket(packet: Packet): Packet {
   const { protocol, flow, sizeBytes, payload, sender, port, ordinal, credits } = packet;
   const copy = makePacket(protocol, flow, sizeBytes, payload, sender, port, ordinal);
@@ -195,10 +212,10 @@ export function addToFlight(link: Link, packet: Packet): void {
   link.inFlight.push(packet);
 }
 
-/** Takes a packet out of its link's list; the last one moves into its place. */
+/** Removes a packet from its link's `inFlight` list, by moving the list's last packet into its slot. */
 export function removeFromFlight(packet: Packet): void {
   const { inFlight } = packet.flow.link;
-  const last = inFlight.pop()!; // the packet itself is in the list
+  const last = inFlight.pop()!; // The list contains at least this packet.
   if (last !== packet) {
     inFlight[packet.slot] = last;
     last.slot = packet.slot;
@@ -206,7 +223,7 @@ export function removeFromFlight(packet: Packet): void {
   packet.slot = -1;
 }
 
-/** Throws when a packet in flight is not where it says. */
+/** Throws if the `slot` of a packet in flight differs from its index in the link's list. */
 export function assertFlight({ inFlight, from, to }: Link): void {
   inFlight.forEach(({ slot }, i) => {
     assertInvariant(slot === i, `packet ${i} in flight from ${from.name} to ${to.name} is in slot ${slot}`);

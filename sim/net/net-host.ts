@@ -1,5 +1,6 @@
 /**
- * What the network keeps for a host: its ports and its links. The operating system's side; incarnations come and go.
+ * The network state of one host: its ports, connections and links. It belongs to the operating system, and so persists
+ * across boots of the program.
  */
 import { behavioursOn } from "../behaviours.ts";
 import type { Address, Codec } from "../host.ts";
@@ -13,29 +14,35 @@ import type { ListenerState } from "./streams.ts";
 export type NetHost = {
   readonly index: number;
   readonly name: string;
-  /** The boot that is up now. */
+  /** The boot that is running on the host, or null if no process is running. */
   incarnation: Incarnation | null;
-  /** False before the first boot and after a power loss: then nothing answers. A killed process leaves it true. */
+  /**
+   * True if the host's operating system is running and responds to packets. False before the first boot and after a
+   * power loss, but not after a kill.
+   */
   isSystemUp: boolean;
   readonly datagramPorts: Map<number, DatagramPort>;
   nextDatagramPort: number;
   nextListenerPort: number;
-  /** Bytes of datagrams sent from here, lost ones included. */
+  /** The total size of the datagrams that this host has sent, including lost ones. */
   datagramBytesSent: number;
-  /** Datagrams that arrived while the host is paused, in order. */
+  /** The datagrams that have arrived while the host is paused, in order of arrival. */
   waiting: Packet[];
   readonly listeners: Map<number, ListenerState>;
-  /** By local port, remote host and remote port. */
+  /** The host's TCP endpoints, by a key that combines the local port, the remote host and the remote port. */
   readonly endpoints: Map<number, Endpoint>;
   nextStreamPort: number;
-  /** The faults that keep its process from reading streams. */
+  /** The active faults that keep the host's process from reading its connections. */
   readerStalls: readonly ActiveFault[];
-  /** The connections that wait for the end of a stall. A closed one is no longer in `endpoints`. */
+  /**
+   * The endpoints that have events waiting for a reader stall to end. They are listed here because a closed endpoint is
+   * no longer in `endpoints`.
+   */
   readonly stalled: Set<Endpoint>;
-  /** Outgoing links by the name of the target; only those that were used. */
+  /** The outgoing links that have been used, by the name of the destination host. */
   readonly linksByName: Map<string, Link>;
   readonly linksIn: Link[];
-  /** By port, for reports only. */
+  /** How far the attempts to reach each port have got, by port number. Used only for diagnostics. */
   readonly contacts: Map<number, Contact>;
 };
 
@@ -49,7 +56,7 @@ export type DatagramPort = {
   isOpen: boolean;
 };
 
-/** The first of the ports that the system chooses (RFC 6335, dynamic ports). */
+/** The lowest port that the operating system assigns automatically (RFC 6335, dynamic ports). */
 export const PORT_DYNAMIC_MIN = 49_152;
 export const PORT_MAX = 65_535;
 
@@ -75,12 +82,15 @@ export function makeNetHost(index: number, name: string): NetHost {
   };
 }
 
-/** True in one run of four, so that a program can rely neither on getting a new port nor on its previous one. */
+/**
+ * True if this run reuses automatically assigned ports. A quarter of the runs do, so that a program can rely neither on
+ * getting a new port nor on getting its previous one.
+ */
 export function variesPorts(kernel: Kernel): boolean {
   return behavioursOn(kernel).variesPorts && kernel.chance(250_000, kernel.consumer("run"), 0, PURPOSE.netPort);
 }
 
-/** The next dynamic port from `next` on that is not taken; null when all are. */
+/** Returns the first free dynamic port from `next` on, wrapping around. Returns null if all are taken. */
 export function freePort(next: number, isTaken: (port: number) => boolean): number | null {
   for (let tried = 0; tried <= PORT_MAX - PORT_DYNAMIC_MIN; tried++) {
     const port = PORT_DYNAMIC_MIN + ((next - PORT_DYNAMIC_MIN + tried) % (PORT_MAX - PORT_DYNAMIC_MIN + 1));

@@ -30,7 +30,10 @@ export type NetworkOptions = {
   readonly link?: Partial<LinkProperties>;
   /** The buffers and timers of connections. Omitted ones keep their defaults. */
   readonly stream?: Partial<StreamOptions>;
-  /** A process accepts waiting connections oldest first, as on Linux. Default: false, so the seed decides. */
+  /**
+   * If true, a process accepts waiting connections oldest first, as on Linux. Default: false, so the seed determines
+   * the order.
+   */
   readonly acceptsInOrder?: boolean;
 };
 
@@ -41,7 +44,7 @@ export class Network {
   readonly #datagrams: Datagrams;
   readonly #streams: Streams;
 
-  /** Throws RangeError for a property out of bounds. */
+  /** Creates the network. Throws RangeError if an option is out of range. */
   constructor(kernel: Kernel, options: NetworkOptions = {}) {
     this.#kernel = kernel;
     this.#topology = new Topology({ ...LINK_DEFAULT, ...options.link });
@@ -52,17 +55,17 @@ export class Network {
     this.#streams.acceptsInOrder = options.acceptsInOrder === true;
   }
 
-  /** For deep checks: throws when the records of the network contradict each other. */
+  /** Throws if the network's internal state is inconsistent. Only runs with deep checks call it. */
   assertSound(): void {
     this.#topology.assertSound();
   }
 
-  /** Names a host; its index is the one its incarnations carry. */
+  /** Registers a host. `index` must equal the `hostIndex` of that host's incarnations. */
   addHost(index: number, name: string): void {
     this.#topology.addHost(makeNetHost(index, name));
   }
 
-  /** The network as this boot of a host sees it. */
+  /** Connects a new boot of a host to the network, and returns the `Net` for its program. */
   attach(incarnation: Incarnation): Net {
     const host = this.#topology.hostAt(incarnation.hostIndex);
     const kernel = this.#kernel;
@@ -118,12 +121,15 @@ export class Network {
     this.#datagrams.watchers.push(onDelivery);
   }
 
-  /** Calls back with each datagram and the codecs of both ends, before its sender has changed it. */
+  /**
+   * Registers a check that is called with each datagram and the codecs of both ends, before the sender can modify the
+   * message.
+   */
   checkCodecsWith(check: CheckCodec): void {
     this.#datagrams.checkCodec = check;
   }
 
-  /** Tells the meter of everything that programs send. */
+  /** Reports everything that programs send to `meter`. */
   measureWith(meter: Meter): void {
     this.#datagrams.meter = meter;
     this.#streams.meter = meter;
@@ -134,17 +140,20 @@ export class Network {
     this.#datagrams.onOversized = onOversized;
   }
 
-  /** Datagrams sent so far, lost ones included. */
+  /** The number of datagrams sent so far, including lost ones. */
   get datagramsSent(): number {
     return this.#topology.datagramsSent;
   }
 
-  /** Bytes of datagrams that the host has sent so far, lost ones included. */
+  /** Returns the total size of the datagrams that the host has sent so far, including lost ones. */
   datagramBytesSent(machine: { readonly index: number }): number {
     return this.#topology.hostAt(machine.index).datagramBytesSent;
   }
 
-  /** A description of each socket that the process of the host has open, without the ports that the system chose. */
+  /**
+   * Returns a description of each socket that the host's process has open. The descriptions omit automatically assigned
+   * port numbers.
+   */
   openSockets(machine: { readonly index: number }): string[] {
     const { datagramPorts, listeners, endpoints } = this.#topology.hostAt(machine.index);
     const connections = [...endpoints.values()].filter(
@@ -159,53 +168,68 @@ export class Network {
     ];
   }
 
-  /** Connections that the process of the host keeps open although their other end is gone. */
+  /** Returns the number of connections that the host's process keeps open although their other end is gone. */
   deadConnections(machine: { readonly index: number }): number {
     return this.#streams.countDead(this.#topology.hostAt(machine.index));
   }
 
-  /** Connections that a process has open, although the other end is gone and no word of that has arrived. */
+  /**
+   * Returns the connections that a process has open although the other end is gone, and for which no FIN or RST has
+   * arrived.
+   */
   halfOpenConnections(): HalfOpen[] {
     return this.#topology.hosts.flatMap(halfOpenOf);
   }
 
-  /** Whether a process has a connection open that a `blackhole` has hit. */
+  /** True if some process has a connection open that a `blackhole` fault has affected. */
   get hasSilencedConnection(): boolean {
     return this.#endpoints().some((end) => this.#streams.breaks.isSilenced(end));
   }
 
-  /** Whether a connection waits to send a lost segment again. */
+  /** True if some connection has had a retransmission timeout and is still waiting to retry. */
   get isRetransmitting(): boolean {
     return this.#endpoints().some((end) => end.isRetransmitting);
   }
 
-  /** When a datagram was last lost, on its way or with the process that may have received it. Otherwise -1. */
+  /**
+   * The last time at which a datagram was lost, in transit or through the crash of a process that may have received it.
+   * It is -1 if that never happened.
+   */
   get datagramLostUs(): number {
     return this.#datagrams.lostUs;
   }
 
-  /** The ports that programs have tried to reach, and that have never answered. */
+  /** Returns the ports that programs have tried to reach, and that have never replied. */
   unansweredPorts(): Unanswered[] {
     return this.#topology.hosts.flatMap(unansweredOf);
   }
 
-  /** TCP connections established so far between different hosts. */
+  /** The number of TCP connections established so far between different hosts. */
   get connectionsOpened(): number {
     return this.#streams.breaks.openedCount;
   }
 
-  /** Those of them that a fault, a timeout or the end of the peer's process broke while a program used them. */
+  /**
+   * The number of TCP connections that a fault, a timeout or the end of the peer's process broke while a program was
+   * using them.
+   */
   get connectionsBroken(): number {
     return this.#streams.breaks.brokenCount;
   }
 
-  /** During the `message` point of a connection, its number for `breakConnections`. */
+  /**
+   * While the `message` trigger point of a connection is being reported, the number of that connection, for use with
+   * `breakConnections`. Otherwise undefined.
+   */
   get connectionAtPoint(): number | undefined {
     const { offered, breaks } = this.#streams;
     return offered === null ? undefined : breaks.numberOf(offered);
   }
 
-  /** During the `message` point of a datagram, reads the name that its codec describes it by; null if it has none. */
+  /**
+   * While the `message` trigger point of a datagram is being reported, a function that returns the name from its
+   * codec's `describe`. Null otherwise, or if the codec has no `describe`.
+   */
   get nameAtPoint(): (() => string | undefined) | null {
     const { offered } = this.#datagrams;
     return offered === null ? null : () => describedName(offered);
@@ -221,7 +245,7 @@ export class Network {
     return this.#streams.stallReaders(this.#topology.hostAt(machine.index), fault);
   }
 
-  /** Stops chosen messages as they arrive, and returns the function that releases them. */
+  /** Holds selected messages as they arrive, and returns the function that releases them. */
   holdMessages(options: HoldOptions): () => void {
     return holdMessages(this.#wire, options);
   }

@@ -1,6 +1,7 @@
 /**
- * What the process at one end of a connection is told, and in which order. Each telling is an event of its own, owned
- * by the process: so it waits while the process is paused and never reaches one that has ended.
+ * Determines which connection events (open, data, end, drain, close) a process receives, and in which order. Each is
+ * delivered in a simulator event that the process owns, so it waits while the process is paused, and is dropped if the
+ * process has ended.
  */
 import { checkedConnection } from "../arguments.ts";
 import type { Address, Connection, ConnectionHandlers } from "../host.ts";
@@ -11,20 +12,25 @@ import type { Endpoint } from "./endpoint.ts";
 export type ProcessSide = {
   readonly incarnation: Incarnation;
   readonly connection: Connection;
-  /** Until it has been called. */
+  /** Creates the connection's handlers. Null once it has been called. */
   makeHandlers: ((connection: Connection) => ConnectionHandlers) | null;
-  /** Of a connect, until it is settled. */
+  /**
+   * The callbacks that settle the promise of `connect`. Null for an accepted connection, and once the promise is
+   * settled.
+   */
   promise: { readonly resolve: (connection: Connection) => void; readonly reject: (error: Error) => void } | null;
   handlers: ConnectionHandlers | null;
   isOpen: boolean;
-  /** The process does not read. */
+  /** True if the process has paused reading from the connection. */
   isPaused: boolean;
   isDrainDue: boolean;
   isEndTold: boolean;
   isCloseTold: boolean;
-  /** An event that will tell the next thing is pending. */
+  /** True if a simulator event is scheduled to deliver the next connection event to the process. */
   isScheduled: boolean;
-  /** Counted only for a trace, in which they match writes with reads. */
+  /**
+   * The number of bytes written so far. It and `readBytes` are counted only in traced runs, to match writes with reads.
+   */
   writtenBytes: number;
   readBytes: number;
 };
@@ -45,7 +51,7 @@ export function makeProcessSide(
     write: (bytes) => {
       if (!kernel.enter(incarnation)) return false;
       if (configOf(kernel).hasCommandPoints) endpoint.offerCommand(bytes);
-      // A trigger may have ended the process.
+      // A fault triggered by this command may have killed the process.
       if (!incarnation.isAlive) return false;
       if (kernel.isTracing) traceWrite(kernel, endpoint, side, bytes);
       return endpoint.write(bytes);
@@ -68,7 +74,7 @@ export function makeProcessSide(
       endpoint.resumed();
     },
     close: () => {
-      // A process that was killed leaves its connections in the same way.
+      // Closing the socket has the same effect on the connection as killing the process.
       if (kernel.enter(incarnation) && endpoint.process === side) endpoint.orphan();
     },
   };
@@ -102,7 +108,7 @@ function traceWrite(kernel: Kernel, { start }: Endpoint, side: ProcessSide, byte
   kernel.trace("net.write", host.name, { to: peer.name, length: bytes.length, ...place, ...decoded, code });
 }
 
-/** Call it before the telling is taken. */
+/** Adds a trace record for a connection event. Call it before the event is delivered to the process. */
 export function traceTelling(kernel: Kernel, endpoint: Endpoint, side: ProcessSide, telling: Telling): void {
   const { host, peer, localPort, remotePort, state } = endpoint.start;
   if (telling === "data") side.readBytes += endpoint.receiveSide.readyBytes;
@@ -117,7 +123,10 @@ export function traceTelling(kernel: Kernel, endpoint: Endpoint, side: ProcessSi
 
 export type Telling = "open" | "refused" | "data" | "end" | "drain" | "close";
 
-/** What the process should hear next: data before the end, everything before the close. */
+/**
+ * Returns the next connection event to deliver to the process, or null if there is none. Data precedes the end of the
+ * stream, and the close is last.
+ */
 export function nextTelling(
   endpoint: Endpoint,
   side: ProcessSide,
@@ -134,7 +143,10 @@ export function nextTelling(
   return closeError !== undefined && !side.isCloseTold ? "close" : null;
 }
 
-/** Marks the telling as done and returns the call that does it; nothing of the process runs before that call. */
+/**
+ * Marks a connection event as delivered, and returns the function that delivers it. No code of the process runs until
+ * that function is called.
+ */
 export function takeTelling(endpoint: Endpoint, side: ProcessSide, telling: Telling): () => void | Promise<void> {
   switch (telling) {
     case "open":
@@ -143,12 +155,12 @@ export function takeTelling(endpoint: Endpoint, side: ProcessSide, telling: Tell
       const { promise } = side;
       side.promise = null;
       side.isOpen = false;
-      return () => promise!.reject(endpoint.closeError!); // "refused" is told only with both
+      return () => promise!.reject(endpoint.closeError!); // "refused" implies that both are set.
     }
     case "data": {
       const bytes = endpoint.receiveSide.read();
       endpoint.afterRead();
-      return () => side.handlers!.onData(bytes); // told after "open"
+      return () => side.handlers!.onData(bytes); // "open" has set the handlers.
     }
     case "end":
       side.isEndTold = true;
@@ -162,13 +174,16 @@ export function takeTelling(endpoint: Endpoint, side: ProcessSide, telling: Tell
   }
 }
 
-/** Handlers first, then the promise of connect: both in one event of the caller. */
+/**
+ * Returns the function that delivers the "open" event. It creates the connection's handlers, and then resolves the
+ * promise of `connect`, if any.
+ */
 function takeOpen(side: ProcessSide): () => void {
   const { makeHandlers, promise } = side;
   side.makeHandlers = null;
   side.promise = null;
   return () => {
-    side.handlers = makeHandlers!(side.connection); // "open" is told only with it
+    side.handlers = makeHandlers!(side.connection); // "open" implies that it is set.
     promise?.resolve(side.connection);
   };
 }

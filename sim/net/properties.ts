@@ -1,16 +1,20 @@
 /**
- * What one direction of one link is like, and what a rule may do to it.
+ * Defines the properties of one direction of a link, and the ways in which a fault rule can change them.
  *
- * The numbers are plain data, so that a plan, a scenario's settings and a repro can hold them. Rates are integers in
- * parts per million, times are integers of microseconds, bandwidth is in bytes per second.
+ * They are plain data, so that plans, scenario settings and repros can store them. Rates are integers in parts per
+ * million, times are integer microseconds, and bandwidth is in bytes per second.
  */
 import { assertInteger } from "../arguments.ts";
 
 /**
- * How long a packet travels. `constant`: always meanUs. `uniform`: from minUs to 2 * meanUs - minUs. `exponential`:
- * minUs plus an exponential with the mean meanUs - minUs, cut at 22 times that (the end of a 32-bit draw). One packet
- * in 1,000,000 / tailPerMillion instead takes a uniform time from minUs to tailUsMax, as in FoundationDB's simulator
- * (sim2.cpp, halfLatency).
+ * The distribution of a packet's travel time.
+ *
+ * - `constant`: always `meanUs`.
+ * - `uniform`: from `minUs` to `2 * meanUs - minUs`.
+ * - `exponential`: `minUs` plus an exponential variable with mean `meanUs - minUs`, capped at 20 times that mean.
+ *
+ * A share of `tailPerMillion` of the packets instead takes a uniform time from `minUs` to `tailUsMax`, as in
+ * FoundationDB's simulator (sim2.cpp, halfLatency).
  */
 export type Latency = {
   readonly shape: "constant" | "uniform" | "exponential";
@@ -23,7 +27,7 @@ export type Latency = {
 /** Which packet is dropped when a link is full: the new one, or a random one among it and those in flight. */
 export type Overflow = "tail" | "random";
 
-/** The properties of one direction of a link when no rule is on it. */
+/** The properties of one direction of a link when no fault rule applies to it. */
 export type LinkProperties = {
   /** The travel time of a packet. In a scenario, the default follows the setting `latencyUs`. */
   readonly latency: Latency;
@@ -33,11 +37,14 @@ export type LinkProperties = {
   readonly duplicatePerMillion: number;
   /** The share of packets with 1 to 32 flipped bits. Each further bit is half as likely. Default: 0. */
   readonly corruptPerMillion: number;
-  /** The share of packets that get an extra delay. Default: 0. */
+  /** The share of packets that get an extra delay, so that later packets can overtake them. Default: 0. */
   readonly reorderPerMillion: number;
-  /** The extra delay of a reordered packet is uniform from 1 to this. Default: 10 ms. */
+  /** The maximum extra delay of a reordered packet. The delay is uniform from 1 µs to this value. Default: 10 ms. */
   readonly reorderDelayUsMax: number;
-  /** Packets queue behind each other at this rate. A segment counts 40 extra bytes. Default: null, for no limit. */
+  /**
+   * The link's bandwidth. Packets queue behind each other at this rate, and a TCP segment counts 40 extra bytes.
+   * Default: null, for no limit.
+   */
   readonly bytesPerSecond: number | null;
   /** How many packets may be in flight, queued ones included. Default: 16,384. */
   readonly capacityPackets: number;
@@ -45,7 +52,10 @@ export type LinkProperties = {
   readonly overflow: Overflow;
 };
 
-/** Healthy data centre: 0.1 to 0.8 ms, one packet in a thousand up to 100 ms (FoundationDB's figures), nothing lost. */
+/**
+ * The default link, which models a healthy data centre with FoundationDB's figures: no loss, a latency of 0.1 to 0.8
+ * ms, and up to 100 ms for one packet in a thousand.
+ */
 export const LINK_DEFAULT: LinkProperties = {
   latency: { shape: "uniform", minUs: 100, meanUs: 450, tailPerMillion: 1_000, tailUsMax: 100_000 },
   lossPerMillion: 0,
@@ -58,36 +68,40 @@ export const LINK_DEFAULT: LinkProperties = {
   overflow: "tail",
 };
 
-/** A host talking to itself; no rule applies to this link. */
+/** The properties of the link from a host to itself. Fault rules never apply to it. */
 export const LOOPBACK: LinkProperties = {
   ...LINK_DEFAULT,
   latency: { shape: "uniform", minUs: 5, meanUs: 20 },
 };
 
 /**
- * A rate, and how bursty it is. With a correlation the outcomes of a link form a two-state chain (Gilbert 1960): the
- * chance after a hit is p + c(1 - p), after a miss p(1 - c), so the rate stays p. Jepsen's netem rules use 75 %.
+ * The rate p at which packets are affected, and its burstiness c. With a correlation, the packets of a flow follow a
+ * two-state Markov chain (Gilbert 1960). The probability is p + c(1 - p) after an affected packet and p(1 - c) after an
+ * unaffected one, so the overall rate stays p. Jepsen's netem rules use c = 75%.
  */
 export type Odds = { readonly perMillion: number; readonly correlationPerMillion?: number };
 
-/** What a rule does to the links it is on; a field left out does nothing. */
+/** The effects of a network rule on the links that it applies to. An omitted field has no effect. */
 export type RuleProperties = {
-  /** Nothing passes; what is in flight is dropped when it would arrive. */
+  /** Drops all packets. Packets that are already in flight are dropped when they would arrive. */
   readonly block?: boolean;
   /** Holds packets until the rule is removed. */
   readonly hold?: boolean;
   readonly loss?: Odds;
   readonly duplicate?: Odds & { readonly delayUsMax?: number; readonly copiesMax?: number };
-  /** Flips 1 to bitsMax bits (few more often than many) of a datagram; default 32. */
+  /**
+   * Corrupts packets at this rate. A datagram gets 1 to `bitsMax` flipped bits (default 32), with small numbers more
+   * likely.
+   */
   readonly corrupt?: Odds & { readonly bitsMax?: number };
-  /** Delays a packet by a uniform 1 to `delayUsMax`. */
+  /** Reorders packets at this rate, by delaying them for a uniform time from 1 µs to `delayUsMax`. */
   readonly reorder?: Odds & { readonly delayUsMax: number };
   /** Adds a delay to each packet, or only to messages of a type, to a share of them, or to the first few. */
   readonly delay?: Latency & {
     readonly odds?: Odds;
     readonly type?: string;
     readonly messagesMax?: number;
-    /** Only datagrams are delayed, each with its identical retries, and at most until this time. */
+    /** If set, only datagrams are delayed, each together with its identical retries, and at most until this time. */
     readonly withRetriesUntilUs?: number;
   };
   readonly slow?: SlowLink;
@@ -102,7 +116,7 @@ export type SlowLink = {
 
 const MILLION = 1_000_000;
 
-/** Throws a RangeError that names the field. */
+/** Validates the properties of a link. Throws a RangeError that names the invalid field. */
 export function checkLinkProperties(link: LinkProperties, where: string): void {
   checkLatency(link.latency, `${where}.latency`);
   assertInteger(link.lossPerMillion, 0, MILLION, `${where}.lossPerMillion`);
@@ -116,7 +130,10 @@ export function checkLinkProperties(link: LinkProperties, where: string): void {
   assertInteger(link.capacityPackets, 1, Number.MAX_SAFE_INTEGER, `${where}.capacityPackets`);
 }
 
-/** Throws a RangeError that names the field, or says that the rule does nothing. */
+/**
+ * Validates the properties of a network rule. Throws a RangeError if a field is invalid, or if the rule would have no
+ * effect.
+ */
 export function checkRuleProperties(props: RuleProperties, where: string): void {
   for (const name of ["loss", "duplicate", "corrupt", "reorder"] as const) {
     const odds = props[name];

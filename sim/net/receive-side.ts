@@ -1,13 +1,13 @@
 /**
- * The receiving half of one end of a connection: puts units in order and keeps the bytes until the process reads. No
- * events.
+ * The receiving half of a TCP endpoint. It puts segments in order, and buffers their bytes until the process reads
+ * them. It schedules no events.
  */
 
 type Early = { readonly length: number; readonly bytes: Uint8Array | null; readonly isFin: boolean };
 
 export class ReceiveSide {
   #expectedSeq = 0;
-  /** Units that arrived before one that precedes them, by sequence number. */
+  /** The segments that arrived out of order and wait for a gap to be filled, by sequence number. */
   readonly #early: Map<number, Early> = new Map();
   #ready: Uint8Array[] = [];
   #readyBytes = 0;
@@ -30,18 +30,18 @@ export class ReceiveSide {
     return this.#readyBytes;
   }
 
-  /** The peer has ended its direction, and all it sent before is here. */
+  /** True once the peer's FIN, and all data before it, has arrived. */
   get hasFin(): boolean {
     return this.#hasFin;
   }
 
   /**
-   * Takes a unit. True when it, or what it completes, is new in order; false for one known, too early or beyond the
-   * window.
+   * Processes an incoming segment. Returns true if it is the next one in sequence. Returns false if it is a duplicate,
+   * lies beyond the window, or is out of order, in which case it is kept for later.
    */
   accept(seq: number, length: number, bytes: Uint8Array | null, isFin: boolean): boolean {
     if (seq < this.#expectedSeq) return false;
-    // The sender may have more in flight than we have room for only when it breaks the rules of the window.
+    // Drop data beyond the window. Only a sender that ignores the advertised window can send such data.
     if (seq + length > this.#expectedSeq + this.windowBytes + 1) return false;
     if (seq > this.#expectedSeq) {
       this.#early.set(seq, { length, bytes, isFin });
@@ -55,13 +55,13 @@ export class ReceiveSide {
     return true;
   }
 
-  /** All bytes that are ready, as one chunk. */
+  /** Removes and returns all bytes that have arrived in order, as one chunk. */
   read(): Uint8Array {
     const ready = this.#ready;
     this.#ready = [];
     const length = this.#readyBytes;
     this.#readyBytes = 0;
-    if (ready.length === 1) return ready[0]!; // length 1
+    if (ready.length === 1) return ready[0]!; // The list has exactly one element.
     const merged = new Uint8Array(length);
     let filled = 0;
     for (const chunk of ready) {

@@ -1,34 +1,42 @@
 /**
- * Rules: what faults (and scenarios) lay over links, and what several rules on one link amount to.
+ * Defines network rules, which faults and scenarios apply to links, and computes the combined effect of several rules
+ * on one link.
  *
- * How rules compose, in words: any block blocks and any hold holds; of rates (loss, duplicate, corrupt, reorder) the
- * highest counts, because all rules judge the same keyed outcome of a packet; delays add up; of slow links the smallest
- * bandwidth and capacity count and latencies multiply. So switching one rule off never changes what another one does to
- * a packet, and where two rules would each have done the same, the one added first is credited.
+ * If any rule blocks or holds the link, it is blocked or held. For rates (loss, duplicate, corrupt, reorder) the
+ * highest applies, because all rules test the same random outcome of a packet. Delays add up. For slow links, the
+ * smallest bandwidth and capacity apply, and latency factors multiply. Removing one rule therefore never changes what
+ * another rule does to a packet. If two rules would have the same effect on a packet, it is attributed to the rule that
+ * was added first.
  */
 import type { ActiveFault } from "../kernel.ts";
 import { type CompiledLatency, compileLatency, threshold } from "./latency.ts";
 import type { Link } from "./link.ts";
 import type { LinkProperties, Odds, Overflow, RuleProperties } from "./properties.ts";
 
-/** Which directed links a rule is on, by host names: every pair out of from and to, or exactly these pairs. */
+/**
+ * The directed links that a rule applies to, by host name: all links from a host in `from` to a host in `to`, or
+ * exactly the listed `pairs`.
+ */
 export type RuleScope =
   | { readonly from: readonly string[]; readonly to: readonly string[] }
   | { readonly pairs: readonly (readonly [from: string, to: string])[] };
 
 export type RuleOptions = RuleScope & {
   readonly props: RuleProperties;
-  /** Who is credited with what the rule does; null for what belongs to the scenario. */
+  /** The fault to which the rule's effects are attributed, or null if the rule belongs to no fault. */
   readonly fault: ActiveFault | null;
 };
 
-/** A rate ready to judge outcomes with. */
+/**
+ * A rate, converted to thresholds for 32-bit random outcomes. A packet is affected if its outcome is below the
+ * applicable threshold.
+ */
 export type CompiledOdds = {
   readonly below: number;
   readonly belowAfterHit: number;
   readonly belowAfterMiss: number;
   readonly isCorrelated: boolean;
-  /** The flows whose last packet was hit, by their numbers; kept only when correlated. */
+  /** The numbers of the flows whose last packet was affected. Maintained only for correlated rates. */
   readonly lastHit: Set<number>;
 };
 
@@ -37,7 +45,7 @@ export type Rule = {
   readonly fault: ActiveFault | null;
   readonly props: RuleProperties;
   readonly loss: CompiledOdds | null;
-  /** Null also once no copies are left. */
+  /** The rate of duplication. Null if the rule does not duplicate packets, or has used up its limit of copies. */
   duplicate: CompiledOdds | null;
   copiesLeft: number;
   readonly corrupt: CompiledOdds | null;
@@ -45,23 +53,29 @@ export type Rule = {
   readonly delay: CompiledLatency | null;
   readonly delayOdds: CompiledOdds | null;
   delaysLeft?: number | undefined;
-  /** Until when a delayed datagram and its retries wait, by its link and its bytes. */
+  /** The release time of each delayed datagram and its identical retries, keyed by link and contents. */
   releasesUs?: Map<string, number>;
 };
 
-/** What holds on one link now: its own properties and all rules on it. Shared by links that have the same. */
+/**
+ * The current behaviour of a link: its own properties combined with all rules that apply to it. Links without rules or
+ * overrides share one instance.
+ */
 export type Effective = {
-  /** Neither a rule nor a property beyond latency and capacity: the short way. */
+  /**
+   * True if the link has no rules, and no properties besides latency and capacity, so that packets can take the fast
+   * path.
+   */
   readonly isPlain: boolean;
   readonly latency: CompiledLatency;
-  /** Without the rules. */
+  /** The link's latency without the effect of rules. */
   readonly ownLatency: CompiledLatency;
   readonly lossBelow: number;
   readonly duplicateBelow: number;
   readonly corruptBelow: number;
   readonly reorderBelow: number;
   readonly reorderDelayUsMax: number;
-  /** Bytes per second without the rules, and with them; 0 is without limit. */
+  /** The link's bandwidth without the effect of rules; `bytesPerSecond` includes them. In both, 0 means unlimited. */
   readonly ownBytesPerSecond: number;
   readonly bytesPerSecond: number;
   readonly ownCapacity: number;
@@ -70,7 +84,10 @@ export type Effective = {
   readonly rules: readonly Rule[];
   readonly block: Rule | null;
   readonly hold: Rule | null;
-  /** The rules that make the bandwidth, the capacity and the latency worse; null where none does. */
+  /**
+   * The rule that limits the link's bandwidth, or null if none does. `crowding` and `stretching` are the same for its
+   * capacity and its latency.
+   */
   readonly narrowing: Rule | null;
   readonly crowding: Rule | null;
   readonly stretching: Rule | null;
@@ -93,7 +110,10 @@ export function compileRule(options: RuleOptions, indexOf: (name: string) => num
   };
 }
 
-/** What the rules, in the order they were added, make of a link with these properties. */
+/**
+ * Combines a link's own properties with the rules that apply to it. `rules` must be in the order in which they were
+ * added.
+ */
 export function compileEffective(own: LinkProperties, rules: readonly Rule[]): Effective {
   const bandwidth = smallest(own.bytesPerSecond ?? Number.POSITIVE_INFINITY, rules, "bytesPerSecond");
   const capacity = smallest(own.capacityPackets, rules, "capacityPackets");
@@ -123,7 +143,10 @@ export function compileEffective(own: LinkProperties, rules: readonly Rule[]): E
   };
 }
 
-/** Whether the outcome hits; keeps the memory of a correlated rate. To be asked once for each packet of the flow. */
+/**
+ * True if a packet with this random outcome is affected by the rate. It updates the state of a correlated rate, so call
+ * it exactly once for each packet of the flow.
+ */
 export function hits(odds: CompiledOdds, outcome: number, flowNumber: number): boolean {
   if (!odds.isCorrelated) return outcome < odds.below;
   const isHit = outcome < (odds.lastHit.has(flowNumber) ? odds.belowAfterHit : odds.belowAfterMiss);

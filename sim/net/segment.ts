@@ -1,8 +1,9 @@
-/** Segments: what travels for connections, and the numbers that govern them. */
+/** Defines TCP segments, and the buffer sizes and timeouts of connections. */
 
 /**
- * The parts of a TCP header that matter here. `connection` stands for the pair of initial sequence numbers: it tells a
- * connection from an older one between the same ports. SYN and FIN take one sequence number each, as in RFC 9293.
+ * A TCP segment, with the header fields that the simulation needs. `connection` replaces the pair of initial sequence
+ * numbers: it distinguishes a connection from an older one between the same ports. SYN and FIN each take one sequence
+ * number, as in RFC 9293.
  */
 export type Segment = {
   readonly connection: number;
@@ -11,17 +12,26 @@ export type Segment = {
   readonly kind: SegmentKind;
   readonly seq: number;
   readonly bytes: Uint8Array | null;
-  /** For a script: the writes that `bytes` are a part of, unless they are exactly one. */
+  /**
+   * The whole writes from which `bytes` were taken, so that a script can match on their text. Null if `bytes` are
+   * exactly one write.
+   */
   readonly writes?: readonly Uint8Array[] | null | undefined;
   /** The next sequence number that the sender of this segment expects; -1 in a first SYN and in a RST. */
   readonly ack: number;
   readonly windowBytes: number;
 };
 
-/** `probe` asks for an acknowledgement when the window is closed, or for keep-alive. */
+/**
+ * The type of a TCP segment. A "probe" requests an acknowledgement, for keep-alive or while the peer's window is
+ * closed.
+ */
 export type SegmentKind = "syn" | "data" | "fin" | "ack" | "probe" | "rst";
 
-/** For the digest; never renumbered. */
+/**
+ * The number that represents each type of segment in the digest. Never renumber them, because stored digests would
+ * change.
+ */
 export const SEGMENT_CODE: { readonly [kind in SegmentKind]: number } = {
   syn: 1,
   data: 2,
@@ -31,35 +41,47 @@ export const SEGMENT_CODE: { readonly [kind in SegmentKind]: number } = {
   rst: 6,
 };
 
-/** IPv4 and TCP headers without options. */
+/** The size of the IPv4 and TCP headers without options. */
 export const HEADER_BYTES = 40;
 
 export type StreamOptions = {
-  /** write returns false from this many bytes on that the peer has not acknowledged. Default: 64 KiB. */
+  /**
+   * The size of the send buffer. `write` returns false once this many bytes are unsent or unacknowledged. Default: 64
+   * KiB.
+   */
   readonly sendBufferBytes: number;
-  /** What a receiver keeps for a process that does not read (it is paused); then its window closes. */
+  /**
+   * The size of the receive buffer. If a process does not read, the receive window closes after this many bytes.
+   * Default: 64 KiB.
+   */
   readonly receiveBufferBytes: number;
-  /** The most bytes of a stream in one packet. Default: 8,192. */
+  /** The maximum number of stream bytes in one packet. Default: 8,192. */
   readonly segmentBytesMax: number;
-  /** The lower bound of the retransmission timer, which follows the RTT and doubles. Default: 200 ms, as on Linux. */
+  /**
+   * The lower bound of the retransmission timeout, which follows the round-trip time and doubles with each retry.
+   * Default: 200 ms, as on Linux.
+   */
   readonly retryUsMin: number;
-  /** Its upper bound. Default: 1 s, scaled down from Linux's 120 s. */
+  /** The upper bound of the retransmission timeout. Default: 1 s, scaled down from Linux's 120 s. */
   readonly retryUsMax: number;
   /**
-   * Without any acknowledgement for this long a connection fails with ETIMEDOUT (RFC 5482; Linux by default: about 15
-   * minutes).
+   * A connection fails with ETIMEDOUT if sent data gets no acknowledgement for this long (RFC 5482). Default: 5 s;
+   * Linux's is about 15 minutes.
    */
   readonly userTimeoutUs: number;
-  /** What connect waits without a timeout of its own. */
+  /** The timeout of a `connect` call that does not specify its own. Default: 3 s. */
   readonly connectTimeoutUs: number;
   /**
-   * Connections of one listener that its process has not accepted; beyond it a SYN is ignored (Node's default: 511,
-   * Linux caps). It also caps the `backlogMax` of `listen`. Default: 128.
+   * The maximum number of connections that wait for a listener's process to accept them. Further SYNs are ignored. If
+   * set, it also caps the `backlogMax` of `listen`, as Linux caps Node's default of 511. Default: 128.
    */
   readonly backlogMax: number;
 };
 
-/** Linux lets the send buffer grow to 4 MiB (tcp_wmem), of which a part is overhead. */
+/**
+ * The default size of the send buffer of a guest's socket. Linux lets the buffer grow to 4 MiB (tcp_wmem), part of
+ * which is overhead.
+ */
 export const LINUX_SEND_BUFFER_BYTES = 1_048_576;
 
 export const STREAM_DEFAULT: StreamOptions = {

@@ -1,37 +1,43 @@
 /**
- * The sending half of one end of a connection: what waits, what is in flight, how long an answer takes. No events, no
- * I/O.
+ * The sending half of a TCP endpoint. It tracks unsent data, data in flight and the round-trip time. It schedules no
+ * events and performs no I/O.
  */
 
 import { assertInvariant } from "../invariant.ts";
 
-/** Something that takes sequence numbers and is sent again until it is acknowledged; its bounds never change. */
+/**
+ * A segment that occupies sequence numbers (SYN, data or FIN), and is retransmitted until it is acknowledged. Its
+ * boundaries never change.
+ */
 export type Unit = {
   readonly kind: "syn" | "data" | "fin";
   readonly seq: number;
   readonly length: number;
   readonly bytes: Uint8Array | null;
-  /** The writes that `bytes` are a part of; null if they are exactly one. */
+  /** The whole writes from which `bytes` were taken. Null if `bytes` are exactly one write. */
   readonly writes: readonly Uint8Array[] | null;
   readonly sentUs: number;
   isRetransmitted: boolean;
 };
 
 export class SendSide {
-  /** Copies of what was written and has not been sent; the first one from #unsentStart on. */
+  /**
+   * Copies of the writes that have not been sent yet. The first `#unsentStart` bytes of the first write are already
+   * sent.
+   */
   #unsent: Uint8Array[] = [];
   #unsentStart = 0;
   #unsentBytes = 0;
   #inFlight: Unit[] = [];
   #inFlightBytes = 0;
   #nextSeq = 0;
-  /** Everything below is acknowledged. Invariant: #ackedSeq <= #nextSeq. */
+  /** All sequence numbers below this one are acknowledged. Invariant: #ackedSeq <= #nextSeq. */
   #ackedSeq = 0;
-  /** The peer takes data below this sequence number. */
+  /** The end of the peer's receive window. The peer accepts data below this sequence number. */
   #limitSeq = 0;
   #isEnding = false;
   #isFinSent = false;
-  /** Smoothed round trip and its variation, RFC 6298; 0 before the first sample. */
+  /** The smoothed round-trip time; `#variationUs` is its variation (RFC 6298). Both are 0 before the first sample. */
   #roundTripUs = 0;
   #variationUs = 0;
 
@@ -67,23 +73,28 @@ export class SendSide {
     return this.#isEnding;
   }
 
-  /** There is data, nothing is in flight, and the peer's window is closed: only a probe can find out when it opens. */
+  /**
+   * True if data is waiting, nothing is in flight, and the peer's window is closed. Only a probe can then detect that
+   * the window has opened.
+   */
   get isWindowClosed(): boolean {
     return this.#unsentBytes > 0 && this.#inFlight.length === 0 && this.#nextSeq >= this.#limitSeq;
   }
 
-  /** How long to wait for an acknowledgement before sending again (RFC 6298, without its bounds). */
+  /** The retransmission timeout of RFC 6298, before its lower and upper bounds are applied. */
   get patienceUs(): number {
     return this.#roundTripUs + 4 * this.#variationUs;
   }
 
-  /** Keeps the array, which the caller must not use again. */
+  /** Queues bytes for sending. It takes ownership of the array, which the caller must not use again. */
   queue(bytes: Uint8Array): void {
     this.#unsent.push(bytes);
     this.#unsentBytes += bytes.length;
   }
 
-  /** Drops the newest unsent bytes, as far as more than `bytesMax` are buffered. */
+  /**
+   * Discards the newest unsent bytes until at most `bytesMax` bytes are buffered. Bytes in flight are never discarded.
+   */
   truncate(bytesMax: number): void {
     const keptBytes = Math.max(0, bytesMax - this.#inFlightBytes);
     if (keptBytes >= this.#unsentBytes) return;
@@ -92,7 +103,7 @@ export class SendSide {
     this.#unsentBytes = keptBytes;
   }
 
-  /** No more data will be queued; a FIN follows what is. */
+  /** Marks the end of the stream. A FIN is sent after the queued data. */
   end(): void {
     this.#isEnding = true;
   }
@@ -101,7 +112,10 @@ export class SendSide {
     return this.#launch("syn", 1, null, nowUs);
   }
 
-  /** The next data or FIN that may go now; null when there is none. `cut` may shorten a piece of the given length. */
+  /**
+   * Takes the next data or FIN segment that may be sent now, or returns null if there is none. `cut` gets the largest
+   * possible length of a data segment, and returns the length to use.
+   */
   next(bytesMax: number, cut: (length: number) => number, nowUs: number): Unit | null {
     const room = this.#limitSeq - this.#nextSeq;
     if (this.#unsentBytes > 0) {
@@ -118,7 +132,7 @@ export class SendSide {
     return this.#launch("fin", 1, null, nowUs);
   }
 
-  /** Takes an acknowledgement; true when it covers something new. */
+  /** Processes an acknowledgement. Returns true if it acknowledges new data. */
   acknowledge(ack: number, windowBytes: number, nowUs: number): boolean {
     if (ack > this.#nextSeq || ack < this.#ackedSeq) return false;
     this.#limitSeq = Math.max(this.#limitSeq, ack + windowBytes);
@@ -126,10 +140,10 @@ export class SendSide {
     this.#ackedSeq = ack;
     let covered = 0;
     while (covered < this.#inFlight.length) {
-      const unit = this.#inFlight[covered]!; // covered < length
+      const unit = this.#inFlight[covered]!; // The loop condition keeps the index in range.
       if (unit.seq + unit.length > ack) break;
       if (unit.kind === "data") this.#inFlightBytes -= unit.length;
-      // Karn's rule: a unit that was sent twice tells nothing about the round trip.
+      // Karn's algorithm: do not sample the round-trip time from a retransmitted segment.
       if (!unit.isRetransmitted) this.#sample(nowUs - unit.sentUs);
       covered++;
     }
@@ -137,7 +151,7 @@ export class SendSide {
     return true;
   }
 
-  /** Throws when what is in flight is not what lies between the acknowledged and the next sequence number. */
+  /** Throws if the sequence numbers or byte counters are inconsistent with the buffered data. */
   assertSound(): void {
     assertInvariant(this.#ackedSeq <= this.#nextSeq, `${this.#ackedSeq} was sent before it was acknowledged`);
     const bytes = this.#inFlight.reduce((sum, { kind, length }) => sum + (kind === "data" ? length : 0), 0);
@@ -166,10 +180,10 @@ export class SendSide {
     return this.#unsent.slice(0, count);
   }
 
-  /** The next `length` unsent bytes, out of as many writes as it takes. */
+  /** Removes and returns the next `length` unsent bytes, which may span several writes. */
   #take(length: number): Uint8Array {
     this.#unsentBytes -= length;
-    const first = this.#unsent[0]!; // length <= #unsentBytes
+    const first = this.#unsent[0]!; // There is unsent data, because the caller checked `length`.
     if (first.length === length && this.#unsentStart === 0) {
       this.#unsent.shift();
       return first;
@@ -183,7 +197,7 @@ export class SendSide {
     let filled = 0;
     let used = 0;
     while (filled < length) {
-      const chunk = this.#unsent[used]!; // the sum of the chunks is #unsentBytes
+      const chunk = this.#unsent[used]!; // The chunks hold at least `length` bytes.
       const piece = chunk.subarray(this.#unsentStart, this.#unsentStart + length - filled);
       taken.set(piece, filled);
       filled += piece.length;

@@ -1,9 +1,10 @@
 /**
- * Connections: who listens, which end a segment belongs to, and the events that tell processes what has happened.
+ * Implements TCP connections: it manages listeners, routes segments to their endpoints, and delivers connection events
+ * to processes.
  *
- * Segments travel over the wire like datagrams and share its links; their arrival is work of the operating system, so
- * it also happens while the process is paused. Corruption never reaches a reader: the checksum drops the segment, and
- * it is sent again.
+ * Segments travel over the same links as datagrams. The operating system handles their arrival, so they also arrive
+ * while the process is paused. Corrupted data never reaches a reader, because the checksum drops the segment and it is
+ * retransmitted.
  */
 import { behavioursOn } from "../behaviours.ts";
 import {
@@ -38,11 +39,11 @@ import type { SocketConnectOptions, SocketListenOptions } from "./socket-options
 import type { Topology } from "./topology.ts";
 import type { Wire } from "./wire.ts";
 
-/** A port that takes connections. */
+/** The state of a port that listens for connections. */
 export type ListenerState = {
   readonly incarnation: Incarnation;
   readonly accept: (connection: Connection) => ConnectionHandlers;
-  /** Connections that the process has not been told of. */
+  /** The incoming connections that the process has not accepted yet. */
   readonly pending: Set<Endpoint>;
   readonly backlogMax: number;
   readonly queued: SocketListenOptions["queued"];
@@ -53,13 +54,13 @@ export class Streams implements Protocol, EndpointContext {
   readonly options: StreamOptions;
   readonly linuxSendBufferBytes: number;
   readonly breaks: Breaks;
-  /** The connection whose data or command the triggers are being offered. */
+  /** The endpoint whose data or command is being reported to the fault triggers right now, or null. */
   offered: Endpoint | null = null;
   acceptsInOrder = false;
   meter: Meter | null = null;
   readonly #topology: Topology;
   readonly #wire: Wire;
-  /** The upper limit of what a listener may ask for. */
+  /** The upper limit on the backlog that a listener may request. */
   readonly #backlogLimit: number;
   #isTelling = false;
   #corked: Endpoint[] = [];
@@ -81,7 +82,7 @@ export class Streams implements Protocol, EndpointContext {
     this.#wire = wire;
   }
 
-  // ---- For processes ----
+  // ---- Calls from processes ----
 
   listen(
     host: NetHost,
@@ -153,9 +154,12 @@ export class Streams implements Protocol, EndpointContext {
     });
   }
 
-  // ---- For the network: the ends of processes and of systems ----
+  // ---- Crashes, faults and diagnostics ----
 
-  /** kill: the system closes what the process had open. power-loss: all of it is gone without a word. */
+  /**
+   * Ends the connections and listeners of a host whose process has died. After "kill", the operating system closes them
+   * and notifies the peers. After "power-loss", they vanish silently.
+   */
   endProcess(host: NetHost, how: "kill" | "power-loss"): void {
     for (const endpoint of host.endpoints.values()) this.breaks.crashing(endpoint);
     const listeners = [...host.listeners.values()];
@@ -170,8 +174,8 @@ export class Streams implements Protocol, EndpointContext {
   }
 
   /**
-   * Open connections of the host's process whose other end is gone. A peer that lost its power, or its link, says
-   * nothing; who neither writes nor has a time-out keeps such a connection forever.
+   * Returns the number of open connections of the host's process whose other end is gone. A peer that lost power or
+   * connectivity sends nothing, so a process that neither writes nor has a timeout keeps such a connection forever.
    */
   countDead(host: NetHost): number {
     let count = 0;
@@ -181,7 +185,7 @@ export class Streams implements Protocol, EndpointContext {
     return count;
   }
 
-  /** Keeps the host's process from reading, and returns what ends that. */
+  /** Stops the host's process from reading its connections, and returns the function that ends the stall. */
   stallReaders(host: NetHost, fault: ActiveFault): () => void {
     const setStalls = (stalls: readonly ActiveFault[]): void => {
       host.readerStalls = stalls;
@@ -193,7 +197,7 @@ export class Streams implements Protocol, EndpointContext {
     return () => setStalls(host.readerStalls.filter((other) => other !== fault));
   }
 
-  // ---- Protocol ----
+  // ---- Implementation of Protocol ----
 
   schedule(packet: Packet): EventId {
     const tieKey = packet.flow.consumer.lo | 0;
@@ -209,7 +213,7 @@ export class Streams implements Protocol, EndpointContext {
     return { segment: kind, seq, ack, length: bytes?.length ?? 0, fromPort, port: toPort };
   }
 
-  // ---- EndpointContext ----
+  // ---- Implementation of EndpointContext ----
 
   transmit(
     endpoint: Endpoint,
@@ -242,7 +246,8 @@ export class Streams implements Protocol, EndpointContext {
         endpoint.reset();
         return;
       }
-      // Those that are open then stand in the order of their handshakes.
+      // Move the endpoint to the end of `pending`, so that established connections are ordered by the completion of
+      // their handshakes.
       if (this.acceptsInOrder && listener.pending.delete(endpoint)) listener.pending.add(endpoint);
       endpoint.process = makeProcessSide(this.kernel, endpoint, listener.incarnation, (connection) => {
         listener.pending.delete(endpoint);
@@ -292,9 +297,9 @@ export class Streams implements Protocol, EndpointContext {
     if (endpoint.process === null) host.listeners.get(localPort)?.pending.delete(endpoint);
   }
 
-  // ---- Inside ----
+  // ---- Private methods ----
 
-  /** Nobody will accept these connections any more. */
+  /** Resets the connections that are waiting to be accepted by a listener which has closed. */
   #resetPending(listener: ListenerState): void {
     for (const endpoint of [...listener.pending]) {
       endpoint.reset();
@@ -310,7 +315,7 @@ export class Streams implements Protocol, EndpointContext {
     let telling = nextTelling(endpoint, side);
     if (telling === "open" && this.acceptsInOrder) {
       const listener = endpoint.start.host.listeners.get(endpoint.start.localPort);
-      // It is woken again when the one before it is accepted.
+      // Wait if an older connection has not been accepted yet. Accepting that one wakes this endpoint again.
       if (listener?.pending.has(endpoint) && oldestOpen(listener) !== endpoint) return;
     }
     if (telling === "data") {
@@ -322,7 +327,7 @@ export class Streams implements Protocol, EndpointContext {
         endpoint.afterTelling();
         return;
       }
-      // The trigger may have ended the process.
+      // A fault triggered by this data may have killed the process.
       if (endpoint.process !== side || !side.incarnation.isAlive) return;
       telling = nextTelling(endpoint, side);
     }
@@ -333,7 +338,10 @@ export class Streams implements Protocol, EndpointContext {
     return this.#callCorked(endpoint, call);
   }
 
-  /** What the process writes before it returns goes out at once after it, also when it throws or ends in the middle. */
+  /**
+   * Calls a connection handler, and then sends everything that it wrote, even if it throws or its process ends during
+   * the call.
+   */
   #callCorked(endpoint: Endpoint, call: () => void | Promise<void>): void | Promise<void> {
     this.#isTelling = true;
     try {
@@ -362,7 +370,8 @@ export class Streams implements Protocol, EndpointContext {
     }
     const broken = this.breaks.intercept(packet.flow, segment.kind === "data");
     if (broken !== null) {
-      // Not `dropBy`: the loss of single packets cannot replace this fault in a shrunk run.
+      // Do not use `dropBy`, which would record a lost packet. The shrinker cannot replace a connection fault by losses
+      // of single packets.
       this.kernel.effect(broken.fault);
       this.#wire.drop(packet, "broken");
       if (broken.isRefused && segment.kind !== "rst") this.#refuse(link.to, link.from, segment);
@@ -402,7 +411,10 @@ export class Streams implements Protocol, EndpointContext {
     this.#refuse(host, from, segment);
   }
 
-  /** False when nobody listens. A full backlog says nothing: the SYN will come again. */
+  /**
+   * Handles the first SYN of a connection. Returns false if the port has no listener. If the backlog is full, the SYN
+   * is ignored, and the peer will retransmit it.
+   */
   #answerSyn(host: NetHost, from: NetHost, segment: Segment): boolean {
     const listener = host.listeners.get(segment.toPort);
     const link = this.#topology.linkTo(host, from.name);
@@ -453,7 +465,7 @@ export class Streams implements Protocol, EndpointContext {
 
   #choosePort(host: NetHost, link: Link, remotePort: number, wanted?: number): number | null {
     if (wanted !== undefined) {
-      // Both ends would have the same key.
+      // Refuse to connect a port to itself, because both endpoints would have the same key.
       if (link.to === host && wanted === remotePort) return null;
       const other = host.endpoints.get(endpointKey(wanted, link.to.index, remotePort));
       if (other?.state === "time-wait") other.supersede();
@@ -479,7 +491,10 @@ function otherEnd({ start }: Endpoint): Endpoint | undefined {
   return other?.start.connection === start.connection ? other : undefined;
 }
 
-/** Below 2^53: 16 bits each for the two ports and the host. */
+/**
+ * Returns the key of an endpoint in its host's table. It packs the two ports and the host index into 16 bits each,
+ * which stays below 2^53.
+ */
 function endpointKey(localPort: number, remoteHost: number, remotePort: number): number {
   return (localPort * 65_536 + remoteHost) * 65_536 + remotePort;
 }

@@ -1,8 +1,8 @@
 /**
- * The topology: hosts, the links between them, and the rules on the links.
+ * The network topology: the hosts, the links between them, and the rules on those links.
  *
- * A link is made at its first use. What holds on it is compiled when a rule that concerns it comes or goes, so that a
- * packet only looks it up; links without rules and properties of their own share one record.
+ * A link is created at its first use. Its effective behaviour is recomputed whenever a rule for it is added or removed,
+ * so sending a packet needs only a lookup. All links without rules or overrides share one such record.
  */
 import { hashText } from "../hash.ts";
 import { assertFlight, type FlowStart, type Link, makeLink } from "./link.ts";
@@ -17,23 +17,26 @@ export class Topology {
   readonly #links: Link[] = [];
   readonly #overrides: Map<string, LinkProperties> = new Map();
   #rules: Rule[] = [];
-  /** Shared by every link that has no rule and no property of its own. */
+  /** The effective behaviour that all links without rules or overrides share. */
   readonly #plain: Effective;
   readonly #loopback: Effective = compileEffective(LOOPBACK, []);
   #flowCount = 0;
-  /** Called for a link with held packets when nothing holds them any more. */
+  /** Called for a link that has held packets when its last hold rule is removed. */
   onReleased: (link: Link) => void = () => {};
   /** Called after a rule is added or removed. */
   readonly ruleListeners: Set<() => void> = new Set();
 
-  /** Throws RangeError for a property out of bounds. */
+  /**
+   * Creates a topology whose links have the properties `own` by default. Throws RangeError if a property is out of
+   * range.
+   */
   constructor(own: LinkProperties) {
     checkLinkProperties(own, "link");
     this.#own = own;
     this.#plain = compileEffective(own, []);
   }
 
-  /** Throws RangeError when there is a host of that name. */
+  /** Adds a host. Throws RangeError if a host with that name exists. */
   addHost(host: NetHost): void {
     if (this.#hostsByName.has(host.name))
       throw new RangeError(`The network already has a host ${JSON.stringify(host.name)}.`);
@@ -46,33 +49,36 @@ export class Topology {
   }
 
   hostAt(index: number): NetHost {
-    return this.#hosts[index]!; // indexes come from hosts that were added
+    return this.#hosts[index]!; // Callers pass only indexes of added hosts.
   }
 
-  /** The link to a host, made at its first use; undefined when there is no such host. */
+  /**
+   * Returns the link from `from` to the named host, creating it at first use. Returns undefined if there is no such
+   * host.
+   */
   linkTo(from: NetHost, name: string): Link | undefined {
     return from.linksByName.get(name) ?? this.#makeLink(from, name);
   }
 
-  /** Datagrams sent so far on all links, lost ones included. */
+  /** The number of datagrams sent so far on all links, including lost ones. */
   get datagramsSent(): number {
     let sent = 0;
     for (const host of this.#hosts) for (const link of host.linksByName.values()) sent += link.flow.nextOrdinal;
     return sent;
   }
 
-  /** Throws when the records of a link contradict each other. */
+  /** Throws if any link's list of packets in flight is inconsistent. */
   assertSound(): void {
     for (const host of this.#hosts) for (const link of host.linksByName.values()) assertFlight(link);
   }
 
-  /** What a new flow needs: a consumer of that name and a number. */
+  /** Allocates the identity of a new flow: a unique number, and a named source of random decisions. */
   flowStart(consumerName: string): FlowStart {
-    // Not Kernel.consumer, which would keep it long after its connection has closed.
+    // Do not use `Kernel.consumer`, whose cache would keep the entry long after the connection has closed.
     return { number: this.#flowCount++, consumer: { name: consumerName, ...hashText(consumerName) } };
   }
 
-  /** Gives one direction of one link properties of its own, from now on. */
+  /** Overrides properties of the link from one host to another, for the rest of the run. */
   setLink(fromName: string, toName: string, properties: Partial<LinkProperties>): void {
     const from = this.#known(fromName);
     const to = this.#known(toName);
@@ -87,8 +93,8 @@ export class Topology {
   }
 
   /**
-   * Puts a rule on its links and returns what takes it off again. Throws RangeError for an unknown host or a senseless
-   * number.
+   * Applies a rule to its links, and returns a function that removes it. Throws RangeError for an unknown host or an
+   * invalid value.
    */
   addRule(options: RuleOptions): () => void {
     checkRuleProperties(options.props, `rule of ${options.fault?.kind ?? "the scenario"}`);
@@ -102,7 +108,10 @@ export class Topology {
     };
   }
 
-  /** The rules that block both directions between a host and every other one. Empty if any direction is open. */
+  /**
+   * Returns the rules that together block all links to and from a host. The list is empty if any of those links is
+   * open.
+   */
   rulesThatIsolate({ index }: NetHost): readonly Rule[] {
     const blocking = (from: number, to: number): Rule | undefined =>
       this.#rules.find((rule) => rule.props.block === true && rule.matches(from, to));

@@ -1,12 +1,12 @@
 /**
- * The wire: judges every packet when it is sent and again when it would arrive.
+ * Decides the fate of every packet, once when it is sent and again when it would arrive.
  *
- * When it is sent: loss, a block, damage, a copy, the time it takes (queueing at the bandwidth, latency, delays,
- * reordering), capacity. When it would arrive: a block drops it, a hold keeps it. Every draw is keyed by (flow,
- * ordinal, purpose), so what happens to one packet moves nothing for another one, except where packets share a queue.
+ * At sending, it applies loss, blocks, capacity, corruption, duplication and the travel time (queueing at the
+ * bandwidth, latency, delays, reordering). At arrival, a block drops the packet and a hold keeps it. Every draw is
+ * keyed by (flow, ordinal, purpose), so one packet's fate does not affect another's unless they share a queue.
  *
- * A fault is credited only for what is observed: a lost packet counts when somebody would have taken it, a late one
- * when it arrives, a copy when the second one arrives, a reordered one when it has been overtaken.
+ * A fault counts an effect only if it is observable: for a lost packet, if a socket would have received it; for a late
+ * packet or a duplicate, when it arrives; for a reordered packet, when another has overtaken it.
  */
 import { FATE_LOST } from "../fates.ts";
 import { scale } from "../hash.ts";
@@ -20,7 +20,7 @@ import type { Segment } from "./segment.ts";
 import type { Topology } from "./topology.ts";
 import { delayUsBy } from "./delays.ts";
 
-/** A hold keeps at most this many packets on one link; beyond it they are dropped. */
+/** Maximum number of packets that a hold keeps on one link. Further packets are dropped. */
 export const HELD_PACKETS_MAX = 16_384;
 
 export type DropReason =
@@ -36,7 +36,10 @@ export type DropReason =
   | "choice"
   | "broken";
 
-/** What goes into the digest for a packet that does not arrive; never renumbered. */
+/**
+ * The number that represents each reason for dropping a packet in the digest. Never renumber them, because stored
+ * digests would change.
+ */
 const DROP_CODE: { readonly [reason in DropReason]: number } = {
   loss: 1,
   block: 2,
@@ -57,7 +60,10 @@ const COPY_LATENCY: LatencyPurposes = { usual: PURPOSE.netDuplicateLatency, tail
 type RateName = "loss" | "duplicate" | "corrupt" | "reorder";
 
 export class Wire {
-  /** Each may keep an arriving packet, and then returns the fault to credit (held.ts). */
+  /**
+   * Functions that are called for each arriving packet (held.ts). A filter that holds the packet back returns the
+   * responsible fault, and otherwise null.
+   */
   readonly filters: ((packet: Packet) => ActiveFault | null)[] = [];
   readonly #kernel: Kernel;
 
@@ -66,7 +72,7 @@ export class Wire {
     topology.onReleased = this.#release.bind(this);
   }
 
-  /** Sends a packet: it is dropped now, or its arrival is scheduled. */
+  /** Sends a packet: either drops it now, or schedules its arrival. */
   transmit(packet: Packet): void {
     if (this.#kernel.tape === undefined) this.#transmit(packet);
     else this.#transmitOnTape(packet);
@@ -103,7 +109,10 @@ export class Wire {
     this.#depart(packet, this.#kernel.nowUs + this.#latencyUs(packet, effective, LATENCY), 0);
   }
 
-  /** The packet is at its target: true when it goes on to the protocol. A block drops it here, a hold keeps it. */
+  /**
+   * Called when a packet reaches its destination. Returns true if the protocol should process it, and false if a block
+   * has dropped it or a hold has kept it.
+   */
   land(packet: Packet): boolean {
     removeFromFlight(packet);
     const { flow } = packet;
@@ -131,7 +140,7 @@ export class Wire {
     return true;
   }
 
-  /** To be called when the packet has reached somebody. */
+  /** Counts an effect for each fault that delayed or duplicated the packet. Call it when the packet is delivered. */
   creditArrival(packet: Packet): void {
     if (packet.credits === null) return;
     for (const fault of packet.credits) this.#kernel.effect(fault);
@@ -148,14 +157,20 @@ export class Wire {
     kernel.trace("net.drop", link.from.name, { to: link.to.name, ordinal, reason, ...protocol.describe(packet) });
   }
 
-  /** Drops a packet because of a fault, which is credited when somebody would have taken the packet. */
+  /**
+   * Drops a packet because of a fault. That counts as an effect of the fault if a socket would have received the
+   * packet.
+   */
   dropBy(packet: Packet, reason: DropReason, fault: ActiveFault | null): void {
     if (fault !== null && packet.protocol.isAwaited(packet)) this.#kernel.effect(fault);
     this.#noteFate(packet, fault, FATE_LOST);
     this.drop(packet, reason);
   }
 
-  /** The events of these packets belonged to an incarnation that has ended: they are scheduled again. */
+  /**
+   * Reschedules the arrivals of the packets in flight to `host` that `shallMove` selects. This is needed when their
+   * events belong to a boot that has ended.
+   */
   rescheduleArrivals(host: NetHost, shallMove: (packet: Packet) => boolean): void {
     for (const link of host.linksIn) {
       for (const packet of link.inFlight) {
@@ -178,7 +193,10 @@ export class Wire {
     this.#depart(packet, packet.sentUs + fate, 0);
   }
 
-  /** A copy has the address of its original, and no choice can make one. */
+  /**
+   * Records what a fault did to a packet. Duplicates are skipped, because they share their original's address and no
+   * `Choice` can create one.
+   */
   #noteFate(packet: Packet, fault: ActiveFault | null, bits: number): void {
     if (fault !== null && !packet.isCopy) this.#kernel.noteFate(fault, packet.flow.consumer, packet.ordinal, bits);
   }
@@ -201,14 +219,14 @@ export class Wire {
     const { link } = packet.flow;
     if (fault !== null && packet.protocol.isAwaited(packet)) this.#kernel.effect(fault);
     packet.holdFault = fault;
-    // As good as lost, unless the run lasts until the release.
+    // Record the held packet as lost. If it is released before the run ends, its delay is recorded instead.
     this.#noteFate(packet, fault, FATE_LOST);
     if (this.#kernel.isTracing) {
       this.#kernel.trace("net.hold", link.from.name, { to: link.to.name, ordinal: packet.ordinal });
     }
   }
 
-  /** What was held arrives now, in the order in which it came to be held. */
+  /** Lets the link's held packets arrive now, in the order in which they were held. */
   #release(link: Link): void {
     const { held } = link;
     link.held = [];
@@ -246,7 +264,8 @@ export class Wire {
   }
 
   /**
-   * Correlated rates learn also of a packet that is dropped: its loss must not change what happens to those after it.
+   * Advances the state of the correlated rates for a packet that skips the usual checks, such as a dropped one.
+   * Dropping a packet then does not change what happens to later packets.
    */
   #teachBursts(packet: Packet, effective: Effective): void {
     const { consumer, number } = packet.flow;
@@ -288,8 +307,8 @@ export class Wire {
   }
 
   /**
-   * The outcome of a rate: the link's own, a rule's (which is returned), or none. Correlated rules learn of every
-   * packet.
+   * Decides whether a packet is lost, duplicated, corrupted or reordered, depending on `rate`. Returns "own" if the
+   * link's own rate applies, else the first rule that applies, or null. It advances the state of every correlated rule.
    */
   #judge(packet: Packet, effective: Effective, rate: RateName, purpose: number, ownBelow: number): Rule | "own" | null {
     let isAsked = ownBelow > 0;
@@ -321,7 +340,7 @@ export class Wire {
 
   #copyOf(packet: Packet, effective: Effective): { readonly packet: Packet; readonly lateUs: number } | null {
     const by = this.#judge(packet, effective, "duplicate", PURPOSE.netDuplicate, effective.duplicateBelow);
-    // A connection discards what it has received before: a copy of a segment could not be observed.
+    // Do not duplicate TCP segments. The receiver would discard the copy, so it could have no observable effect.
     if (by === null || packet.flow.isOrdered) return null;
     const copy = copyPacket(packet);
     if (by === "own") return { packet: copy, lateUs: 0 };
@@ -333,7 +352,7 @@ export class Wire {
     return { packet: copy, lateUs: scale(outcome, delayUsMax) };
   }
 
-  /** When the last byte leaves: packets queue at the bandwidth of the link. */
+  /** Queues a packet at the link's bandwidth, and returns the time at which its last byte has been transmitted. */
   #queue(packet: Packet, effective: Effective): number {
     const { nowUs } = this.#kernel;
     if (effective.bytesPerSecond === 0) return nowUs;
@@ -359,12 +378,15 @@ export class Wire {
   #reorderUs(packet: Packet, effective: Effective): number {
     const by = this.#judge(packet, effective, "reorder", PURPOSE.netReorder, effective.reorderBelow);
     if (by === null) return 0;
-    const delayUsMax = by === "own" ? effective.reorderDelayUsMax : by.props.reorder!.delayUsMax; // judged by its reorder odds
+    const delayUsMax = by === "own" ? effective.reorderDelayUsMax : by.props.reorder!.delayUsMax; // The rule matched by its `reorder` rate, so it has one.
     if (by !== "own") packet.reorderFault = by.fault;
     return 1 + scale(this.#kernel.outcome(packet.flow.consumer, packet.ordinal, PURPOSE.netReorderDelay), delayUsMax);
   }
 
-  /** The link is full. True when another packet was dropped in favour of this one. */
+  /**
+   * Drops one packet because the link is full. Returns true if a packet in flight was dropped to make room, and false
+   * if the new packet was dropped.
+   */
   #makeRoom(packet: Packet, effective: Effective): boolean {
     const { flow } = packet;
     const { inFlight } = flow.link;

@@ -1,58 +1,111 @@
-/** The chances with which fitted plans are drawn, in parts per million. Changing one changes the plans of seeds. */
+/**
+ * The probabilities, in parts per million, for drawing plans from a learned profile (`timing: "auto"`). Changing a
+ * value changes the plans of existing seeds.
+ */
 export const CHANCES = {
-  /** A kind is enabled in a plan. One fault can mask the bug that another would expose, so plans omit many. */
+  /**
+   * Chance that a fault kind is enabled in a plan. One fault can mask the bug that another would expose, so plans omit
+   * many kinds.
+   */
   kindEnabled: 500_000,
-  /** The plan has only brief crashes. The window between two steps of a program is narrow, and takes many tries. */
+  /**
+   * Chance that a plan consists of many brief crashes. The window between two steps of a program is narrow, so hitting
+   * it takes many tries.
+   */
   crashBurst: 150_000,
-  /** One silence outlasts a timeout that is too long for the sequence. It leaves little time for other faults. */
+  /**
+   * Chance of one outage that outlasts a timeout which is too long for the normal sequence of faults. Such an outage
+   * leaves little time for other faults.
+   */
   longOutage: 500_000,
-  /** That outage outlasts the longest timeout, and with it all others. */
+  /**
+   * Chance that a long outage outlasts the longest timeout that fits into the chaos phase, and so all shorter ones too.
+   */
   longestTimeout: 600_000,
-  /** A silence of the sequence just outlasts a timeout. The others reach deadlines that no timer shows. */
+  /**
+   * Chance that a fault which silences a host lasts somewhat longer than a learned timeout. Otherwise its duration is
+   * random, to reach deadlines that use no timer.
+   */
   outlastsTimeout: 500_000,
-  /** A partition also resets the host's connections. Otherwise TCP hides it, and no client reconnects. */
+  /**
+   * Chance that a partition also resets the host's connections. Otherwise TCP hides the partition, and no client
+   * reconnects.
+   */
   offline: 400_000,
-  /** A related second fault hits the same host, while it still suffers from the first. */
+  /** Chance that a related second fault is injected on the same host while the first is still active. */
   secondFault: 250_000,
-  /** A network or disk fault waits for a message or a write. At a random time, it would mostly meet none. */
+  /**
+   * Chance that a network or disk fault is triggered by a message or a write. At a random time, the fault would usually
+   * affect neither.
+   */
   trafficTrigger: 900_000,
-  /** A crash or pause waits for a point. The others also hit a host that is idle. */
+  /**
+   * Chance that a crash or a pause waits for a trigger point. The rest start at a random time, and so also hit idle
+   * hosts.
+   */
   processTrigger: 600_000,
-  /** The point is on a peer, so that the fault comes while the host's own message is being handled. */
+  /**
+   * Chance that a fault's trigger point is on a peer of the target host, so that the fault starts while the peer
+   * handles that host's message.
+   */
   peerTrigger: 250_000,
-  /** A client's fault goes to a role, such as the holder of a lock, which a random client seldom has. */
+  /**
+   * Chance that a fault for a client targets a role, such as the holder of a lock. A random client seldom has that
+   * role.
+   */
   clientRole: 500_000,
-  /** A node that is cut off from other nodes keeps its clients, which can then read stale data from it. */
+  /**
+   * Chance that a node which is cut off from other nodes stays connected to its clients, which can then read stale data
+   * from it.
+   */
   keepsClients: 500_000,
-  /** A mesh gets a failover chain, which takes the place of later faults. */
+  /**
+   * Chance that a fully connected cluster gets a failover chain, which replaces the faults that would overlap or follow
+   * it.
+   */
   failoverChain: 250_000,
-  /** With storms: a plan gets a sequence of permanent damage. The damaged host may be of no use afterwards. */
+  /**
+   * With storms enabled: chance that a plan gets a sequence of permanent damage. The damaged host may be unusable
+   * afterwards.
+   */
   lastingHarm: 400_000,
-  /** With conditions: the chaos phase is extended for a rare timer or a long outage. Such a run costs several others. */
+  /**
+   * With `faults.conditions`: chance that the chaos phase is extended to include a rare timer or a long outage. Such a
+   * run costs as much as several normal runs.
+   */
   extendedRun: 100_000,
-  /** With storms: a run that is not extended lasts several times as long. */
+  /**
+   * With storms enabled: chance that a run lasts several times as long as usual, unless it is already extended for a
+   * rare timer or an outage.
+   */
   longRun: 80_000,
-  /** A seed that has drawn a theme also gets late requests. */
+  /** Chance that a run with a storm theme also gets requests that are delayed until after their retries. */
   lateRequests: 200_000,
-  /** A storm may get conditions too, although they can mask its theme. */
+  /**
+   * Chance that a plan with a storm may also get fault conditions (such as slow storage), although they can mask the
+   * storm's theme.
+   */
   conditionsInStorm: 400_000,
-  /** A plan gets this condition. Each lasts long or masks other faults, so most plans do without. */
+  /**
+   * For each fault condition, the chance that a plan gets it. Conditions last long or mask other faults, so most plans
+   * omit each one.
+   */
   conditions: {
     "slow-storage": 200_000,
     "refused-connections": 200_000,
     "periodic-work": 150_000,
     "between-commands": 300_000,
     "paused-role": 300_000,
-    /** It is drawn for every workload that has a bulk, and for no other. */
+    /** No chance applies: this condition is drawn exactly when the workload has a bulk of operations. */
     "missed-bulk": 0,
-    /** The user has asked for it. */
+    /** The chance is high because this condition is on only if the user has asked for it. */
     "silent-connections": 400_000,
     "slow-resets": 150_000,
-    /** It is drawn for every workload that has such a period, and for no other. */
+    /** No chance applies: this condition is drawn exactly when the workload has a period without operations. */
     "quiet-period": 0,
-    /** It masks no other fault. */
+    /** The chance is high because late messages mask no other fault. */
     "late-messages": 500_000,
-    /** Only of the runs in which a minority stays down. */
+    /** This chance applies only to the runs in which a minority of the nodes stays down after healing. */
     "minority-failover": 500_000,
   },
 } as const;

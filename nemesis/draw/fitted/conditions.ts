@@ -1,6 +1,7 @@
 /**
- * Conditions (`faults.conditions`): faults that a fitted plan gets in addition to its sequence, because the sequence
- * is unlikely to produce them. Each uses only kinds that the scenario allows. See docs/simulation/nemesis.md.
+ * Draws fault conditions (`faults.conditions`): adverse situations, such as slow storage, that a plan with `timing:
+ * "auto"` gets in addition to its sequence of faults, because that sequence is unlikely to produce them. A condition
+ * uses only fault kinds that the scenario allows. See docs/simulation/nemesis.md.
  */
 import type { Random } from "../../../sim/random.ts";
 import { CHANCES } from "./chances.ts";
@@ -28,46 +29,58 @@ export type Condition = (typeof CONDITIONS)[number];
 
 export type Conditioning = {
   readonly conditions?: readonly Condition[];
-  /** Whether the chaos phase has the length of an extended run. */
+  /** True if the chaos phase was extended to include a rare timer or a long outage. */
   readonly isExtended?: boolean;
-  /** When the workload invokes hundreds of operations at once, in ascending order. */
+  /** The times at which the workload invokes hundreds of operations at once, in ascending order. */
   readonly bulksUs?: readonly number[];
   /** Whether a minority of the nodes stays down after healing. */
   readonly keepsMinorityDown?: boolean;
-  /** Whether workers report the middle of each job, so that kills can be aimed there. */
+  /** Whether workers report when they are in the middle of a job, so that kills can be triggered at that moment. */
   readonly hasJobKills?: boolean;
-  /** A long time in which the workload invokes nothing. */
+  /** A long period in which the workload invokes no operation. */
   readonly quiet?: { readonly fromUs: number; readonly untilUs: number } | undefined;
 };
 type Learned = Conditioning & { readonly profile?: Profile };
 
 export const LONG_RUN_TIMES = { min: 3, max: 6 } as const;
 const LONG_RUN_US_MAX = 600_000_000;
-/** From a local disk under load to a network volume that is failing. */
+/** Range of the latency of slow storage: from a local disk under load to a failing network volume. */
 const STORAGE_US = { min: 2_000, max: 500_000 };
-/** Shares of the chaos phase. */
+/** Duration of a long-lasting fault, in thousandths of the chaos phase. */
 const LASTING_PER_MILLE = { min: 250, max: 800 };
-/** A client may back off for as long as an outage has lasted, and must still meet a deadline of 120 s. */
+/**
+ * Maximum duration of an outage. A client may back off for as long as the outage has lasted, and must still meet a
+ * deadline of 120 s.
+ */
 export const OUTAGE_US_MAX = 40_000_000;
-/** Start-up, and with it the phase of a timer, differs by this much between runs. */
+/**
+ * How long before a periodic timer is due an outage starts. The duration of start-up, and so the timer's phase, varies
+ * by this much between runs.
+ */
 const LEAD_US = { min: 100_000, max: 2_000_000 };
-/** How long an outage goes on after periodic work was due, so that its retries fail too. */
+/** How long an outage continues after periodic work was due, so that the retries of that work fail too. */
 const TAIL_US = { min: 200_000, max: 10_000_000 };
 const PERIODIC_FAULTS_MAX = 4;
-/** Many commands occur only after a failover or a restart, so most of these triggers never fire. */
+/**
+ * Number of faults per plan that wait for a command. Many commands occur only after a failover or a restart, so most of
+ * these faults never fire.
+ */
 const COMMAND_FAULTS = { min: 3, max: 10 };
-/** Of a timeout: a reply is then late, but comes before the next timeout. */
+/**
+ * Delay of a late reply, in thousandths of the client's timeout. The reply misses that timeout, but arrives before the
+ * next one.
+ */
 const LATE_PER_MILLE = { min: 1_050, max: 1_600 };
 const ROLE_PAUSES = { min: 3, max: 8 };
 const RESETS = { min: 2, max: 6 };
-/** The delay of a slow link, unless a timeout suggests one. */
+/** Range of the delay of a slow link, when the delay is not derived from a learned timeout. */
 const SLOW_US = { min: 20_000, max: 500_000 };
-/** A handshake takes this many trips one way. */
+/** Number of one-way trips that a connection handshake is assumed to take. */
 const TRIPS = { min: 3, max: 8 };
 const QUIET_FAULTS = { min: 2, max: 3 };
 const BRIEF_US = { min: 10_000, max: 2_000_000 };
 
-/** late.ts draws the others. */
+/** The draw function of each fault condition, except "late-messages" and "minority-failover", which are in late.ts. */
 export const CONDITION_DRAWS: { readonly [name in Condition]?: Draw } = {
   "slow-storage": slowStorage,
   "refused-connections": refusedConnections,
@@ -80,13 +93,16 @@ export const CONDITION_DRAWS: { readonly [name in Condition]?: Draw } = {
   "quiet-period": quietPeriod,
 };
 
-/** Whether the seed adds this condition to its other faults. */
+/** True if the seed adds the named fault condition to the plan. */
 export function isConditionOn(random: Random, name: Condition, isInStorm: boolean): boolean {
   if (isInStorm && !random.fork("storm").chance(CHANCES.conditionsInStorm)) return false;
   return random.fork(`${name}/on`).chance(CHANCES.conditions[name]);
 }
 
-/** What the chaos phase was extended for: outages around a rare timer, or else a long refusal of connections. */
+/**
+ * Draws the faults for which the chaos phase was extended: outages around a rare timer, or else a long period of
+ * refused connections.
+ */
 export function drawExtended(random: Random, stage: Stage): Fault[] {
   const aimed = aimAtPeriods(random.fork("extended"), stage, stage.endUs - 2 * TAIL_US.max);
   const draw = (name: Condition): readonly Fault[] =>
@@ -95,7 +111,10 @@ export function drawExtended(random: Random, stage: Stage): Fault[] {
   return refusals.length === 0 ? aimed : [...refusals, ...draw("silent-connections")];
 }
 
-/** The affordable chaos phases that include the first run of a rare timer, or a long outage. */
+/**
+ * Returns the possible lengths of an extended chaos phase. Each includes the first expiry of a rare timer, or a long
+ * outage, and is at most the profile's `chaosUsMax`.
+ */
 export function extensionsUs(usualUs: number, { profile, conditions = [] }: Learned): number[] {
   const hosts = Object.values(profile?.hosts ?? {});
   const periods = conditions.includes("periodic-work") ? hosts.flatMap((host) => host.periods ?? []) : [];
@@ -106,7 +125,11 @@ export function extensionsUs(usualUs: number, { profile, conditions = [] }: Lear
   ].filter((us) => us > usualUs + TAIL_US.max && us <= (profile?.chaosUsMax ?? 0));
 }
 
-/** The same for a grace period that a program only compares with its clock. No profile shows it, so this is a guess. */
+/**
+ * Returns the length of the chaos phase of a long run, or null if the run cannot afford twice the usual length. Long
+ * runs aim to outlast grace periods that a program checks against its clock without a timer. The profile does not show
+ * those, so `times` is a guess.
+ */
 export function longRunUs(usualUs: number, times: number, { profile }: Learned): number | null {
   const chaosUs = Math.min(usualUs * times, profile?.chaosUsMax ?? LONG_RUN_US_MAX, LONG_RUN_US_MAX);
   return chaosUs >= 2 * usualUs ? chaosUs : null;
@@ -138,7 +161,10 @@ function slowStorage(random: Random, stage: Stage): Fault[] {
   ];
 }
 
-/** A system that survives both resets and partitions claims to reconnect after an outage. */
+/**
+ * True if connections to the host may be refused. That needs both `reset` and `partition` to be allowed: a system that
+ * tolerates both is expected to reconnect after an outage.
+ */
 function mayRefuse(stage: Stage, host: string): boolean {
   return canAffect(stage, "reset", host) && canAffect(stage, "partition", host);
 }
@@ -158,7 +184,10 @@ function silentConnections(random: Random, stage: Stage): Fault[] {
   return [{ kind: "blackhole", isSilent: true, hosts: [random.pick(hosts)], ...which, atUs, forUs: BRIEF_US.max }];
 }
 
-/** Each new connection takes about as long as a timeout, so it may be ready just after its caller has given up. */
+/**
+ * Draws repeated resets of a host's connections while its links are slow. A new connection then takes about as long as
+ * a timeout, so it may be ready just after its caller has given up.
+ */
 function slowResets(random: Random, stage: Stage): Fault[] {
   const hosts = hostsWhere(stage, (host) => canAffect(stage, "reset", host) && canAffect(stage, "delay", host));
   if (hosts.length === 0) return [];
@@ -177,7 +206,10 @@ function slowResets(random: Random, stage: Stage): Fault[] {
   ];
 }
 
-/** One host recovers several times with no traffic in between, so each recovery begins with what the last one left. */
+/**
+ * Draws several resets or kills of one host while the workload is idle, so that each recovery starts from the state
+ * that the previous recovery left.
+ */
 function quietPeriod(random: Random, stage: Stage): Fault[] {
   const kindsOf = (host: string) => (["reset", "kill"] as const).filter((kind) => canAffect(stage, kind, host));
   const hosts = hostsWhere(stage, (host) => kindsOf(host).length > 0);
@@ -185,19 +217,25 @@ function quietPeriod(random: Random, stage: Stage): Fault[] {
   const { fromUs, untilUs } = stage.quiet;
   const host = random.pick(hosts);
   const kind = random.pick([kindsOf(host)[0]!, ...kindsOf(host)]);
-  // Operations take time, so the period begins later than planned.
+  // Operations take time to complete, so the idle period begins later than planned.
   const atUs = fromUs + Math.ceil((untilUs - fromUs) / 8);
   const timesUs = inSlots(random, { atUs, forUs: untilUs - atUs }, random.between(QUIET_FAULTS.min, QUIET_FAULTS.max));
   return timesUs.map((each) => ({ kind, hosts: [host], atUs: each, forUs: BRIEF_US.min }));
 }
 
-/** A time early in each of `count` equal parts, so that there is time to recover before the next. */
+/**
+ * Divides a time span into `count` equal slots, and returns a random time in the first quarter of each. The rest of a
+ * slot is left for recovery.
+ */
 function inSlots(random: Random, { atUs, forUs }: ReturnType<typeof lasting>, count: number): number[] {
   const slotUs = Math.floor(forUs / count);
   return Array.from({ length: count }, (_, i) => atUs + i * slotUs + random.below(1 + Math.floor(slotUs / 4)));
 }
 
-/** Outages, each of which begins just before a timer is due, if that timer is first due after `fromUs`. */
+/**
+ * Draws outages that each begin just before a periodic timer is due. Timers that first expire before `fromUs` are
+ * ignored.
+ */
 function aimAtPeriods(random: Random, stage: Stage, fromUs: number): Fault[] {
   const due = hostsWhere(stage, () => true).flatMap((host) =>
     (profileOf(stage, host).periods ?? []).flatMap(({ firstUs, periodUs }) => {
@@ -208,7 +246,7 @@ function aimAtPeriods(random: Random, stage: Stage, fromUs: number): Fault[] {
         : [{ host, periodUs, dueUs: firstUs + random.between(first, last) * periodUs }];
     }),
   );
-  // Short periods meet the other faults anyway.
+  // Prefer long periods. Timers with short periods coincide with other faults anyway.
   const longest = random.shuffle(due).sort((x, y) => y.periodUs - x.periodUs);
   return longest.slice(0, random.between(1, PERIODIC_FAULTS_MAX)).flatMap(({ host, dueUs }): Fault[] => {
     const atUs = Math.max(stage.startUs, dueUs - random.between(LEAD_US.min, LEAD_US.max));
@@ -224,10 +262,16 @@ function aimAtPeriods(random: Random, stage: Stage, fromUs: number): Fault[] {
   });
 }
 
-/** The second command is never sent, is sent on a new connection, or arrives late. */
+/**
+ * The fault kinds injected between two commands of a client. They make the second command get lost, use a new
+ * connection, or arrive late.
+ */
 const INTERRUPTIONS = ["kill", "power-loss", "reset", "hold"] as const satisfies readonly FaultKind[];
 
-/** Each pair of commands has the same chance, however seldom it occurs. */
+/**
+ * Draws faults that are triggered between two commands of a client. Each pair of commands has the same chance, however
+ * seldom it occurs.
+ */
 function betweenCommands(random: Random, stage: Stage): Fault[] {
   const kindsOf = (host: string) => INTERRUPTIONS.filter((kind) => canAffect(stage, kind, host));
   const commandsOf = (host: string): readonly string[] => profileOf(stage, host).commands ?? [];
@@ -240,7 +284,7 @@ function betweenCommands(random: Random, stage: Stage): Fault[] {
   const late = kind === "hold" ? fitting.flatMap((host) => lateReply(random.fork(host), stage, host)) : [];
   const brief = Array.from({ length: random.between(COMMAND_FAULTS.min, COMMAND_FAULTS.max) }, () => {
     const host = random.pick(fitting);
-    // Any client may be the one that takes a lock or a job.
+    // Any client may be the one that takes a lock or a job, so the trigger watches all clients if possible.
     const target =
       stage.clients.every((client) => fitting.includes(client)) && stage.clients.includes(host) ? "clients" : host;
     const afterUs = stage.startUs + random.below(Math.ceil((spanUs * LASTING_PER_MILLE.max) / 1_000));
@@ -253,8 +297,8 @@ function betweenCommands(random: Random, stage: Stage): Fault[] {
 }
 
 /**
- * A reply arrives just after its client has given up, while the next command may wait for its own. A reset comes
- * first, since many commands occur only on a new connection.
+ * Draws a hold that makes a reply arrive just after the client's timeout, when the next command may be waiting for its
+ * own reply. A reset comes first, because many commands occur only on a new connection.
  */
 function lateReply(random: Random, stage: Stage, host: string): Fault[] {
   const { commands = [], timeoutsUs } = profileOf(stage, host);
@@ -270,7 +314,10 @@ function lateReply(random: Random, stage: Stage, host: string): Fault[] {
   return canAffect(stage, "reset", host) ? [{ kind: "reset", hosts: [host], atUs, forUs: BRIEF_US.min }, hold] : [hold];
 }
 
-/** The holder of a lock or a leader is suspended again and again, often for long enough to be replaced. */
+/**
+ * Draws repeated pauses of the host that has a role, such as a leader or a lock holder. Many last long enough for that
+ * host to be replaced.
+ */
 function pausedRole(random: Random, stage: Stage): Fault[] {
   const { clientTargets = [], clients, nodes, startUs, endUs } = stage;
   const hostsOf = (target: string): readonly string[] => (clientTargets.includes(target) ? clients : nodes);
@@ -284,12 +331,15 @@ function pausedRole(random: Random, stage: Stage): Fault[] {
   });
 }
 
-/** A client is offline during a bulk, so that it has to catch up on all of it, or to send all of it, at once. */
+/**
+ * Draws faults that take a client offline during a bulk of operations, so that it must later receive or send the whole
+ * bulk at once.
+ */
 function missedBulk(random: Random, stage: Stage): Fault[] {
   const { bulksUs = [], nodes, clients, startUs, endUs } = stage;
   const hosts = (clients.length > 0 ? clients : nodes).filter((host) => canAffect(stage, "partition", host));
   return random.shuffle(hosts).flatMap((host, i) => {
-    // The last bulk is the first to be missed, by a host that has seen the earlier ones.
+    // Bulks are assigned from last to first, so that the host which misses a bulk has seen the earlier ones.
     const dueUs = bulksUs.at(-1 - i);
     if (dueUs === undefined || i === hosts.length - 1) return [];
     const atUs = Math.max(startUs, dueUs - Math.ceil((endUs - startUs) / 20));

@@ -1,9 +1,9 @@
 /**
- * Fitted plans (`faults.timing: "auto"`): faults that are drawn from a profile of the programs.
+ * Draws fitted plans (`faults.timing: "auto"`), whose faults are derived from a profile of the programs.
  *
- * A kind is drawn only for hosts where it can have an effect, starts at a point that they reach, and often outlasts one
- * of their timeouts. Faults follow one another, because a host that is down reaches no trigger. Overlaps are deliberate:
- * the pairs of each kind. See docs/simulation/nemesis.md.
+ * A fault kind is drawn only for hosts that it can affect. A fault starts at a trigger point that those hosts reach,
+ * and often outlasts one of their timeouts. Faults follow one another, because a host that is down reaches no trigger
+ * point. They overlap only by design, as listed in the `pairs` of each kind. See docs/simulation/nemesis.md.
  */
 import type { Random } from "../../../sim/random.ts";
 import { type Conditioning, lasting } from "./conditions.ts";
@@ -27,41 +27,53 @@ import { type Stage, withClientKills } from "../stage.ts";
 
 export type Fitting = Conditioning & {
   readonly profile: Profile;
-  /** When the programs run out of work. Faults start before that. */
+  /** The time at which the programs run out of work. Faults start before this time. */
   readonly busyUntilUs: number;
   /** Symbolic targets that match only clients, such as the holder of a lock. */
   readonly clientTargets?: readonly string[];
-  /** Whether the scenario allows permanent damage. */
+  /** Whether the scenario allows faults that damage a host permanently. */
   readonly mayHarm: boolean;
-  /** On how many hosts the pattern "permanent-damage" may cause it. Default: 0. */
+  /** Maximum number of hosts that the pattern "permanent-damage" may damage. Default: 0. */
   readonly harmedMax?: number;
-  /** Whether "late-messages" delays datagrams with their retries, and whether the run then has no other faults. */
+  /**
+   * If set, the condition "late-messages" delays datagrams together with their retries. With "added", the run also has
+   * its other faults. With "alone", these delays replace them.
+   */
   readonly lateRetries?: "added" | "alone";
 };
 
 type FittedStage = Stage & { readonly isMesh: boolean };
 
-/** A fault before it has a time. */
+/** One fault of a sequence, before its start time is chosen. */
 type Step = { readonly kind: FaultKind; readonly host: string; readonly forUs: number };
 
 const STEPS = { min: 3, max: 16 };
 const STEPS_MAX = 40;
-/** A sequence of permanent damage has one to four steps. */
+/** Fault intensity for a sequence of permanent damage. It gives the sequence one to four faults. */
 const HARM_INTENSITY_PER_MILLE = 250;
-/** The rest of the phase is left for the programs to recover and to work. */
+/**
+ * Maximum share of the sequence's time during which a fault is active. The rest is left for the programs to recover and
+ * to work.
+ */
 const FAULTY_PER_MILLE = 600;
 const SHORTEST_US = 10_000;
 const EXCESS_PER_MILLE = { min: 1_050, max: 3_000 };
 const OUTAGE_EXCESS_PER_MILLE = { min: 1_050, max: 1_500 };
-/** Kinds under which a host is silent, so that its peers' timers expire. */
+/** Fault kinds that make a host unresponsive, so that its peers' timers expire. */
 const SILENCING: readonly string[] = ["kill", "power-loss", "stop", "pause", "partition", "hold", "blackhole"];
-/** A fault with a rate lasts for about this many messages or writes, and its rate is raised until it hits some. */
+/**
+ * Number of messages or writes that a fault with a rate should affect. The fault's duration and its rate are raised to
+ * reach about this many.
+ */
 const AFFECTED_MIN = 3;
-/** Above this rate of lost or delayed messages, a fault would be a partition. */
+/**
+ * Limit up to which the rate of a network fault is raised. At a higher rate of lost or delayed messages, the fault
+ * would amount to a partition.
+ */
 const NETWORK_PER_MILLION_MAX = 600_000;
 const BURST_CRASHES = { min: 10, max: 20 };
 
-/** The faults of one plan, in no particular order. */
+/** Draws the faults of one plan from the learned profile, in no particular order. */
 export function drawFitted(random: Random, given: Stage): Fault[] {
   const { mayHarm, busyUntilUs } = given;
   const harmed = mayHarm ? drawHarmed(random, given)[0]! : null;
@@ -80,7 +92,10 @@ export function drawFitted(random: Random, given: Stage): Fault[] {
   return outage === null ? steps : [...steps, outage];
 }
 
-/** One kind of permanent damage for each host that may suffer it, with the crashes that show it. */
+/**
+ * For some seeds, draws faults of one kind of permanent damage for each of up to `harmedMax` hosts, with the crashes
+ * that expose the damage.
+ */
 export function drawLastingHarm(random: Random, given: Stage): Fault[] {
   const draws = random.fork("lasting-harm");
   if (!draws.chance(CHANCES.lastingHarm)) return [];
@@ -92,14 +107,17 @@ export function drawLastingHarm(random: Random, given: Stage): Fault[] {
   return sequences.slice(0, given.harmedMax ?? 0).flat();
 }
 
-/** The order in which hosts are damaged. Patterns must agree on it, or the budget would refuse their faults. */
+/**
+ * Returns the hosts in the order in which they are chosen for permanent damage. All patterns must use this order, or
+ * their faults would together exceed the fault budget and be refused.
+ */
 function drawHarmed(random: Random, { nodes, clients, clientKinds = [] }: Stage): string[] {
   const draws = random.fork("harmed");
   const hosts = [...nodes, ...(clientKinds.some(isLasting) ? clients : [])];
   return [...new Set([draws.pick(hosts), ...draws.shuffle(hosts)])];
 }
 
-/** Many brief crashes, and nothing else. */
+/** Draws 10 to 20 brief crashes, spread over the time until `untilUs`. */
 function drawBurst(random: Random, stage: FittedStage, crashes: readonly Candidate[], untilUs: number): Fault[] {
   const { kind, hosts } = random.pick(crashes);
   const { startUs } = stage;
@@ -112,7 +130,10 @@ function drawBurst(random: Random, stage: FittedStage, crashes: readonly Candida
   });
 }
 
-/** A silence that outlasts a timeout which is too long for the sequence. Clients give up, and leases expire. */
+/**
+ * Draws an outage that outlasts a timeout which is too long for the normal sequence of faults, so that clients give up
+ * and leases expire. Returns null if the plan gets none.
+ */
 function drawOutage(
   random: Random,
   stage: FittedStage,
@@ -131,7 +152,10 @@ function drawOutage(
   return placed(random, stage, { kind, host: random.pick(hosts), forUs }, { atUs });
 }
 
-/** One host is absent for much of a long run, from a time at which there is still work. */
+/**
+ * Draws a partition, pause or kill that keeps one host away for much of a long run. It starts while the programs still
+ * have work.
+ */
 export function longAbsence(random: Random, stage: Stage): Fault[] {
   const candidates = candidatesOf(stage).filter(({ kind }) => ["partition", "pause", "kill"].includes(kind));
   if (candidates.length === 0) return [];
@@ -156,7 +180,7 @@ function drawSequence(random: Random, stage: FittedStage, enabled: readonly Cand
     steps.push({ kind, host, forUs: drawForUs(random, stage, { kind, host, forUs: longestUs }) });
     faultyUs += steps.at(-1)!.forUs;
   }
-  // The time without faults is cut at random places, one for each step.
+  // Divide the fault-free time at random positions, one for each step, to get the gaps between the faults.
   const cuts = steps.map(() => random.below(spanUs - faultyUs + 1)).sort((x, y) => x - y);
   let earlierUs = startUs;
   return random.shuffle(steps).flatMap((step, i) => {
@@ -166,14 +190,14 @@ function drawSequence(random: Random, stage: FittedStage, enabled: readonly Cand
   });
 }
 
-/** Kinds that the swarm draws often are frequent here too. */
+/** Picks a candidate at random, weighted by the frequency of its fault kind in swarm plans. */
 function pickByFrequency(random: Random, candidates: readonly Candidate[]): Candidate {
   const weightOf = ({ kind }: Candidate): number => Math.max(1, KINDS[kind].frequency.perMille);
   let left = random.below(candidates.reduce((sum, candidate) => sum + weightOf(candidate), 0));
-  return candidates.find((candidate) => (left -= weightOf(candidate)) < 0)!; // the weights sum to more than `left`
+  return candidates.find((candidate) => (left -= weightOf(candidate)) < 0)!; // The weights exceed `left`.
 }
 
-/** `forUs` of the step is the longest duration that there is room for. */
+/** Draws the duration of a fault. The `forUs` of the given step is the upper limit. */
 function drawForUs(random: Random, stage: FittedStage, { kind, host, forUs: longestUs }: Step): number {
   const timeouts = timeoutsOf(stage.profile.hosts).filter((us) => us < longestUs);
   if (SILENCING.includes(kind) && timeouts.length > 0 && random.chance(CHANCES.outlastsTimeout))
@@ -188,7 +212,10 @@ function exceeding(random: Random, us: number, excess: { readonly min: number; r
 
 type Window = { readonly atUs: number; readonly untilUs: number };
 
-/** The step's fault, and sometimes a second one on the same host. A disk fault that only a crash shows always has one. */
+/**
+ * Returns the step's fault, and sometimes a second fault on the same host. A disk fault whose effect is visible only
+ * after a crash always gets that crash as its second fault.
+ */
 function withSecond(random: Random, stage: FittedStage, step: Step, window: Window): Fault[] {
   const { kind, host, forUs } = step;
   if (kind === "partition" && canAffect(stage, "reset", host) && random.fork("offline").chance(CHANCES.offline))
@@ -202,7 +229,7 @@ function withSecond(random: Random, stage: FittedStage, step: Step, window: Wind
   const second = { kind: random.pick(seconds), host, forUs: random.logarithmic(1_000, Math.max(1_000, forUs)) };
   const hasSyncs = profileOf(stage, host).points.some(({ on, name }) => on === "disk" && name === "sync");
   const when = { on: "disk", name: "sync", target: host, count: 1, afterUs: window.atUs } as const;
-  // The host boots again while its disk is still faulty.
+  // Extend a disk fault, so that the host reboots while its disk is still faulty.
   const first = familyOf(kind) === "disk" ? { ...step, forUs: forUs + second.forUs + SHORTEST_US } : step;
   const fixed = { ...stage, isMesh: false, clientTargets: [] };
   return [
@@ -213,7 +240,10 @@ function withSecond(random: Random, stage: FittedStage, step: Step, window: Wind
 
 type Start = { readonly atUs: number } | { readonly when: When };
 
-/** A point of the host or of one of its peers, which is likely to come before the work ends. Otherwise a time. */
+/**
+ * Draws the start of a fault: a trigger point that the host or one of its peers is likely to reach before the work
+ * ends, or else a fixed time.
+ */
 function drawStart(random: Random, stage: FittedStage, { kind, host }: Step, { atUs, untilUs }: Window): Start {
   const family = familyOf(kind);
   const needsPoint = family === "network" || family === "disk" || stage.isAtPoints === true;
@@ -227,18 +257,23 @@ function drawStart(random: Random, stage: FittedStage, { kind, host }: Step, { a
     (family === "disk" ? isWrite(point) : family !== "network" || point.on === "message");
   const points = profileOf(stage, target).points.filter(isFit);
   if (points.length === 0) return { atUs };
-  // Each sort of point has the same chance, however many names it has.
+  // Each type of trigger point (message, disk, and so on) has the same chance, however many names it has.
   const sort = random.pick([...new Set(points.map(({ on }) => on))]);
   const { on, name, gapUs } = random.pick(points.filter((point) => point.on === sort));
-  // Points come in bursts, such as the messages of one exchange: a count reaches into the middle.
+  // Trigger points occur in bursts, such as the messages of one exchange. A count above 1 fires in the middle of a
+  // burst.
   const count = random.logarithmic(1, Math.max(1, Math.min(4, Math.floor((untilUs - atUs) / gapUs / 8))));
-  // Monitors expect the records of one event to be complete, so only disk and message points interrupt an event.
+  // Monitors expect the records of one event to be complete, so only disk and message triggers interrupt an event.
+  // `delayUs: 0` defers the fault until after the event.
   const delay = on === "disk" || on === "message" ? {} : { delayUs: 0 };
   const isAnyNode = stage.isMesh && stage.nodes.includes(target);
   return { when: { on, name, ...(isAnyNode ? {} : { target }), count, afterUs: atUs, ...delay } };
 }
 
-/** Draws the fields of the step's fault. In a mesh the kind chooses its own targets, such as the leader or a minority. */
+/**
+ * Turns a step into a complete fault, by drawing its targets and other fields. In a fully connected cluster, the fault
+ * kind may choose its own targets, such as the leader or a minority.
+ */
 function placed(random: Random, stage: FittedStage, { kind, host, forUs }: Step, start: Start): Fault {
   const drawn = drawFault(kind, random, stage, { ...start, forUs });
   if (drawn.groups !== undefined) return drawn;

@@ -1,4 +1,4 @@
-/** On which hosts a kind of fault can have an effect, according to the profile. */
+/** Determines from the profile which hosts each fault kind can affect. */
 import { CONNECTION_KINDS } from "../../kinds/connections.ts";
 import { type FaultKind, familyOf, isLasting, KINDS, KNOWN_KINDS } from "../../kinds/registry.ts";
 import { isServerKind, SERVER_NEEDS } from "../../kinds/servers.ts";
@@ -14,11 +14,11 @@ export type Cluster = Reach & {
   readonly harmed: string | null;
 };
 
-/** A kind with the nodes, or the clients, that it can affect. */
+/** A fault kind together with the hosts that it can affect. The hosts are either all nodes or all clients. */
 export type Candidate = { readonly kind: FaultKind; readonly hosts: readonly string[]; readonly isOnClients: boolean };
 
 const ON_CONNECTIONS: readonly FaultKind[] = [...CONNECTION_KINDS, "reader-stall"];
-/** TCP hides these from the program. */
+/** Fault kinds that affect only datagrams, because TCP hides them from the program. */
 const ON_DATAGRAMS: readonly FaultKind[] = ["duplicate"];
 
 export function candidatesOf(cluster: Cluster): Candidate[] {
@@ -40,7 +40,10 @@ export function canAffect(cluster: Cluster, kind: FaultKind, host: string): bool
   return lackOf(profileOf(cluster, host), kind) === null && isShown(cluster, kind, host);
 }
 
-/** What a host would have to do for this kind to affect it; null if it does that. */
+/**
+ * Returns what a host would have to do for this fault kind to affect it, such as "use a TCP connection". Returns null
+ * if the host already does that.
+ */
 export function lackOf(profile: HostProfile, kind: FaultKind): string | null {
   if (isServerKind(kind)) return profile.serverFaults?.includes(kind) ? null : SERVER_NEEDS[kind];
   if (ON_CONNECTIONS.includes(kind)) return profile.hasConnections ? null : "use a TCP connection";
@@ -49,18 +52,24 @@ export function lackOf(profile: HostProfile, kind: FaultKind): string | null {
   return familyOf(kind) !== "disk" || profile.points.some(isWrite) ? null : "write to a disk after start-up";
 }
 
-/** False for a disk fault that only a crash shows, on a host that cannot have that crash. */
+/**
+ * True if the fault's effect can become visible on this host. False for a disk fault that is visible only after a
+ * crash, if the host may not have such a crash.
+ */
 export function isShown(cluster: Cluster, kind: FaultKind, host: string): boolean {
   return KINDS[kind].shownBy === undefined || crashesOf(cluster, kind, host).length > 0;
 }
 
-/** The crashes of this host that would show what a disk fault did. */
+/** Returns the kinds of crash that this host may have and that would expose the effect of the given disk fault. */
 export function crashesOf(cluster: Cluster, kind: FaultKind, host: string): FaultKind[] {
   const crashes = (KINDS[kind].pairs ?? []).map(([second]) => second);
   return [...crashes, "power-loss" as const].filter((crash) => canAffect(cluster, crash, host));
 }
 
-/** A node that the profiled run did not have behaves like the last one that it had. */
+/**
+ * Returns the profile of a host. All clients share one profile. A node that was not in the profiled run gets the
+ * profile of the last node that was.
+ */
 export function profileOf({ profile: { hosts }, nodes }: Cluster, host: string): HostProfile {
   if (!nodes.includes(host)) return hosts[CLIENTS] ?? IDLE;
   const known = Object.hasOwn(hosts, host) ? host : nodes.findLast((node) => Object.hasOwn(hosts, node));
@@ -69,13 +78,19 @@ export function profileOf({ profile: { hosts }, nodes }: Cluster, host: string):
 
 const IDLE: HostProfile = { timeoutsUs: [], points: [], peers: [], hasConnections: false, hasDatagrams: false };
 
-/** In a mesh, every node talks to two others. Their roles then differ from run to run, and partitions have shapes. */
+/**
+ * True if the cluster is a mesh: it has at least three nodes, and each exchanges messages with at least two others.
+ * Roles then vary between runs, and partitions can have different shapes.
+ */
 export function isMesh(cluster: Cluster): boolean {
   const peersOf = (node: string): number => profileOf(cluster, node).peers.filter((peer) => peer !== CLIENTS).length;
   return cluster.nodes.length >= 3 && cluster.nodes.every((node) => peersOf(node) >= 2);
 }
 
-/** The mean time between two messages or disk writes that this kind can affect; null for other kinds. */
+/**
+ * Returns the mean time between the host's messages (for a network fault) or disk writes (for a disk fault). Returns
+ * null for other fault kinds, or if there is no such traffic.
+ */
 export function trafficGapUs(cluster: Cluster, kind: FaultKind, host: string): number | null {
   const family = familyOf(kind);
   if (family !== "network" && family !== "disk") return null;
@@ -83,10 +98,10 @@ export function trafficGapUs(cluster: Cluster, kind: FaultKind, host: string): n
   return Number.isFinite(gapUs) ? gapUs : null;
 }
 
-/** How long the reset of `offline` waits for a connection. */
+/** How long the `reset` fault of `offline` waits for a connection to reset. */
 const RESET_US = 10_000;
 
-/** The host loses its connections and cannot open new ones, as a device without a network. */
+/** Returns faults that make the host lose its connections and prevent new ones, like a device without a network. */
 export function offline(host: string, { atUs, forUs }: { readonly atUs: number; readonly forUs: number }): Fault[] {
   return [
     { kind: "partition", shape: "isolate", hosts: [host], cutClients: true, atUs, forUs },

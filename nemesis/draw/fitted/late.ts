@@ -1,4 +1,7 @@
-/** Two conditions in which one thing happens long after another: a message arrives, or a second node fails. */
+/**
+ * Draws the fault conditions "late-messages" (messages arrive long after they were sent) and "minority-failover" (the
+ * busiest node fails long after other nodes did).
+ */
 import { BUSIEST } from "../../execute/busiest.ts";
 import type { Fault } from "../../plan.ts";
 import { interrupt, interruptionsOf } from "../chains.ts";
@@ -8,28 +11,34 @@ import { OUTAGE_US_MAX } from "./conditions.ts";
 import { profileOf } from "./hosts.ts";
 import { timeoutsOf } from "./profile.ts";
 
-/** The faults of this layer last until healing, which then keeps their hosts down, as far as they are a minority. */
+/**
+ * The `layer` label of the faults of the condition "minority-failover". They last until healing, which keeps their
+ * hosts down, up to a minority of the nodes.
+ */
 export const MINORITY_LAYER = "minority-failover";
 
 const WINDOWS = { min: 4, max: 16 };
-/** Messages are picked in this share of the phase, so that even the last can be late. */
+/**
+ * Messages to delay are picked in this first fraction of the chaos phase, so that even the last of them has time to be
+ * late.
+ */
 const PICKING_SHARE = 0.7;
-/** The type of a connection's data. */
+/** The message type that stands for data on a TCP connection. */
 const STREAM = "stream";
-/** A run delays one in so many of the types. */
+/** A run delays one in N message types, with N drawn from this range. */
 const ONE_TYPE_IN = { min: 3, max: 12 };
-/** The share of a type's datagrams that are late, per million. */
+/** The share of a message type's datagrams that are delayed, per million. */
 const LATE_RATE = { min: 200_000, max: 600_000 };
 
 /**
- * Throughout the run, some datagrams of a few types are late together with their retries, while all others pass. Every
- * type has the same chance, however many hosts send it and however often.
+ * Draws faults that, throughout the run, delay some datagrams of a few message types together with their retries. Other
+ * datagrams are unaffected. Every type has the same chance, however many hosts send it and however often.
  */
 export const lateWithRetries: Layer = (random, stage) => {
   const hosts = hostsFor(stage, "delay").filter((host) => profileOf(stage, host).hasDatagrams);
   if (hosts.length === 0 || stage.lateRetries === undefined) return [];
   const known = pointsOf(stage, hosts).flatMap(({ on, name }) => (on === "message" && name !== STREAM ? name : []));
-  // Null stands for any type, and so reaches those that the profile lacks.
+  // Null stands for any message type, which also covers types that are missing from the profile.
   const types = random.shuffle([...new Set(known), null]);
   const count = Math.ceil(types.length / random.logarithmic(ONE_TYPE_IN.min, ONE_TYPE_IN.max));
   const time = throughout(stage);
@@ -53,16 +62,17 @@ export const lateWithRetries: Layer = (random, stage) => {
 };
 
 /**
- * For connections, and for the datagrams of 0.8.0. In each of several windows, the first message of one type is late by
- * anything from a timeout to the rest of the phase. All others pass, so the system moves on meanwhile. In some runs, all
- * messages of that type in a short window are late.
+ * Draws faults that delay single messages. It covers connection data, and also datagrams if `lateRetries` is not set,
+ * as in repros of 0.8.0. In each of several windows, the first message of one type is delayed by anything from one
+ * timeout to the rest of the chaos phase. Other messages are unaffected, so the system moves on meanwhile. Some runs
+ * instead delay all messages of that type in a short window.
  */
 export const lateMessages: Layer = (random, stage) => {
   const { startUs, endUs } = stage;
   const receivers = hostsFor(stage, "delay");
   const isLeft = (type: string): boolean => type === STREAM || stage.lateRetries === undefined;
   const points = pointsOf(stage, receivers).filter(({ on, name }) => on === "message" && isLeft(name));
-  // A rare type is met only if all windows wait for it.
+  // Half of the runs use one message type for all windows, because a rare type would otherwise be missed.
   const focus = random.chance(HALF) ? pickPoint(random, points) : null;
   const isWholeCall = random.chance(THIRD);
   const count = points.length === 0 ? 0 : random.logarithmic(WINDOWS.min, WINDOWS.max);
@@ -72,7 +82,7 @@ export const lateMessages: Layer = (random, stage) => {
     const hosts = receivers.filter((host) => profileOf(stage, host).points.some(({ name }) => name === type));
     const atUs = startUs + i * windowUs;
     const forUs = isWholeCall ? Math.min(windowUs, beats(random, stage, 0.5, 4)) : windowUs;
-    // It arrives before healing, so that it takes nothing from the time to recover.
+    // The message must arrive before healing, so that its delay does not shorten the time for recovery.
     const leftUs = Math.min(OUTAGE_US_MAX, endUs - atUs - forUs);
     if (leftUs <= stage.beatUs) return [];
     const meanUs = random[random.chance(HALF) ? "logarithmic" : "between"](stage.beatUs, leftUs);
@@ -84,8 +94,9 @@ export const lateMessages: Layer = (random, stage) => {
 };
 
 /**
- * Part of the minority that will stay down goes early, and the others settle without it. Then the busiest node goes too.
- * If the minority has room for it, it never returns. Otherwise it returns at healing, and has lost its role.
+ * Draws a failover in a cluster that has already lost nodes. Part of the minority that will stay down fails early, and
+ * the rest of the cluster stabilizes. Then the busiest node fails too. It stays down if the failed nodes are still a
+ * minority. Otherwise it returns at healing, having lost its role.
  */
 export const minorityFailover: Pattern["draw"] = (random, stage) => {
   const { nodes, startUs, endUs } = stage;

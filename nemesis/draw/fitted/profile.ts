@@ -1,56 +1,76 @@
-/** What a run without faults shows of the programs (run/fitted/learn.ts). Fitted plans are drawn from it (fitted.ts). */
+/**
+ * Defines the profile: what a run without faults reveals about the programs. run/fitted/learn.ts measures it, and
+ * fitted.ts draws plans from it.
+ */
 import type { When } from "../../plan.ts";
 
-/** A point that a host reaches after start-up, and the mean time between two of its occurrences. */
+/** A trigger point that a host reaches after start-up. `gapUs` is the mean time between its occurrences. */
 export type ProfiledPoint = { readonly on: When["on"]; readonly name: string; readonly gapUs: number };
 
-/** A timer that is set no more often than it could expire, and when it first expires. */
+/**
+ * A periodic timer, which is one that is set at most once per its own duration. `firstUs` is the time of its first
+ * expiry.
+ */
 export type Period = { readonly periodUs: number; readonly firstUs: number };
 
 export type HostProfile = {
-  /** The durations of its timers, at most one for each power of two, in ascending order. */
+  /** The durations of the host's timers, at most one for each power of two, in ascending order. */
   readonly timeoutsUs: readonly number[];
   readonly points: readonly ProfiledPoint[];
-  /** The hosts that it exchanged messages with. All clients are listed as `CLIENTS`. */
+  /** The hosts with which this host exchanged messages. The single entry `CLIENTS` stands for all clients. */
   readonly peers: readonly string[];
   readonly hasConnections: boolean;
   readonly hasDatagrams: boolean;
   readonly hasDisk?: boolean;
   readonly actions?: readonly string[];
-  /** The kinds of nemesis/kinds/servers.ts that can affect it. */
+  /** The server fault kinds (see nemesis/kinds/servers.ts) that can affect this host. */
   readonly serverFaults?: readonly string[];
   readonly periods?: readonly Period[];
-  /** The names of its `command` points, those of start-up included. Learned only for "between-commands". */
+  /**
+   * The names of the host's `command` trigger points, including those reached during start-up. Learned only for the
+   * condition "between-commands".
+   */
   readonly commands?: readonly string[];
-  /** The names of its `code` points, the rarest first. Learned only for storms, and absent if there is none. */
+  /**
+   * The names of the host's `code` trigger points, rarest first. Learned only for storms, and absent if there are none.
+   */
   readonly codePoints?: readonly string[];
 };
 
 export type Profile = {
-  /** When the first operation succeeded, or without one, when the first message arrived. */
+  /** The time at which the first operation succeeded or, if none did, at which the first message arrived. */
   readonly startUs: number;
-  /** The usual time from an invocation to its completion. */
+  /** The typical time from the invocation of a client operation to its completion. */
   readonly operationUs: number;
-  /** Whether the programs go on working without operations. */
+  /** True if the programs keep working when no client operation is running. */
   readonly isBusyAlone: boolean;
   /** The length of the chaos phase, for a scenario that does not declare it. */
   readonly chaosUs: { readonly min: number; readonly max: number };
-  /** The longest chaos phase that a few runs can afford. */
+  /** The longest chaos phase that is affordable for the few runs that are extended. */
   readonly chaosUsMax?: number;
-  /** By the name of each node. `CLIENTS` describes any one client. */
+  /** The profile of each node, by name. The entry `CLIENTS` describes a typical client. */
   readonly hosts: { readonly [name: string]: HostProfile };
-  /** For storms: the same from a run with a heavy load and a failover, which also shows what is done only rarely. */
+  /**
+   * The host profiles from a run with a heavy load and a failover, which also reveals rare behaviour. Storms use these
+   * instead of `hosts`.
+   */
   readonly busyHosts?: { readonly [name: string]: HostProfile };
-  /** The highest value of a setting with `isLoad` that runs can afford. */
+  /** The highest affordable value of a scenario setting that is marked `isLoad`. */
   readonly loadMax?: number;
-  /** The share of a usual run's events that its operations cause. The rest are heartbeats and polls. Default: all. */
+  /**
+   * The share of a typical run's events that client operations cause. The rest are heartbeats and polls. Default:
+   * 1,000.
+   */
   readonly operationsPerMille?: number;
 };
 
-/** No node has this name, because it is a built-in target. */
+/** The name that stands for all clients in a profile. No node can have this name, because it is a built-in target. */
 export const CLIENTS = "clients";
 
-/** The mean time between two points that pass the filter. Infinite if there is none. */
+/**
+ * Returns the mean time between occurrences of the host's trigger points that pass `isCounted`, or Infinity if no point
+ * passes.
+ */
 export function gapUsOf({ points }: HostProfile, isCounted: (point: ProfiledPoint) => boolean): number {
   const perHour = points.filter(isCounted).reduce((sum, { gapUs }) => sum + Math.ceil(HOUR_US / gapUs), 0);
   return Math.ceil(HOUR_US / perHour);
@@ -58,7 +78,7 @@ export function gapUsOf({ points }: HostProfile, isCounted: (point: ProfiledPoin
 
 const HOUR_US = 3_600_000_000;
 
-/** The timeouts of all hosts, each once, in ascending order. */
+/** Returns the distinct timeouts of all hosts, in ascending order. */
 export function timeoutsOf(hosts: Profile["hosts"]): number[] {
   return [...new Set(Object.values(hosts).flatMap(({ timeoutsUs }) => timeoutsUs))].sort((x, y) => x - y);
 }

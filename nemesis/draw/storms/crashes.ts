@@ -1,4 +1,4 @@
-/** The layers of a storm in which hosts crash, at the points of their profile and soon after. */
+/** Draws the storms in which hosts crash repeatedly, at trigger points from their profile or soon after them. */
 import type { Random } from "../../../sim/random.ts";
 import { profileOf } from "../fitted/hosts.ts";
 import { CLIENTS } from "../fitted/profile.ts";
@@ -20,37 +20,52 @@ import {
 } from "./rounds.ts";
 
 const CRASHES = ["kill", "power-loss"] as const;
-/** The host is back before its peers notice, so it gets the messages that were meant for its last boot. */
+/**
+ * Downtime of a brief crash. The host is back before its peers notice, so it receives messages that were meant for its
+ * previous boot.
+ */
 const DOWN_US = { min: 200, max: 20_000 };
-/** Long enough to store something and to answer. */
+/** Delay between a trigger point and the crash: long enough for the host to store something and reply. */
 const SOON_US = { min: 300, max: 20_000 };
-/** About this many boots at most, because a boot of a real server takes much processor time. */
+/** Approximate limit on the number of reboots in a storm, because booting a real server takes much processor time. */
 const BOOTS = 24;
-/** Half of a usual sync, so that one which is slowed by a duration over this outlasts that duration. */
+/**
+ * Half of a typical sync's duration. With a slowdown factor of `duration / HALF_SYNC_US`, a sync takes longer than
+ * `duration`.
+ */
 const HALF_SYNC_US = 500;
 
 type Victims = { readonly hosts: readonly string[]; readonly kinds: readonly (typeof CRASHES)[number][] };
 
-/** The hosts of one side that may crash, and the kinds that all of them allow. */
+/**
+ * Returns the hosts in `side` (the nodes or the clients) that may crash, with the kinds of crash that all of them
+ * allow. The array has one element, or none if no host may crash.
+ */
 function victimsOf(stage: StormStage, side: readonly string[]): Victims[] {
   const [hosts = []] = CRASHES.map((kind) => hostsFor(stage, kind, side)).sort((x, y) => y.length - x.length);
   const kinds = CRASHES.filter((kind) => hostsFor(stage, kind, hosts).length === hosts.length);
   return hosts.length === 0 ? [] : [{ hosts, kinds }];
 }
 
-/** At the point, just after it, or once more work has been acknowledged on top of it. */
+/**
+ * Draws the trigger of a crash. It fires at the given point, just after it, or later, when more work has been
+ * acknowledged.
+ */
 function aim(random: Random, stage: StormStage, { hosts }: Victims, point: Point, round: Span): When {
   const isOnNodes = stage.nodes.includes(hosts[0]!);
   const isWholeSide = hosts.length === (isOnNodes ? stage.nodes : stage.clients).length;
   const target = !isWholeSide ? { target: random.pick(hosts) } : isOnNodes ? {} : { target: CLIENTS };
   const soon = { delayUs: random.logarithmic(SOON_US.min, SOON_US.max) };
   const later = { delayUs: beats(random, stage, 0.05, 1) };
-  // A crash at a message itself would only lose that message.
+  // Only a disk point may trigger a crash without delay. A crash exactly at a message would merely lose that message.
   const delays = point.on !== "disk" ? [soon] : point.isRare ? [{}, soon, later] : [{}, {}, soon];
   return { ...triggerIn(random, point, round), ...target, ...random.pick(delays) };
 }
 
-/** Sometimes a second crash follows, while the host recovers or before it has synced what it recovered. */
+/**
+ * Draws a crash at `start`. Sometimes a second crash follows, while the host recovers or before it has synced the
+ * recovered data.
+ */
 function crash(random: Random, { hosts, kinds }: Victims, start: When | number, downUs?: number): Fault[] {
   const after = (us: number) =>
     typeof start === "number"
@@ -65,20 +80,26 @@ function crash(random: Random, { hosts, kinds }: Victims, start: When | number, 
   ];
 }
 
-/** More work arrives during each write and each compaction, and several hosts are writing at any time. */
+/**
+ * In a third of the runs, slows the victims' disks for the whole storm. More work then arrives during each write and
+ * compaction, and several hosts are writing at any time.
+ */
 function slowDisks(random: Random, stage: StormStage, victims: Victims): Fault[] {
   const hosts = hostsFor(stage, "disk-slow", victims.hosts);
   if (hosts.length === 0 || !random.chance(THIRD)) return [];
   return [{ kind: "disk-slow", hosts, factor: random.logarithmic(4, 40), ...throughout(stage) }];
 }
 
-/** One host at a time crashes. In most runs it is back at once, and in the others its peers go on without it. */
+/**
+ * Draws a storm in which one host at a time crashes. In most runs the host restarts at once. In the other runs it stays
+ * down long enough for its peers to continue without it.
+ */
 export const restarts: Layer = (random, stage) => {
   const sides = [stage.nodes, stage.nodes, stage.nodes, stage.clients].flatMap((side) => victimsOf(stage, side));
   if (sides.length === 0) return [];
   const victims = random.pick(sides);
   const points = pointsOf(stage, victims.hosts);
-  // A rare point is met only if all rounds wait for it.
+  // Most runs use one trigger point for all rounds, because a rare point would otherwise be missed.
   const focus = random.chance(2 * THIRD) ? pickPoint(random, points) : null;
   const staysDown = victims.hosts.length > 1 && random.chance(250_000);
   const gapUs = staysDown
@@ -98,14 +119,17 @@ export const restarts: Layer = (random, stage) => {
   return [...slowDisks(random, stage, victims), ...crashes];
 };
 
-/** All nodes crash together, so that none can repair what another has lost. So do clients that have disks. */
+/**
+ * Draws a storm in which all nodes crash together, so that no node can repair what another has lost. Some runs instead
+ * crash all clients that have disks.
+ */
 export const blackouts: Layer = (random, stage) => {
   const storing = stage.clients.filter((client) => profileOf(stage, client).hasDisk);
   const sides = [stage.nodes, storing].flatMap((side) => victimsOf(stage, side));
   if (sides.length === 0) return [];
   const victims = random.pick(sides);
   const points = pointsOf(stage, victims.hosts).filter(({ on }) => on === "disk");
-  // Only a stall makes several hosts lose the same write.
+  // Some runs stall the disks before each crash, because only then do several hosts lose the same write.
   const stalled = random.chance(victims.hosts.length > 1 ? 450_000 : 150_000)
     ? hostsFor(stage, "disk-slow", victims.hosts)
     : [];
@@ -115,7 +139,7 @@ export const blackouts: Layer = (random, stage) => {
     stage,
     () => random.between(Math.ceil(gapUs / 2), Math.ceil(1.5 * gapUs)),
     (round) => {
-      // The system recovers and does new work first.
+      // Each round starts without faults, so that the system can recover and do new work.
       const calmUs = random.between(round.forUs >> 2, round.forUs >> 1);
       const rest = { atUs: round.atUs + calmUs, forUs: round.forUs - calmUs };
       if (stalled.length === 0) {
@@ -128,7 +152,8 @@ export const blackouts: Layer = (random, stage) => {
       return [stall, ...crash(random, { ...victims, kinds: victims.kinds.slice(-1) }, rest.atUs + stallUs)];
     },
   );
-  // A client that survives repeats its requests and finishes its work, which hides that the nodes have lost them.
+  // Sometimes kill the clients along with the nodes. A surviving client retries its requests and finishes its work,
+  // which hides that the nodes lost those requests.
   const clients = hostsFor(stage, "kill", stage.clients).filter((client) => !victims.hosts.includes(client));
   const joined = (clients.length > 0 && random.chance(HALF) ? random.shuffle(crashes) : [])
     .flatMap((fault): Fault | [] =>

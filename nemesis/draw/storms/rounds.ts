@@ -1,4 +1,4 @@
-/** What the layers of a storm are drawn from, and the draws that they share. */
+/** Types and helpers that all storm patterns share. A storm repeats its faults in consecutive rounds. */
 import type { Random } from "../../../sim/random.ts";
 import { OUTAGE_US_MAX } from "../fitted/conditions.ts";
 import { canAffect, profileOf } from "../fitted/hosts.ts";
@@ -8,17 +8,26 @@ import type { Fault, When } from "../../plan.ts";
 import type { Stage } from "../stage.ts";
 
 export type StormStage = Stage & {
-  /** This run's guess at the time that the system needs to notice a silent host. */
+  /**
+   * This run's guess at the time that the system needs to detect an unresponsive host. Durations in a storm are
+   * multiples of it.
+   */
   readonly beatUs: number;
 };
 
-/** Empty if the scenario lacks the kinds or the hosts for it. */
+/**
+ * Draws one component of a storm. Returns no faults if the scenario lacks the fault kinds or the hosts that the
+ * component needs.
+ */
 export type Layer = (random: Random, stage: StormStage) => readonly Fault[];
 export type Span = { readonly atUs: number; readonly forUs: number };
 
 export const HALF = 500_000;
 export const THIRD = 333_000;
-/** A point is rare if another one of its sort occurs this many times as often. */
+/**
+ * A trigger point counts as rare if another point of the same type (such as message or disk) occurs at least this many
+ * times as often.
+ */
 const RARE_TIMES = 5;
 
 export function beats(random: Random, { beatUs }: StormStage, min: number, max: number): number {
@@ -33,7 +42,7 @@ export function throughout({ startUs, endUs }: StormStage): Span {
   return { atUs: startUs, forUs: endUs - startUs };
 }
 
-/** Fills the storm with rounds, one after another. */
+/** Divides the storm's duration into consecutive rounds, and returns the faults that `draw` yields for each round. */
 export function rounds(stage: StormStage, lengthUs: () => number, draw: (round: Span) => readonly Fault[]): Fault[] {
   const faults: Fault[] = [];
   for (let atUs = stage.startUs; atUs < stage.endUs; ) {
@@ -44,14 +53,17 @@ export function rounds(stage: StormStage, lengthUs: () => number, draw: (round: 
   return faults;
 }
 
-/** The beginning of a round. The system recovers in the rest. */
+/**
+ * Returns a span that starts with the round and lasts a random percentage of it. The system can recover in the rest of
+ * the round.
+ */
 export function partOf(random: Random, { atUs, forUs }: Span, percentMin: number, percentMax: number): Span {
   return { atUs, forUs: Math.ceil((forUs * random.between(percentMin, percentMax)) / 100) };
 }
 
 export type Point = Pick<ProfiledPoint, "on" | "name"> & { readonly isRare: boolean };
 
-/** The points that any of these hosts reaches, each once. */
+/** Returns the distinct trigger points that any of these hosts reaches. */
 export function pointsOf(stage: Stage, hosts: readonly string[]): Point[] {
   const all = hosts.flatMap((host) => profileOf(stage, host).points).sort((x, y) => x.gapUs - y.gapUs);
   return all
@@ -63,20 +75,27 @@ export function pointsOf(stage: Stage, hosts: readonly string[]): Point[] {
     }));
 }
 
-/** Rare points are preferred, because a fault at a random time meets the others anyway. */
+/**
+ * Picks a trigger point at random, or returns null if there are none. Rare points are preferred, because faults at
+ * random times hit the frequent ones anyway.
+ */
 export function pickPoint(random: Random, points: readonly Point[]): Point | null {
   if (points.length === 0) return null;
-  // Each sort of point has the same chance, however many names it has.
+  // Each type of trigger point (message, disk, and so on) has the same chance, however many names it has.
   const sort = random.pick([...new Set(points.map(({ on }) => on))]);
   const all = points.filter(({ on }) => on === sort);
   const rare = all.filter(({ isRare }) => isRare);
   return random.pick(rare.length > 0 && random.chance(HALF) ? rare : all);
 }
 
-/** The trigger expires with its round. Otherwise those of many rounds would fire at one occurrence of a rare point. */
+/**
+ * Returns a trigger that waits for the point, and expires at the end of the given round. Without the expiry, the
+ * triggers of many rounds would all fire at one occurrence of a rare point.
+ */
 export function triggerIn(random: Random, { on, name, isRare }: Point, { atUs, forUs }: Span): When {
   const count = isRare && random.chance(HALF) ? 1 : random.logarithmic(1, isRare ? 2 : 4);
-  // Monitors expect the records of one event to be complete, so only disk and message points interrupt an event.
+  // Monitors expect the records of one event to be complete, so only disk and message triggers interrupt an event.
+  // `delayUs: 0` defers the fault until after the event.
   const delay = on === "disk" || on === "message" ? {} : { delayUs: 0 };
   return { on, name, count, afterUs: atUs, beforeUs: atUs + forUs, ...delay };
 }

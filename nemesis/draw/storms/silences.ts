@@ -1,4 +1,4 @@
-/** The layers of a storm in which hosts keep their memory, but do not hear each other in time. */
+/** Draws the storms in which hosts do not crash, but messages between them are lost or late. */
 import type { Random } from "../../../sim/random.ts";
 import { BUSIEST } from "../../execute/busiest.ts";
 import { CHANCES } from "../fitted/chances.ts";
@@ -24,9 +24,12 @@ import {
 
 type Move = (random: Random, stage: StormStage, time: Span) => Fault[];
 
-/** A late message must not use up the time that the system has to recover. */
+/** Maximum delay of a late message, so that the delay does not use up the time that the system has to recover. */
 const LATE_US_MAX = 5_000_000;
-/** Under load, copies multiply in a protocol that answers each reply, until the run reaches its limit of events. */
+/**
+ * Maximum number of copies that one `duplicate` fault creates. Under load, a protocol that responds to every reply
+ * would otherwise multiply copies until the run hits its event limit.
+ */
 export const COPIES_MAX = 3_000;
 
 function between(left: readonly string[], right: readonly string[]): string[] {
@@ -37,7 +40,10 @@ function cut(links: readonly string[], time: Span): Fault[] {
   return links.length === 0 ? [] : [{ kind: "partition", shape: "link", links, ...time }];
 }
 
-/** Whoever leads is cut off from the nodes and from some clients, so that clients see both it and its successor. */
+/**
+ * Draws a storm that repeatedly cuts the current leader (or the holder of another role) off from the nodes and from
+ * some clients. Clients then see both the old leader and its successor.
+ */
 export const chase: Layer = (random, stage) => {
   const { nodes, clients, clientTargets = [] } = stage;
   const isOpen = (hosts: readonly string[]): boolean =>
@@ -46,11 +52,12 @@ export const chase: Layer = (random, stage) => {
   if (roles.length === 0) return [];
   const role = random.pick(roles);
   const mayHold = hostsFor(stage, "partition").every((host) => canAffect(stage, "hold", host));
-  // At a random time, mostly no operation is under way. A write to a disk shows that one is.
+  // Some runs trigger the partition at a disk operation, which shows that a client operation is in progress. At a
+  // random time, usually none is.
   const work = random.chance(250_000)
     ? pointsOf(stage, nodes).filter(({ on, isRare }) => on === "disk" && !isRare)
     : [];
-  // What was held arrives when its sender has been replaced.
+  // Some runs hold the messages instead of dropping them, so that they arrive after their sender has been replaced.
   const isHeld = mayHold && random.chance(THIRD);
   return rounds(
     stage,
@@ -66,7 +73,7 @@ export const chase: Layer = (random, stage) => {
   );
 };
 
-/** A minority of the nodes and some clients are on one side. */
+/** Draws a partition that separates a minority of the nodes and some clients from all other hosts. */
 const split: Move = (random, stage, time) => {
   const { nodes, clients } = stage;
   const few = random.shuffle(hostsFor(stage, "partition", nodes)).slice(0, random.between(1, minorityOf(nodes.length)));
@@ -75,7 +82,10 @@ const split: Move = (random, stage, time) => {
   return cut(between(side, others), time);
 };
 
-/** Each direction of a link is held or not, so hosts disagree on who is alive, and old messages arrive after new ones. */
+/**
+ * Holds messages on a random subset of the directed links. Hosts then disagree on which hosts are alive, and old
+ * messages arrive after new ones.
+ */
 const clog: Move = (random, stage, { atUs, forUs }) => {
   const all = [...new Set(between(hostsFor(stage, "hold"), [...stage.nodes, ...stage.clients]))];
   return [forUs, random.between(1, 2 * forUs)].flatMap((forUs) => {
@@ -84,14 +94,20 @@ const clog: Move = (random, stage, { atUs, forUs }) => {
   });
 };
 
-/** TCP hides a brief partition, so only this makes a host connect again and resume its session. */
+/**
+ * Takes one host offline and resets its connections. TCP hides a brief partition, so only a reset makes the host
+ * reconnect and resume its session.
+ */
 const disconnect: Move = (random, stage, time) =>
   random
     .shuffle(hostsFor(stage, "reset"))
     .slice(0, 1)
     .flatMap((host) => offline(host, partOf(random, time, 1, 100)).filter(({ kind }) => canAffect(stage, kind, host)));
 
-/** The network changes its shape without a break. A run has one or two sorts of change. */
+/**
+ * Draws a storm in which connectivity changes continuously. Each run uses one or two of these changes: partitions,
+ * holds and disconnections.
+ */
 export const churn: Layer = (random, stage) => {
   const possible = (
     [
@@ -109,11 +125,14 @@ export const churn: Layer = (random, stage) => {
   );
 };
 
-/** A host is paused with a message in hand, and acts on it when it is no longer true. */
+/**
+ * Draws a storm that pauses hosts as they handle a message or a disk operation, so that they act on stale information
+ * when they resume.
+ */
 const freezes: Layer = (random, stage) =>
   hostsFor(stage, "pause").flatMap((target, _, all) => {
     const points = pointsOf(stage, [target]).filter(({ on }) => on === "message" || on === "disk");
-    // Each host has its own rounds, in which one or two hosts are paused at a time.
+    // Each host has its own rounds, with lengths chosen so that one or two hosts are paused at a time.
     return rounds(
       stage,
       () => beats(random, stage, 1 + all.length / 2, 2 + 2 * all.length),
@@ -126,7 +145,10 @@ const freezes: Layer = (random, stage) =>
     );
   });
 
-/** The timers of hosts that resume together have all expired, so they compete however well the timers are randomized. */
+/**
+ * Pauses several hosts at once. When they resume, all their timers have expired, so they compete however well their
+ * timeouts are randomized.
+ */
 const together: Move = (random, stage, time) => {
   const sides = [stage.nodes, stage.nodes, stage.clients].map((side) => hostsFor(stage, "pause", side));
   const hosts = random.shuffle(sides).find(({ length }) => length > 1) ?? hostsFor(stage, "pause");
@@ -145,16 +167,19 @@ export const jointPauses: Layer = (random, stage) =>
 
 export const pauses: Layer = (random, stage) => random.pick([freezes, freezes, jointPauses])(random, stage);
 
-/** Two nodes never hear each other, so they compete for the others. */
+/** Draws a long partition between two nodes only, so that they compete for the support of the other nodes. */
 export const rivals: Layer = (random, stage) => {
   const [x, y] = random.shuffle(hostsFor(stage, "partition", stage.nodes));
   const time = { atUs: stage.startUs, forUs: Math.min(throughout(stage).forUs, OUTAGE_US_MAX) };
   return y === undefined || stage.nodes.length < 3 ? [] : cut(between([x!], [y]), time);
 };
 
-/** All links lose and duplicate messages, and deliver some of them several timeouts late. */
+/**
+ * Draws background faults on all links: messages are lost, duplicated, and sometimes delivered several timeouts late.
+ */
 export const noise: Layer = (random, stage) => {
-  // TCP backs off after each lost or late packet, and would stand still at the rates that datagrams get.
+  // Use lower rates for TCP, which backs off after each lost or late packet and would stall at the rates used for
+  // datagrams.
   const divisor = stage.nodes.some((node) => profileOf(stage, node).hasDatagrams) ? 1 : 5;
   const on = <Kind extends Fault["kind"]>(kind: Kind, min: number, max: number) => ({
     kind,
@@ -172,14 +197,17 @@ export const noise: Layer = (random, stage) => {
     },
   ];
   const copies = { ...on("duplicate", 100_000, 500_000), copiesMax: COPIES_MAX };
-  // With late copies alone, the system gets many stale messages and still keeps its full speed.
+  // Delayed duplicates alone give the system many stale messages without slowing it down.
   const isLate = copies.hosts.length > 0 && random.chance(2 * THIRD);
   const late = { ...copies, perMillion: 1_000_000, delayUsMax: Math.min(beats(random, stage, 0.25, 7), LATE_US_MAX) };
   const others = all.filter(() => random.chance(isLate ? 200_000 : 2 * THIRD));
   return [isLate ? late : copies, ...others].filter(({ hosts }) => hosts.length > 0);
 };
 
-/** One client at a time gets its replies late or never. It repeats a request that has taken effect, while the others go on. */
+/**
+ * Draws faults that delay or drop the replies to one client at a time. That client retries a request that has already
+ * taken effect, while the other clients continue.
+ */
 export const lostReplies: Layer = (random, stage) => {
   const { clients } = stage;
   if (clients.length === 0) return [];
@@ -202,8 +230,9 @@ export const lostReplies: Layer = (random, stage) => {
 };
 
 /**
- * What a host sends within one of its timeouts arrives several timeouts later. Its retry is sent after that window, and
- * so overtakes the request, if it is a datagram or has another connection.
+ * Draws faults that delay the messages which a host sends in a window of one timeout, by up to four timeouts. The
+ * host's retry is sent after that window, so it overtakes the original request if it is a datagram or uses another
+ * connection.
  */
 export const lateRequests: Layer = (random, stage) => {
   const { nodes, clients, startUs, endUs } = stage;
@@ -222,7 +251,7 @@ export const lateRequests: Layer = (random, stage) => {
   });
 };
 
-/** The other nodes whose link with this host may have the fault. */
+/** Returns the other nodes whose link to `host` may get a fault of this kind. */
 function peersFor(stage: StormStage, kind: Fault["kind"], host: string): string[] {
   return stage.nodes.filter((node) => node !== host && hostsFor(stage, kind, [host, node]).length > 0);
 }

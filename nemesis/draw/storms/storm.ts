@@ -1,7 +1,7 @@
 /**
- * Storms (`faults.storms`): plans that repeat one theme for most of the chaos phase. A replicated system masks a single
- * fault by design, and a narrow window takes many tries. Themes mask each other, so a run has only one. See
- * docs/simulation/nemesis.md.
+ * Draws storms (`faults.storms`): plans that repeat one theme of faults for most of the chaos phase. A replicated
+ * system masks a single fault by design, and hitting a narrow window takes many tries. Themes mask each other, so a run
+ * has only one. See docs/simulation/nemesis.md.
  */
 import type { Random } from "../../../sim/random.ts";
 import { drawFailovers, failoverUsOf } from "../failover.ts";
@@ -20,7 +20,8 @@ export type Storm = { readonly theme: Theme; readonly hasNoise: boolean; readonl
 export const THEMES: { readonly [name in Theme]: Layer } = {
   chase,
   blackouts,
-  // Votes and transfers occur only if something provokes them.
+  // Most restart storms also get partitions or pauses, because elections and transfers occur only if something provokes
+  // them.
   restarts: (random, stage) => {
     const crashes = restarts(random, stage);
     if (crashes.length === 0 || stage.nodes.length < 2 || random.chance(THIRD)) return crashes;
@@ -32,7 +33,7 @@ export const THEMES: { readonly [name in Theme]: Layer } = {
   churn,
   pauses,
   failovers: (random, stage) => {
-    // The chains choose their nodes freely.
+    // Failover chains may target any node, so keep only the fault kinds that can affect all nodes.
     const kinds = stage.kinds.filter((kind) => hostsFor(stage, kind, stage.nodes).length === stage.nodes.length);
     const timeoutsUs = stage.nodes.flatMap((node) => profileOf(stage, node).timeoutsUs);
     const failoverUs = Math.max(stage.beatUs, failoverUsOf(random, timeoutsUs, stage.endUs - stage.startUs) ?? 0);
@@ -40,7 +41,10 @@ export const THEMES: { readonly [name in Theme]: Layer } = {
   },
 };
 
-/** A storm replaces these. The usual plan's other faults, such as those of clocks, stay as frequent as without storms. */
+/**
+ * The fault kinds that a storm removes from the basic plan. Other kinds, such as clock faults, stay as frequent as
+ * without a storm.
+ */
 const REPLACED: readonly FaultKind[] = [
   "partition",
   "pause",
@@ -54,20 +58,29 @@ const REPLACED: readonly FaultKind[] = [
   "reset",
   "disk-slow",
 ];
-/** How many beats a storm has. */
+/** Length of a storm, in multiples of `beatUs` (the assumed time to detect an unresponsive host). */
 const BEATS = { min: 12, max: 64 };
-/** One part in this many is calm at either end, so that every run completes some operations. */
+/**
+ * A storm leaves this fraction (1/16) of the busy period without faults at each end, so that every run completes some
+ * operations.
+ */
 const CALM_PARTS = 16;
 
 export const isReplacedByStorm = ({ kind }: Fault): boolean => REPLACED.includes(kind);
 
-/** Draws a theme or a layer, and marks its faults with its name. All those of a plan have the same beat. */
+/**
+ * Wraps the draw function of a storm component. The wrapper gives it a `StormStage`, and labels its faults with the
+ * name `layer`. Components that use the same random stream get the same `beatUs`.
+ */
 export function drawLayer(layer: string, draw: Layer): Draw {
   return (random, stage) =>
     draw(random.fork(layer), stormStageOf(random.fork("beat"), stage)).map((fault) => ({ ...fault, layer }));
 }
 
-/** A lone server has no failovers. If it compacts its files or claims to survive a power loss, crashes get their share. */
+/**
+ * True if the nodes use their disks, and either have rare disk operations (such as compactions) or must tolerate power
+ * loss. Such a system gets a storm of crashes if the drawn theme is impossible, as failovers are for a single server.
+ */
 export function isStorageTested(stage: Stage): boolean {
   const points = pointsOf(underLoad(stage), stage.nodes).filter(({ on }) => on === "disk");
   return points.some(({ isRare }) => isRare || stage.kinds.includes("power-loss"));
@@ -88,7 +101,8 @@ function stormStageOf(random: Random, whole: Stage): StormStage {
     ...stage,
     startUs: stage.startUs + calmUs,
     endUs: stage.startUs + spanUs - calmUs,
-    // A deadline that is only compared with a clock is not in the profile.
+    // Half of the runs use a random duration, because the profile does not show deadlines that a program checks against
+    // its clock without a timer.
     beatUs: timeouts.length > 0 && random.chance(HALF) ? random.pick(timeouts) : random.logarithmic(minUs, maxUs),
   };
 }
