@@ -1,9 +1,9 @@
 /**
- * What a server of the store observes of itself: plain data, which systems/kv makes and monitors judge. Types alone:
- * both sides import this file.
+ * The records that a KV server publishes about itself. They are plain data, which systems/kv creates and monitors
+ * check. This file contains only types, so that both sides can import it.
  */
 
-/** The records, by the kind under which they are observed. */
+/** Maps each kind of observation of a KV server to the type of its record. */
 export type KvRecords = {
   readonly "kv.applied": KvAppliedRecord;
   readonly "kv.read": { readonly key: string; readonly value: string | null; readonly client: string };
@@ -31,13 +31,16 @@ export type KvResultRecord =
   | { readonly status: "unknown-session" }
   | { readonly status: "stale-sequence" };
 
-/** A replica applied the entry at `index`. */
+/** Records that the replica on `host` applied the log entry at `index`, with its command and result. */
 export type KvAppliedRecord = {
   readonly host: string;
   readonly index: number;
   readonly command: KvCommandRecord;
   readonly result: KvResultRecord;
-  /** The store after the entry. `values` copies the live map: call it at once. */
+  /**
+   * The state of the store after the entry was applied. `values` copies the live map, so call it before the store
+   * changes again.
+   */
   readonly store?: {
     readonly values: () => ReadonlyMap<string, string>;
     readonly sessions: number;
@@ -45,5 +48,5 @@ export type KvAppliedRecord = {
   };
 };
 
-/** A leader agreed to hand over to the member `to`. */
+/** Records that the leader of `term` agreed to transfer its leadership to the member with the id `to`. */
 export type KvTransferRecord = { readonly term: number; readonly to: number };

@@ -1,14 +1,14 @@
 /**
- * Watches what the replicas of the store make of their log, and compares it with the store's specification.
+ * Compares the result of each log entry that a replica of the KV store applies with a reference model of the store.
  *
- * Replicas that run the same code agree on the same mistake, and a client whose session expired cannot know what became
- * of its write. So the specification is written a second time here, in the plainest way: sessions, their expiry by log
- * time, the memory of the last answer (Raft thesis, section 6.3). Each entry is executed once, when the first replica
- * applies it; every replica has to answer the same. Which session makes room for a new one, and how soon an expired one
- * goes, are design rules.
+ * Replicas that run the same code agree on the same mistake, and a client whose session expired cannot know whether its
+ * write took effect. This file therefore implements the specification a second time, as simply as possible: sessions,
+ * their expiry by log time, and the cached last result (Raft thesis, section 6.3). The model executes each entry once,
+ * when the first replica applies it, and every replica must get the same result. Which session is evicted for a new
+ * one, and how soon an expired session is removed, are design rules: a difference there only warns.
  *
- * What it cannot see: entries that no replica told of, and reads. Those are for the Raft monitor and the
- * linearizability checker.
+ * This monitor sees neither reads nor entries that no replica reported. The Raft monitor and the linearizability
+ * checker cover those.
  */
 
 import { addViolation, designRule } from "../design-rule.ts";
@@ -23,7 +23,7 @@ export type KvStoreLimits = {
 
 type KnownSession = { sequence: number; isSwapped: boolean; activeUs: number; activeIndex: number };
 
-/** Violations kept; later ones of a broken run say nothing new. */
+/** Maximum number of violations to record. Later violations in the same run add no information. */
 const VIOLATIONS_MAX = 50;
 
 export class KvStoreMonitor implements Monitor<KvRecords> {
@@ -37,9 +37,12 @@ export class KvStoreMonitor implements Monitor<KvRecords> {
   readonly #limits: KvStoreLimits;
   readonly #sessions: Map<number, KnownSession> = new Map();
   readonly #values: Map<string, string> = new Map();
-  /** The right answer to each entry, by index. */
+  /** The expected result of each log entry, as text, by index. */
   readonly #answers: Map<number, string> = new Map();
-  /** The entry in which each request took effect. However sessions are kept, there is only one. */
+  /**
+   * The index of the entry in which each request took effect. A request must take effect only once, however sessions
+   * are managed.
+   */
   readonly #performedAt: Map<string, number> = new Map();
   #lastIndex = 0;
   #logTimeUs = 0;
@@ -49,9 +52,13 @@ export class KvStoreMonitor implements Monitor<KvRecords> {
     this.#limits = limits;
   }
 
-  /** In the order of the replicas' steps: nobody restores a snapshot of entries that nobody had applied before. */
+  /**
+   * Checks an entry that a replica has applied. Call this in execution order. The model then sees every entry, because
+   * a snapshot contains only entries that some replica has already applied.
+   */
   applied(record: KvAppliedRecord): void {
-    // With other sessions, the store also performs other writes.
+    // Stop comparing once a design rule is broken: the store then has other sessions than the model, so it also
+    // performs other writes.
     if (this.violations.every((each) => each.designRule === undefined)) this.#compare(record);
     const { host, index, command, result } = record;
     if (command.kind !== "write" || result.status !== "applied" || result.isRepeated) return;
@@ -106,7 +113,10 @@ export class KvStoreMonitor implements Monitor<KvRecords> {
     return { status: "applied", isSwapped: session.isSwapped, isRepeated };
   }
 
-  /** The first entry of all sets the clock; from then on it goes forward only, and by a little an entry. */
+  /**
+   * Advances the log time towards `proposedUs`, and removes expired sessions. The first entry sets the time. After that
+   * it never decreases, and grows by at most `logTimeAdvanceUsMax` per entry.
+   */
   #advance(proposedUs: number): void {
     const limitUs = this.#logTimeUs === 0 ? proposedUs : this.#logTimeUs + this.#limits.logTimeAdvanceUsMax;
     this.#logTimeUs = Math.max(this.#logTimeUs, Math.min(proposedUs, limitUs));

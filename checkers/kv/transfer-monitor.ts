@@ -1,9 +1,12 @@
-/** Without faults, each new leader is the member that its predecessor named, in the next term and within a bound. */
+/**
+ * Checks leadership transfers in runs without faults. Each new leader must be the member that its predecessor chose,
+ * and must take over in the next term and within a time limit.
+ */
 import type { Monitor, Violation } from "../monitor.ts";
 import type { RaftRecords, RaftStateRecord } from "../raft/record.ts";
 import type { KvRecords, KvTransferRecord } from "./record.ts";
 
-/** The leader of `term` agreed to hand over to the member `to`. */
+/** A pending transfer: at time `atUs`, the leader on `host` agreed to transfer its leadership to the member `to`. */
 type Transfer = KvTransferRecord & { readonly host: string; readonly atUs: number };
 
 export function handOverMonitor(withinUs: number): Monitor<KvRecords & RaftRecords> {
@@ -40,7 +43,7 @@ export function handOverMonitor(withinUs: number): Monitor<KvRecords & RaftRecor
   };
 }
 
-/** Returns a sentence on why the new leader is not the one that was agreed on, or null if it is. */
+/** Returns a sentence that explains how a new leader violates the agreed transfer, or null if it does not. */
 function handOverFault(
   transfer: Transfer | null,
   { host, node, term }: Pick<RaftStateRecord, "host" | "node" | "term">,

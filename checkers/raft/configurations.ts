@@ -1,15 +1,15 @@
 /**
- * Who belongs to a Raft group, followed from outside: a second opinion on whose word counts, which shares no line with
- * the system that it judges.
+ * Computes the membership and quorums of a Raft group for the monitors. It deliberately shares no code with the
+ * implementation that they check.
  *
- * A configuration counts at a member from when its entry is in that member's log (Raft thesis, section 4.1). What was
- * compacted away was committed, so the whole group knows of it.
+ * A configuration takes effect on a member as soon as its entry is in that member's log (Raft thesis, section 4.1).
+ * Compacted entries were committed, so their configurations are the same for the whole group.
  */
 import type { RaftConfigurationRecord } from "./record.ts";
 
 export type PlacedConfiguration = { readonly index: number; readonly configuration: RaftConfigurationRecord };
 
-/** Each half of a joint configuration has a majority of its own. */
+/** Returns the sets of voters that each need their own majority: two for a joint configuration, and otherwise one. */
 function halvesOf({ voters, outgoing }: RaftConfigurationRecord): readonly (readonly number[])[] {
   return outgoing.length === 0 ? [voters] : [voters, outgoing];
 }
@@ -22,12 +22,12 @@ export function isVoterOf({ voters, outgoing }: RaftConfigurationRecord, id: num
   return voters.includes(id) || outgoing.includes(id);
 }
 
-/** Voters and learners. */
+/** Returns the ids of all members: voters, outgoing voters and learners. */
 export function membersIn({ voters, outgoing, learners }: RaftConfigurationRecord): readonly number[] {
   return [...voters, ...outgoing.filter((id) => !voters.includes(id)), ...learners];
 }
 
-/** For a message: "2 of 1 2 3". */
+/** Describes the quorum for an error message, such as "2 of 1 2 3". */
 export function describeQuorum(configuration: RaftConfigurationRecord): string {
   const of = (half: readonly number[]): string => `${Math.floor(half.length / 2) + 1} of ${half.join(" ")}`;
   return halvesOf(configuration).map(of).join(" and ");
@@ -40,8 +40,8 @@ export function isSameConfiguration(a: RaftConfigurationRecord, b: RaftConfigura
 }
 
 /**
- * May `next` follow `previous` in a log? Only where every majority of one shares a member with every majority of the
- * other: at most one voter differs, or the joint configuration stands between them.
+ * Returns true if the configuration `next` may directly follow `previous` in a log. Their quorums must overlap, so
+ * either at most one voter differs, or the step enters or leaves a joint configuration.
  */
 export function isStepFrom(previous: RaftConfigurationRecord, next: RaftConfigurationRecord): boolean {
   const isEqual = (a: readonly number[], b: readonly number[]): boolean => a.join(" ") === b.join(" ");
@@ -52,7 +52,7 @@ export function isStepFrom(previous: RaftConfigurationRecord, next: RaftConfigur
   return gone.length + come.length <= 1;
 }
 
-/** The last one at or below an index; undefined: none is. */
+/** Returns the last configuration in `known` whose log index is at most `index`, or undefined if there is none. */
 export function placedAt(known: readonly PlacedConfiguration[], index: number): PlacedConfiguration | undefined {
   for (let at = known.length - 1; at >= 0; at -= 1) if (known[at]!.index <= index) return known[at];
   return undefined;

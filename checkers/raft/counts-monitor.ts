@@ -1,18 +1,18 @@
 /**
- * Watches what members of a Raft group count: votes, acknowledgements, and answers to the rounds of heartbeats that
- * confirm reads.
+ * Checks the replies that Raft nodes count towards a quorum: votes, acknowledgements of entries, and replies to the
+ * heartbeat rounds that confirm reads.
  *
- * A node may count only replies that were sent to it in the current term. A miscounted reply does no harm until several
- * coincide, but this monitor sees the first.
+ * A node may count only replies that were sent to it in the current term. A miscounted reply has no visible effect
+ * until several coincide, but this monitor detects the first.
  */
 
 import type { Listeners, Monitor, Violation } from "../monitor.ts";
 import type { RaftRecords, RaftStepRecord } from "./record.ts";
 
-/** The steps that send a reply, and at the same index those that count it. */
+/** The protocol steps that send a reply. The step that counts each reply has the same position in the next array. */
 const SAID: readonly string[] = ["send-vote", "send-ack", "answer-round"];
 const COUNTED: readonly string[] = ["count-vote", "receive-ack", "count-round"];
-/** Messages have two bytes for the id of a member. */
+/** Number of possible member ids. Messages store an id in two bytes. */
 const IDS = 65_536;
 const VIOLATIONS_MAX = 50;
 
@@ -20,10 +20,13 @@ export class RaftCountsMonitor implements Monitor<RaftRecords> {
   readonly name = "raft.counts-what-was-said";
   readonly listens: Listeners<RaftRecords> = { "raft.step": (record) => this.observe(record) };
   readonly violations: Violation[] = [];
-  /** The highest value that was sent: by term and step, then by sender and receiver. */
+  /**
+   * The highest log index or heartbeat round that was sent in a reply. The outer key combines the term and the kind of
+   * reply, and the inner key the sender and the receiver.
+   */
   readonly #said: Map<number, Map<number, number>> = new Map();
 
-  /** In the order of the steps. */
+  /** Records a reply that a node sends, or checks one that it counts. Steps must be passed in execution order. */
   observe({ host, node, name, args, term }: RaftStepRecord): void {
     const other = args[0] ?? 0;
     const upTo = args[1] ?? 0;

@@ -1,6 +1,7 @@
 /**
- * A node that declares its disk damaged is released from all its promises: it stays out, fetches a peer's snapshot or
- * becomes a new member. Only real damage justifies that. A crash, a torn write or a failed operation does not.
+ * Checks that a Raft node declares its disk damaged only after a fault has really damaged it. A crash, a torn write or
+ * a failed operation is no such damage. The declaration releases the node from its votes and acknowledgements: it stays
+ * out of the group, fetches a peer's snapshot, or becomes a new member.
  */
 import type { Listeners, Monitor, Violation } from "../monitor.ts";
 import type { RaftRecords } from "./record.ts";

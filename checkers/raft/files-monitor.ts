@@ -1,6 +1,7 @@
 /**
- * Inspects a node's files whenever it reports a new snapshot. The snapshot must be durable, since the node discards
- * the entries that it covers. The comparison of costs finds a node that keeps obsolete files.
+ * Inspects a Raft node's files at boot and after each new snapshot. The snapshot must be durable, since the node
+ * discards the entries that it covers. Obsolete files are not checked here: they show up when costs are compared with a
+ * baseline.
  */
 import { EXTENT_NAME, segmentOf } from "../../systems/raft/recovery.ts";
 import { snapshotIndexOf } from "../../systems/raft/snapshot-file.ts";
@@ -37,7 +38,7 @@ export class RaftFilesMonitor implements Monitor<RaftRecords> {
 
 function flawOf(disk: InspectedDisk, index: number): string | null {
   const all = disk.fileSizes().map((file) => ({ ...file, name: file.path.slice(file.path.lastIndexOf("/") + 1) }));
-  // A state machine on disk has files of its own, in another folder.
+  // Consider only the log's folder, because a state machine that is stored on disk has its own files in another folder.
   const folder = all.find(({ name }) => name === EXTENT_NAME)?.path.slice(0, -EXTENT_NAME.length) ?? "";
   const files = all.filter(({ path }) => path.startsWith(folder));
   const snapshot = files.find(({ name }) => snapshotIndexOf(name) === index);

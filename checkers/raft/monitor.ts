@@ -1,13 +1,18 @@
 /**
- * Watches a Raft cluster from inside, step by step, and says which property of the protocol broke, where, and why.
+ * Checks Raft's safety properties on the internal state of every node after each step, and reports which property was
+ * violated, where and why.
  *
- * Properties: those of the Raft paper, figure 3, and what they rest on (a vote and an acknowledgement are durable
- * before they count; a log is cut only where an entry of another term replaces it, and remembers the entry that it was
- * compacted to; terms, commit and applied indexes never go back). Work is constant for each entry appended, committed
- * or applied, and linear in the log only at a boot. The records' order has to be that of the steps. Quorums are those of
- * the configuration that counts at a member (configurations.ts).
+ * It checks the properties in figure 3 of the Raft paper, and the rules that they depend on:
+ * - Votes and acknowledged entries are durable before they count.
+ * - A log is truncated only where an entry of another term replaces an existing entry.
+ * - A log remembers the last entry that was compacted.
+ * - Terms, commit indexes and applied indexes never decrease.
  *
- * What a monitor cannot see: what clients got. That is the linearizability checker's part.
+ * Records must arrive in execution order. The work is constant for each entry that is appended, committed or applied,
+ * and linear in the log's length only at boot. Quorums follow the configuration that is in effect on each member
+ * (configurations.ts).
+ *
+ * This monitor does not see the results that clients get. The linearizability checker verifies those.
  */
 import { bootNames } from "../boot-names.ts";
 import type { Difference } from "../differences.ts";
@@ -58,24 +63,27 @@ export type RaftViolation = Violation & {
 };
 
 export type RaftMonitorOptions = {
-  /** The members of the group at its start, or their number if they are 1, 2, … */
+  /** The ids of the initial voters. A number n stands for the ids 1 to n. */
   readonly voters: number | readonly number[];
-  /** Reads what the disk of a host holds durably. With it, acknowledgements are judged too. */
+  /**
+   * Reads the log that is durable on a host's disk. If this is set, the monitor also checks that acknowledged entries
+   * are durable.
+   */
   readonly readDisk?: (host: string) => RaftDurableLog;
   /**
-   * Whether a host whose disk was harmed may come back with less than it had called durable. Default: it may. It may not
-   * where a host whose disk was lost becomes another member.
+   * Returns true if a host with a damaged disk may restart without state that it had reported as durable. By default,
+   * every such host may. Return false if a host that loses its disk must rejoin under a new member id.
    */
   readonly isForgiven?: (host: string) => boolean;
 };
 
-/** Violations kept; later ones of a broken run say nothing new. */
+/** Maximum number of violations to record. Later violations in the same run add no information. */
 const VIOLATIONS_MAX = 50;
 
-/** The names in a violation's evidence that are indexes of entries. */
+/** The keys of a violation's `evidence` whose values are log indexes. */
 const INDEXES = ["index", "from", "commit", "applied", "durableIndex"] as const;
 
-/** The parts of a node's state that a property is about, if that is not the log alone. */
+/** The parts of a node's state that each property concerns. A property that is not listed concerns only the log. */
 const STATE_OF: { readonly [property in RaftProperty]?: readonly string[] } = {
   "raft.election-safety": ["role"],
   "raft.election-quorum": ["role", "configuration"],
@@ -103,7 +111,8 @@ const OF_ONE_NODE: ReadonlySet<RaftProperty> = new Set([
 ]);
 
 /**
- * One entry as the whole cluster knows it. Equal (index, term) means the same object, unless log matching is broken.
+ * A log entry, shared by the monitor's copies of all logs. Entries with the same index and term are the same object,
+ * unless log matching is violated.
  */
 type KnownEntry = {
   readonly index: number;
@@ -115,14 +124,17 @@ type KnownEntry = {
   readonly configuration: RaftConfigurationRecord | null;
 };
 
-/** The last known state of one node. Its log outlives its incarnations, as the disk does. */
+/**
+ * The monitor's copy of one node's latest state. The copy of the log is kept across restarts, as the node's disk is.
+ */
 type Mirror = {
   record: RaftStateRecord;
   baseIndex: number;
   baseTerm: number;
   /** entries[i] is at index baseIndex + 1 + i. */
   entries: KnownEntry[];
-  // Invariant: never empty, indexes ascend; the first is the one at the base of the log.
+  // The configurations in the node's log, starting with the one in effect at the log's base. Invariant: never empty,
+  // and sorted by index.
   configurations: PlacedConfiguration[];
 };
 
@@ -132,22 +144,22 @@ export class RaftMonitor implements Monitor<RaftRecords> {
   readonly name = "raft";
   readonly listens: Listeners<RaftRecords>;
   readonly violations: RaftViolation[] = [];
-  /** Those of committed entries, and before them that of the start. */
+  /** The initial configuration, followed by each committed configuration in log order. */
   readonly #settled: PlacedConfiguration[];
   readonly #mirrors: Map<number, Mirror> = new Map();
-  /** What their disks hold is no measure of what they had written there. */
+  /** The hosts with damaged disks. Such a disk no longer shows what the host had written to it. */
   readonly #harmed: Set<string> = new Set();
-  /** Those of them that may come back with less than they had called durable. */
+  /** The hosts with damaged disks that may restart without state that they had reported as durable. */
   readonly #forgiven: Set<string> = new Set();
   readonly #isForgiven: (host: string) => boolean;
   readonly #leaders: Map<number, string> = new Map();
-  /** Durable votes: by term, by voter. */
+  /** The candidate that each node has durably voted for, by term and then by voter. */
   readonly #votes: Map<number, Map<number, number>> = new Map();
-  /** Every entry ever appended, by index; one for each term that wrote there. */
+  /** Every entry that any node has appended, by index. An index has one entry for each term that wrote to it. */
   readonly #known: Map<number, KnownEntry[]> = new Map();
-  /** The committed entry of each index; a hole where only a snapshot told of it. */
+  /** The committed entry at each index. An index is missing if the monitor saw it only as part of a snapshot. */
   readonly #committed: Map<number, KnownEntry> = new Map();
-  /** The largest index that a node knew to be committed while it was in each term. */
+  /** For each term, the highest commit index that any node had while it was in that term. */
   readonly #committedByTerm: Map<number, number> = new Map();
   readonly #applied: Map<number, AppliedEntry> = new Map();
 
@@ -167,7 +179,10 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     };
   }
 
-  /** The host's disk lost synced data or was wiped, so its durable state may go back. */
+  /**
+   * Called when the host's disk has lost synced data or was wiped, so that its durable state may be older than it had
+   * reported.
+   */
   forgive(host: string): void {
     this.#harmed.add(host);
     if (this.#isForgiven(host)) this.#forgiven.add(host);
@@ -178,7 +193,8 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     const mirror = known ?? { record, baseIndex: 0, baseTerm: 0, entries: [], configurations: [this.#settled[0]!] };
     const previous = known === undefined ? null : mirror.record;
     if (known === undefined) this.#mirrors.set(record.node, mirror);
-    // A replica can be stopped and started again within one boot of its host.
+    // A change of kind "boot" also counts as a restart, because a replica can be stopped and started again while its
+    // host stays up.
     const isSameBoot = previous?.incarnation === record.incarnation && record.change?.kind !== "boot";
     const oldDurable = previous === null || isSameBoot ? null : this.#durableOf(mirror);
     const counted = lastOf(mirror.configurations);
@@ -192,7 +208,8 @@ export class RaftMonitor implements Monitor<RaftRecords> {
       this.#noteVote(record);
     const wasLeader = isSameBoot && previous.role === "leader" && previous.term === record.term;
     if (record.role === "leader" && !wasLeader) this.#checkNewLeader(mirror);
-    // A leader may enter another configuration as soon as it has committed: it counted by the one before.
+    // A leader may append a new configuration in the same step in which it commits. That commit used the quorum of the
+    // previous configuration.
     const { configuration } = wasLeader ? counted : lastOf(mirror.configurations);
     this.#checkCommit(mirror, isSameBoot ? previous.commit : mirror.baseIndex, configuration);
     this.#checkApplied(record, isSameBoot ? previous.applied : 0);
@@ -236,7 +253,10 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     this.#append(mirror, record, from, entries);
   }
 
-  /** A suffix was replaced: a leader never does that, and nobody does it to what is committed (paper, figure 3). */
+  /**
+   * Checks a truncation of the log at index `from`. A leader never truncates its own log, and no node truncates
+   * committed entries (Raft paper, figure 3).
+   */
   #checkTruncation(mirror: Mirror, record: RaftStateRecord, previous: RaftStateRecord, from: number): void {
     const { host, term } = record;
     if (previous.role === "leader" && previous.term === record.term) {
@@ -254,7 +274,10 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     }
   }
 
-  /** Only a conflict cuts a log (paper, figure 2, step 3): an older message must not take away what came since. */
+  /**
+   * Checks that a truncation was caused by a conflicting entry (Raft paper, figure 2, step 3 of AppendEntries).
+   * Otherwise a delayed message could remove newer entries.
+   */
   #checkConflict(mirror: Mirror, record: RaftStateRecord, from: number, entry: RaftEntryRecord | undefined): void {
     const oldTerm = mirror.entries[from - mirror.baseIndex - 1]?.term ?? -1;
     if (entry !== undefined && entry.term !== oldTerm) return;
@@ -278,8 +301,9 @@ export class RaftMonitor implements Monitor<RaftRecords> {
   }
 
   /**
-   * Log matching by induction: if every entry of one index and term has the same command and the same term before it,
-   * then two logs that share an entry share everything before it.
+   * Returns the shared object for an appended entry, and checks log matching by induction. If all entries with one
+   * index and term have the same command and the same preceding term, two logs that share an entry also share all
+   * earlier entries.
    */
   #know(record: RaftStateRecord, index: number, entry: RaftEntryRecord, prevTerm: number): KnownEntry {
     if (!this.#known.has(index)) this.#known.set(index, []);
@@ -313,8 +337,8 @@ export class RaftMonitor implements Monitor<RaftRecords> {
   }
 
   /**
-   * What a log was compacted to was committed. Its term decides which appends may follow it, and who wins the votes of
-   * an empty log.
+   * Checks that the term recorded for the last compacted entry is the term of the committed entry at that index. That
+   * term decides which appends the node accepts and, while its log is empty, which candidates get its vote.
    */
   #checkBase(record: RaftStateRecord): void {
     const { host, base } = record;
@@ -324,7 +348,7 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     this.#violate("raft.log-base", record, message, { index: base.index, term: base.term, entryTerm: entry.term });
   }
 
-  /** Does this log hold that entry, or has it been compacted into a snapshot? */
+  /** Returns true if the node's log has `entry` at `index`, or if that index has been compacted into a snapshot. */
   #holds(mirror: Mirror, index: number, entry: KnownEntry | undefined): boolean {
     if (index <= mirror.baseIndex) return true;
     const own = mirror.entries[index - mirror.baseIndex - 1];
@@ -338,7 +362,9 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     return { record, entry: mirror.entries[record.durableIndex - mirror.baseIndex - 1] };
   }
 
-  /** A boot brings back at least what the incarnation before held to be durable. */
+  /**
+   * Checks that a restarted node has recovered at least the state that it had reported as durable before the restart.
+   */
   #checkRecovered(
     mirror: Mirror,
     old: { readonly record: RaftStateRecord; readonly entry: KnownEntry | undefined },
@@ -375,8 +401,8 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     if (mirror === undefined || this.#harmed.has(host) || index <= disk.snapshotIndex) return;
     const leader = this.#mirrors.get(to);
     const isLeading = leader !== undefined && leader.record.role === "leader" && leader.record.term === term;
-    // A leader that was deposed since may have lost what the acknowledgement is about; the node's own log has to agree
-    // in any case.
+    // Compare with the leader's log only if it still leads, since a deposed leader may have truncated the entry. The
+    // follower's own log must always match its disk.
     const logs = isLeading ? [mirror, leader] : [mirror];
     const found = disk.at(index);
     for (const { record, baseIndex, entries } of logs) {
@@ -399,9 +425,11 @@ export class RaftMonitor implements Monitor<RaftRecords> {
   }
 
   #isRecovered(mirror: Mirror, index: number, entry: KnownEntry | undefined): boolean {
-    // Undefined: the entry was part of a snapshot, whose own index is compared instead.
+    // `entry` is undefined if it was already in a snapshot. The caller checks the snapshot's index separately.
     if (entry === undefined || this.#holds(mirror, index, entry)) return true;
-    // A snapshot replaces a log that contradicts it: what followed there could never be committed.
+    // The entry may be missing if the node has installed a snapshot that conflicts with the old log, because that log
+    // could never be committed. Follow the entry's predecessors back to the snapshot's index, and compare the terms
+    // there.
     let ancestor: KnownEntry | undefined = entry;
     while (ancestor !== undefined && ancestor.index > mirror.baseIndex) {
       const { index: at, prevTerm }: KnownEntry = ancestor;
@@ -469,7 +497,10 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     this.#checkCompleteness(mirror);
   }
 
-  /** A leader holds everything committed in earlier terms; the last such entry stands for all, by log matching. */
+  /**
+   * Checks that a new leader has every entry committed in earlier terms. By log matching, it is enough to check the
+   * last such entry.
+   */
   #checkCompleteness(mirror: Mirror): void {
     const { record } = mirror;
     let index = 0;
@@ -526,7 +557,10 @@ export class RaftMonitor implements Monitor<RaftRecords> {
     this.#committedByTerm.set(term, Math.max(commit, this.#committedByTerm.get(term) ?? 0));
   }
 
-  /** What a leader commits is of its own term (paper, section 5.4.2), and durable, as it is, on a quorum. */
+  /**
+   * Checks that the entry at a leader's new commit index is from the leader's own term (Raft paper, section 5.4.2), and
+   * is durable on a quorum.
+   */
   #checkCommitQuorum(leader: Mirror, configuration: RaftConfigurationRecord): void {
     const { record } = leader;
     const { commit } = record;
@@ -553,11 +587,13 @@ export class RaftMonitor implements Monitor<RaftRecords> {
 
   // Configurations
 
-  /** A node goes by the latest configuration in its log, or by that of its snapshot. */
+  /**
+   * Checks that a node uses the latest configuration in its log, or its snapshot's configuration if the log has none.
+   */
   #checkConfiguration({ record, baseIndex, configurations }: Mirror): void {
     const { host, configuration: own } = record;
     const { index, configuration } = lastOf(configurations);
-    // Started without a group, and not told of one yet.
+    // A joining node starts with an empty configuration, and keeps it until a leader sends one.
     const isWaiting = own?.voters.length === 0 && index === 0 && baseIndex === 0;
     if (own === undefined || isWaiting || isSameConfiguration(own, configuration)) return;
     const message = `${host} does not use the latest configuration of its ${index > baseIndex ? "log" : "snapshot"}, which is that of entry ${index}.`;
@@ -577,8 +613,9 @@ export class RaftMonitor implements Monitor<RaftRecords> {
   }
 
   /**
-   * A leader changes the group once the change before and an entry of its own term are committed, and by one voter or
-   * through a joint configuration (thesis, section 4.1, and its correction).
+   * Checks a membership change that a leader has just appended. The previous change and an entry of the leader's term
+   * must be committed. The change must affect at most one voter, or use a joint configuration (Raft thesis, section
+   * 4.1, and its correction).
    */
   #checkTurn({ configurations, entries, baseIndex }: Mirror, record: RaftStateRecord): void {
     const { host, role, term, commit } = record;
@@ -611,7 +648,8 @@ export class RaftMonitor implements Monitor<RaftRecords> {
       this.#applied.set(applied, { hash: appliedHash, host, incarnation: record.incarnation });
     } else if (old.hash !== appliedHash) {
       const hosts = bootNames(record, old).join(" and ");
-      // Entries that differ are reported when they are appended or committed.
+      // Differing entries are reported when they are appended or committed. Without such a violation, the entries are
+      // equal and only the results differ.
       const message = this.violations.every(({ evidence }) => "otherHost" in evidence && "applied" in evidence)
         ? `${hosts} committed the same entries up to index ${applied}, but applying them gave different results.`
         : `${hosts} applied different entries, or got different results, up to index ${applied}.`;

@@ -1,14 +1,20 @@
-/** The objects of Raft, as violations and the sentences of explanations both name them. */
+/**
+ * Names the Raft objects, such as "entry 7" or "node 2", that an event concerns. Violations and the explanations of
+ * failures use the same names.
+ */
 import type { RaftInput, RaftTurnRecord } from "./record.ts";
 
 const ENTRIES_MAX = 64;
 
-/** The last entry first. */
+/** Returns the names of the log entries from `to` down to `from`, at most `ENTRIES_MAX` of them. */
 export function entries(from: number, to: number): string[] {
   return Array.from({ length: Math.min(to - from + 1, ENTRIES_MAX) }, (_, i) => `entry ${to - i}`);
 }
 
-/** What an input and the messages that it caused are about, the peers last. */
+/**
+ * Returns the names of the objects that a node's input and its resulting messages concern, such as "entry 7". Peers are
+ * listed last.
+ */
 export function objectsOf({ input, sent }: Pick<RaftTurnRecord, "input" | "sent">): string[] {
   const peers = [...("from" in input ? [input.from] : []), ...sent.map(({ to }) => to)];
   return [...new Set([...[input, ...sent].flatMap(subjectOf), ...peers.map((node) => `node ${node}`)])];

@@ -1,35 +1,42 @@
 /**
- * Watches the promises on which reads by a lease rest (thesis, section 6.4.1): a member that has answered a heartbeat
- * neither votes nor stands in a later term for a while, through boots too, unless a leader hands over.
+ * Checks the promise that lease reads depend on (Raft thesis, section 6.4.1). After replying to a heartbeat, a member
+ * neither votes nor campaigns in a later term for a fixed time, even if it restarts. A leadership transfer is the only
+ * exception.
  *
- * A broken promise makes a read stale only if an election, a write and that read all fit into the lease; the vote
- * itself can be seen at once.
+ * A broken promise causes a stale read only if an election, a write and the read all happen within the lease. This
+ * monitor detects the early vote directly.
  */
 import type { Listeners, Monitor, Violation } from "../monitor.ts";
 import type { RaftRecords, RaftStepRecord } from "./record.ts";
 
-/** Steps by which a member helps somebody into office, itself included. */
+/** The protocol steps in which a member grants a vote or starts an election. */
 const HELPING: readonly string[] = ["grant-vote", "timeout", "polled-timeout"];
 
 export class RaftPromisesMonitor implements Monitor<RaftRecords> {
   readonly name = "raft.keeps-promises";
   readonly listens: Listeners<RaftRecords> = {
     "raft.step": (record, { timeUs, isQuarantined }) => {
-      // Nobody hears it, and its disk may have lost the term by which it knows of its promise.
+      // Skip a quarantined node. Its messages are dropped, and its damaged disk may have lost the stored term that
+      // reminds it of its promise.
       if (!isQuarantined) this.observe(record, timeUs);
     },
     "raft.handed-over": ({ term }) => this.handedOver(term),
   };
   readonly violations: Violation[] = [];
   readonly #promiseUs: number;
-  /** When each member has last heard a heartbeat. */
+  /** The time at which each member last received a heartbeat. */
   readonly #heardUs: Map<number, number> = new Map();
-  /** The same as of its last answer, and the term of that. */
+  /**
+   * Each member's latest promise not to vote: the term and the arrival time of the last heartbeat that it replied to.
+   */
   readonly #promises: Map<number, { readonly term: number; readonly fromUs: number }> = new Map();
   readonly #handedOver: Set<number> = new Set();
   #judged = 0;
 
-  /** `promiseUs`: how long a promise lasts in true time, on the fastest clock. */
+  /**
+   * `promiseUs` is how long a member must not vote after a heartbeat. It is in true time, for the member with the
+   * fastest clock.
+   */
   constructor(promiseUs: number) {
     this.#promiseUs = promiseUs;
   }
@@ -42,12 +49,17 @@ export class RaftPromisesMonitor implements Monitor<RaftRecords> {
     return this.#promises.size === 0 ? "no node answered a heartbeat, so none made a promise" : null;
   }
 
-  /** The leader of this term has asked another member to take over. */
+  /**
+   * Called when the leader of `term` asks another member to take over. Members may then vote in the next term at once.
+   */
   handedOver(term: number): void {
     this.#handedOver.add(term);
   }
 
-  /** In the order of the steps; `timeUs` is true time. */
+  /**
+   * Checks one protocol step. Steps must be passed in execution order. `timeUs` is the simulator's true time, not the
+   * node's clock.
+   */
   observe({ host, node, name, term }: RaftStepRecord, timeUs: number): void {
     if (name === "receive-heartbeat") this.#heardUs.set(node, timeUs);
     const heardUs = this.#heardUs.get(node);

@@ -1,39 +1,42 @@
 /**
- * What a Raft node observes of itself: plain data, which systems/raft makes and monitors judge. Types alone: both sides
- * import this file.
+ * The records that a Raft node publishes about itself. They are plain data, which systems/raft creates and monitors
+ * check. This file contains only types, so that both sides can import it.
  */
 
-/** The records, by the kind under which they are observed. */
+/** Maps each kind of observation of a Raft node to the type of its record. */
 export type RaftRecords = {
   readonly "raft.state": RaftStateRecord;
   readonly "raft.ack": RaftAckRecord;
   readonly "raft.step": RaftStepRecord;
   readonly "raft.turn": RaftTurnRecord;
-  /** A booting node finds its log or snapshot damaged. It stays out, asks for a repair, or becomes a new member. */
+  /**
+   * A booting node has found its log or snapshot damaged. It then stays out of the group, requests a repair, or becomes
+   * a new member.
+   */
   readonly "raft.distrusted": { readonly reason: string };
   /** The leader of `term` asks another member to take over. */
   readonly "raft.handed-over": { readonly term: number };
 };
 
-/** Who belongs to the group, by the numbers of the members. */
+/** The membership of a Raft group, as lists of member ids. */
 export type RaftConfigurationRecord = {
   readonly voters: readonly number[];
-  /** The voters before a joint change that is under way. */
+  /** During a joint change, the voters of the old configuration. Empty otherwise. */
   readonly outgoing: readonly number[];
   readonly learners: readonly number[];
 };
 
-/** An entry of a log, as the monitor knows it: which term wrote it, and a hash of its command. */
+/** A log entry as the monitor sees it: its term, and a hash of its command. */
 export type RaftEntryRecord = {
   readonly term: number;
   readonly hash: number;
-  /** It changes who belongs to the group. */
+  /** The new membership, if this entry changes the configuration. */
   readonly configuration?: RaftConfigurationRecord;
 };
 
-/** How the log changed in this step. Entries stand at consecutive indexes. */
+/** Describes how a node's log changed in one step. `entries` have consecutive indexes. */
 export type RaftLogChange =
-  /** Everything from index `from` on was replaced by these entries (none: it was cut there). */
+  /** The entries from index `from` on were replaced by `entries`. If `entries` is empty, the log was only truncated. */
   | { readonly kind: "suffix"; readonly from: number; readonly entries: readonly RaftEntryRecord[] }
   /** The whole log was replaced: a boot read it from the disk, or a snapshot was installed. */
   | {
@@ -46,63 +49,66 @@ export type RaftLogChange =
 /** The state of a node after each atomic step. */
 export type RaftStateRecord = {
   readonly host: string;
-  /** Number of the member, from 1. */
+  /** The member's id. Ids start at 1. */
   readonly node: number;
   readonly incarnation: number;
   readonly term: number;
-  /** The member voted for in this term, or 0. */
+  /** The id of the member that this node voted for in this term, or 0 if it has not voted. */
   readonly vote: number;
   readonly role: "follower" | "pre-candidate" | "candidate" | "leader";
   readonly commit: number;
   readonly applied: number;
-  /** Hash over everything applied up to `applied`, results included: equal on all nodes at equal `applied`. */
+  /** A hash of all commands and results up to index `applied`. It must be equal on nodes with the same `applied`. */
   readonly appliedHash: number;
-  /** The state that the node considers durable. Its promises to peers depend on it. */
+  /** The term that the node considers durable. Its promises to peers depend on this and the other durable fields. */
   readonly durableTerm: number;
   readonly durableVote: number;
   readonly durableIndex: number;
   readonly snapshotIndex: number;
-  /** The last entry that was compacted away, as the log remembers it. */
+  /** The index and term that the log has recorded for its last compacted entry. */
   readonly base?: { readonly index: number; readonly term: number };
   readonly change: RaftLogChange | null;
   /** The group's membership according to this node. */
   readonly configuration?: RaftConfigurationRecord;
 };
 
-/** An acknowledgement as it leaves a follower. */
+/** An acknowledgement of log entries, recorded when the follower sends it. */
 export type RaftAckRecord = {
   readonly host: string;
   readonly node: number;
-  /** The leader of `term`. */
+  /** The id of the receiver, which is the leader of `term`. */
   readonly to: number;
   readonly term: number;
-  /** The sender holds the leader's log durably up to here. */
+  /** The sender claims to have the leader's log durably stored up to this index. */
   readonly index: number;
 };
 
 /**
- * One atomic step of the protocol, one for each action of the specification (tla/specs/raft). The system adds the state
- * after it.
+ * One atomic step of the protocol, which corresponds to one action of the specification (tla/specs/raft). The published
+ * record also has the node's state after the step.
  */
 export type RaftStepRecord = {
   readonly host: string;
   readonly node: number;
   readonly name: string;
-  /** Of what is said: to whom, and up to where. Of what is counted: from whom, and up to where. */
+  /**
+   * The arguments of the step. A step that sends or counts a reply has the peer's id first, and then the log index or
+   * heartbeat round.
+   */
   readonly args: readonly number[];
   readonly term: number;
 };
 
-/** What the disk of a node holds durably, as somebody saw who did not ask the node. */
+/** The log that is durable on a node's disk, read directly from its files rather than reported by the node. */
 export type RaftDurableLog = {
   readonly snapshotIndex: number;
   at(index: number): RaftEntryRecord | undefined;
 };
 
-/** One input of a node, whether the node acted on it or not, with the messages and the state that resulted. */
+/** A turn: one input of a node, whether the node acted on it or not, with the resulting messages and state. */
 export type RaftTurnRecord = {
   readonly node: number;
-  /** On the node's monotonic clock. */
+  /** The time of the input on the node's monotonic clock. */
   readonly nowUs: number;
   readonly input: RaftInput;
   readonly sent: readonly RaftMessageRecord[];
@@ -113,7 +119,7 @@ export type RaftView = {
   readonly term: number;
   readonly vote: number;
   readonly role: RaftStateRecord["role"];
-  /** 0 if unknown. */
+  /** The id of the current leader, or 0 if this node knows none. */
   readonly leader: number;
   readonly commit: number;
   readonly baseIndex: number;
@@ -137,11 +143,17 @@ export type RaftChangeRecord = {
 export type RaftInput =
   | RaftMessageRecord
   | { readonly kind: "boot"; readonly options: RaftOptionsRecord }
-  /** `tick`: a deadline has passed. `wake`: a timer fired before the deadline, or a slow state machine answered. */
+  /**
+   * `tick`: a deadline has passed. `wake`: a timer fired before the deadline, or an asynchronous call of the state
+   * machine has completed.
+   */
   | { readonly kind: "tick" | "wake" }
-  /** A write of the log or of a snapshot is durable. */
+  /** A write of the log or of a snapshot has become durable. */
   | { readonly kind: "saved" | "snapshot-taken" | "snapshot-installed" }
-  /** Requests of the store, and their outcomes. */
+  /**
+   * This and the following inputs are calls from the application to its node, some with their outcome. An `index` of 0
+   * means that the proposal was refused.
+   */
   | { readonly kind: "propose"; readonly bytes: number; readonly index: number }
   | { readonly kind: "snapshot-request"; readonly index: number }
   | { readonly kind: "submit"; readonly context: number }
@@ -149,7 +161,7 @@ export type RaftInput =
   | { readonly kind: "transfer"; readonly target: number; readonly isStarted: boolean }
   | { readonly kind: "change"; readonly change: RaftChangeRecord; readonly refusal: string | null };
 
-/** The options that the rules depend on; systems/raft/options.ts describes them. */
+/** The Raft options that the monitors' rules depend on. systems/raft/options.ts describes them. */
 export type RaftOptionsRecord = {
   readonly electionTimeoutUsMin: number;
   readonly electionTimeoutUsMax: number;
@@ -163,7 +175,7 @@ export type RaftOptionsRecord = {
   readonly batchEntriesMax: number;
   readonly batchBytesMax: number;
   readonly uncommittedBytesMax: number;
-  /** Absent: no limit. */
+  /** Maximum number of pending reads on a node. Absent means no limit. */
   readonly readsMax?: number;
   readonly snapshotThresholdEntries: number;
   readonly snapshotKeepEntries: number;
@@ -174,7 +186,7 @@ export type RaftOptionsRecord = {
 
 type Sized = { readonly length: number };
 
-/** The fields that the rules depend on; systems/raft/message.ts describes them. */
+/** A Raft message, reduced to the fields that the monitors' rules depend on. systems/raft/message.ts describes them. */
 export type RaftMessageRecord = { readonly from: number; readonly to: number; readonly term: number } & (
   | {
       readonly kind: "vote" | "pre-vote";

@@ -1,6 +1,7 @@
 /**
- * Watches the messages between the members of a group. A node may receive only what a member has sent, and every message
- * must survive its codec: most runs pass datagrams by reference, so they would never be encoded.
+ * Checks the messages between the members of a Raft group. A node may receive only what a member has sent. Each message
+ * must also decode to itself, which needs its own check because most runs pass datagrams by reference, without encoding
+ * them.
  */
 import { DecodeError } from "../../systems/kit/decode-error.ts";
 import { raftCodec } from "../../systems/raft/codec.ts";
@@ -9,7 +10,10 @@ import type { Listeners, Monitor, Violation } from "../monitor.ts";
 import type { RaftMessageRecord, RaftRecords, RaftTurnRecord } from "./record.ts";
 import { describe } from "./turns/turn.ts";
 
-/** Of each kind, the first this many messages are encoded, and after them one in this many. */
+/**
+ * Sampling rate of the codec check. The first `SAMPLE` messages of each kind are encoded, and then one in every
+ * `SAMPLE`.
+ */
 const SAMPLE = 16;
 const CLUSTER = 0x0102_0304;
 
@@ -17,13 +21,14 @@ export class RaftWireMonitor implements Monitor<RaftRecords> {
   readonly name = "raft.wire";
   readonly listens: Listeners<RaftRecords> = { "raft.turn": (record, { host }) => this.#observe(record, host) };
   readonly violations: Violation[] = [];
-  /** The highest term that each member has sent. */
+  /** The highest term that each member has sent in a message, by member id. */
   readonly #terms: Map<number, number> = new Map();
   readonly #counts: Map<string, number> = new Map();
 
   #observe({ node, input, sent }: RaftTurnRecord, host: string): void {
     if (this.violations.length > 0) return;
-    // A node that repairs its disk has no turns yet, and a donor's chunks bypass its core.
+    // Skip repair messages, whose senders report no outgoing messages: a node under repair has not started its Raft
+    // core, and the peer that sends the chunks bypasses its core.
     const isHeard = "from" in input && input.to === node && !input.kind.startsWith("repair-");
     if (isHeard && input.term > (this.#terms.get(input.from) ?? -1))
       this.violations.push({ host, message: `${host} heard ${describe(input)}, which no member had sent.` });
@@ -39,7 +44,7 @@ export class RaftWireMonitor implements Monitor<RaftRecords> {
 }
 
 function flawOfEncoding(message: RaftMessageRecord): Violation | null {
-  const envelope = { cluster: CLUSTER, message: message as Message }; // the record is the message itself
+  const envelope = { cluster: CLUSTER, message: message as Message }; // The record is the original message object.
   const bytes = raftCodec.encode(envelope);
   const size = raftCodec.sizeOf?.(envelope);
   if (size !== bytes.length) return { message: `has ${bytes.length} bytes, not the announced ${size}.` };

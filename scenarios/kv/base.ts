@@ -1,4 +1,7 @@
-/** The KV store on Raft as a scenario: what all of kv, kv-partitions, kv-disk … share. */
+/**
+ * Builds the scenarios of the Raft-based KV store. kv, kv-partitions, kv-disk and the other variants share this
+ * definition.
+ */
 import type { Host } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
 import { linkOf } from "../../run/environment.ts";
@@ -35,14 +38,23 @@ import { core } from "../listed.ts";
 const RAFT_PORT = 7000;
 export const CLIENT_PORT = 7001;
 
-/** The shortest are about as long as a client waits for its first answer, and a few retries. */
+/**
+ * Divisor of the session TTL in runs with short-lived sessions. The shortest TTL is then about a client's timeout for
+ * its first attempt, plus a few retries.
+ */
 const SHORT_LIVED = 12;
 
-/** Clients that stay with a silent server. */
+/** Number of loyal clients, which keep waiting for an unresponsive server instead of trying another. */
 const LOYAL = 2;
-/** Longer than a lease, a check for a quorum, the timeout of a read, and most short-lived sessions. */
+/**
+ * Minimum time for which a fault chain cuts the leader off from its peers, and the time for which loyal clients keep
+ * trying one server. It exceeds a lease, a quorum check, a read timeout and most short-lived sessions.
+ */
 const DEPOSED_US = 1_500_000;
-/** Long enough for the leader to compact away what the stalled reader has missed. */
+/**
+ * Minimum duration of a `reader-stall` fault. It is long enough for the leader to compact the entries that the stalled
+ * follower has missed.
+ */
 const STALLED_US = 1_000_000;
 const POINTS = {
   disk: CORE_DISK_POINTS,
@@ -50,7 +62,10 @@ const POINTS = {
   mark: ["raft.segment-changed", "raft.snapshot-taken", "kv.write-retried"],
   state: RAFT_STATES,
 };
-/** Long enough for several further operations of the client, or for a short-lived session to expire. */
+/**
+ * Maximum delay of a duplicated client request. It is long enough for several further operations of the client, or for
+ * a short-lived session to expire.
+ */
 const LATE_COPIES_US = 1_000_000;
 const SMALL_CHUNK_BYTES = 100;
 
@@ -66,19 +81,30 @@ export type KvVariant = {
   readonly storms?: boolean;
   readonly hasLastingChains?: boolean;
   readonly covers?: Scenario["covers"];
-  /** Adds marks for the comparison of costs. They need a record of each input, which slows a run down. */
+  /**
+   * If true, the run counts Raft's work in marks, which are compared with a baseline. This needs a record of each input
+   * of a node, which slows the run down.
+   */
   readonly countsWork?: boolean;
   readonly plan?: KvScenario["plan"];
-  /** For a scenario without features: to call watchRaft, and watch more. */
+  /**
+   * Replaces the default monitors of the Raft group. A scenario without optional features can use it to call
+   * `watchRaft` and add its own monitors.
+   */
   readonly watch?: typeof watchFeatures;
-  /** Fault targets that `watch` adds. */
+  /** The names of the additional fault targets that the `watch` function provides. */
   readonly targets?: readonly string[];
   readonly operations?: KvScenario["operations"];
   readonly operationsMin?: number;
-  /** Those that every run has. Others are on if the scenario draws them as settings (KV_FEATURES). */
+  /**
+   * The features that are on in every run. Other features are on only if the scenario draws them as settings
+   * (`KV_FEATURES`).
+   */
   readonly features?: KvFeatures;
   readonly checks?: readonly Check[];
-  /** Servers speak TCP, and clients know only the proxies that listen on this port of the nodes. */
+  /**
+   * If set, servers accept TCP connections, and clients connect only to the proxies that listen on `port` of each node.
+   */
   readonly proxy?: { readonly port: number } & Required<Pick<KvServerOptions, "onServing">>;
 };
 
@@ -134,13 +160,15 @@ export function kvScenario(variant: KvVariant): Scenario {
       kinds: variant.kinds,
       variant: (settings) => ({
         ...(featuresOf(settings).hasLeaseReads && { kinds: leaseKinds(variant.kinds) }),
-        // On connections, triggers cannot tell Raft's messages apart.
+        // Over connections, fault triggers see only stream data, so they cannot distinguish kinds of Raft messages.
         ...(settings.transport === "connections" && { points: { ...POINTS, message: ["stream"] } }),
       }),
-      // In a changing group, a host may lose its disk again once another member has its place.
+      // Only a minority of the founding members may have lasting disk damage. With membership changes, a host may lose
+      // its disk again once a new member has replaced it.
       lastingHarmMax: (settings) =>
         Math.floor(((foundersOf(featuresOf(settings), settings.nodes) ?? settings.nodes) - 1) / 2),
-      // A member whose disk is empty at a later boot refuses to vote.
+      // A wiped node needs no quarantine by the simulator, because a member that restarts with an empty disk refuses to
+      // vote.
       selfQuarantined: ["wipe"],
       intensityPerMille: variant.intensityPerMille ?? 1000,
       storms: variant.storms ?? false,
@@ -186,10 +214,10 @@ function episodesOf(settings: KvContext["settings"], { proxy }: KvVariant): Faul
   const { transport, hasLoyalClients, chunkBytes, electionTimeoutUsMin } = settings;
   const transfers = [transport === "datagrams" ? "snapshot-chunk" : "stream"];
   const message = [transport === "datagrams" ? "append" : "stream"];
-  // Only in these runs does a snapshot take enough messages to have a middle.
+  // Only with small chunks does a snapshot take enough messages for a fault to interrupt its transfer.
   if (transport === "datagrams" && chunkBytes <= SMALL_CHUNK_BYTES) return { transfers, perMillion: 900_000 };
   return {
-    // Failover episodes steer clients to a certain server. Behind proxies, clients do not choose one.
+    // Failover chains direct clients to a particular server, so omit them if proxies choose the server.
     ...(proxy === undefined ? { failoverUs: 2 * electionTimeoutUsMin } : {}),
     recovery: { disk: ["rename", "unlink", "sync"], message, state: ["snapshot-installed"] },
     ...(hasLoyalClients ? { deposedUs: DEPOSED_US } : {}),
@@ -197,13 +225,19 @@ function episodesOf(settings: KvContext["settings"], { proxy }: KvVariant): Faul
   };
 }
 
-/** What a node recovers from. After any other damage it stays out of the group. */
+/**
+ * Returns the kinds of disk damage that a node with these features recovers from. After any other damage, the node
+ * stays out of the group.
+ */
 function damageOf({ hasRepair, hasMembershipChanges }: KvFeatures): Required<FaultChains>["damage"] {
   if (hasMembershipChanges) return ["disk-rot", "wipe"];
   return hasRepair ? ["disk-rot"] : [];
 }
 
-/** Beyond the declared drift no lease holds. */
+/**
+ * Returns `kinds` without "clock-rho". That fault exceeds the declared clock drift, and no lease is safe beyond that
+ * drift.
+ */
 export function leaseKinds(kinds: readonly FaultKind[]): readonly FaultKind[] {
   return kinds.filter((kind) => kind !== "clock-rho");
 }
@@ -259,7 +293,7 @@ function livenessOf(process: number, context: KvContext): PlannedOperation[] {
   const keys = kvKeys(context);
   const key = keys[process % keys.length]!;
   const value = `live.${process}`;
-  // Every kind of operation has to work again, on a key that others use at the same time.
+  // After healing, every kind of operation must work again, even on a key that other clients use at the same time.
   return [
     { process, afterUs: 0, f: "delete", key, value: null },
     { process, afterUs: 0, f: "get", key, value: null },

@@ -1,7 +1,8 @@
 /**
- * Directed: voters that cannot see the leader, or cannot be seen, while a quorum can. With PreVote and CheckQuorum they
- * must not depose it (Raft thesis, sections 4.2.3 and 9.6), neither during the cut nor when they come back, and writes
- * complete all the while. The same holds for a paused voter, whose election timeout has expired when it resumes.
+ * A scenario with a directed plan: a minority of the voters is cut off, in one or both directions, while the leader
+ * keeps a quorum. With PreVote and CheckQuorum, these voters must not depose the leader (Raft thesis, sections 4.2.3
+ * and 9.6), neither during the partition nor after it, and writes must keep completing. The same applies to a paused
+ * voter, whose election timeout has expired when it resumes.
  */
 import type { RaftRecords } from "../../checkers/raft/record.ts";
 import type { HistoryEvent } from "../../checkers/history.ts";
@@ -19,27 +20,29 @@ import type { Scenario, Watch, WatchOptions } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 
 /**
- * The cut lasts for most of the chaos phase, and its end is watched too: that is when a voter with a higher term comes
- * back.
+ * Start time of the partition. It lasts for most of the chaos phase, but ends within it, because a voter with a higher
+ * term would depose the leader when it reconnects.
  */
 const CUT_US = 1_000_000;
 const CUT_FOR_US = 2_700_000;
 const HEAL_US: number = CUT_US + CUT_FOR_US;
 const CHAOS_US = 3_800_000;
 /**
- * Planned time: from before the cut until well into it nobody writes. A cut voter whose log falls behind is refused for
- * that alone; one that lacks nothing is refused only because the others hear the leader. Around the cut clients are
- * silent altogether: reads that ask a cut voter first wait for their timeouts, and would put off the first write to the
- * end of the cut, or beyond it. Planned time lags behind true time by what operations take longer than expected, so the
- * silence begins early.
+ * The periods in which clients do not write, from before the partition until well into it. This keeps the logs of the
+ * disconnected voters up to date. A voter with a stale log would lose every election anyway, which would not test the
+ * rule that followers of a live leader refuse votes.
+ *
+ * Around the start of the partition, clients do not read either. A read that tries a disconnected voter first waits for
+ * its timeout, and could delay the first write until the partition ends. The times are the workload's planned times.
+ * Slow operations shift them in a run, so the periods begin early.
  */
 const QUIET: readonly Stretch[] = [
   { kind: "read-only", fromUs: 300_000, toUs: 600_000, factor: 1 },
   { kind: "sparse", fromUs: 600_000, toUs: 1_400_000, factor: 1_000 },
 ];
 /**
- * What is invoked earlier than this before the heal has time to complete: the retries of a client that asks a cut voter
- * first.
+ * Time allowed for one write, including the client's retries after it has tried a disconnected voter. Writes invoked
+ * less than this before the partition heals are not checked.
  */
 const WRITE_US_MAX = 1_000_000;
 
@@ -82,7 +85,10 @@ export const kvCutVoters: Scenario = kvScenario({
   checks: [{ name: "writes-complete", check: ({ history }) => writesComplete(history) }],
 });
 
-/** A minority without the leader: cut off, deaf, mute, or one of them paused, or cut from the leader alone. */
+/**
+ * Draws a plan with one fault that leaves the leader a quorum. It cuts off a minority in one or both directions, cuts
+ * one link from the leader, or pauses one follower.
+ */
 function drawCut(random: Random, { nodes }: KvContext): unknown {
   const quorum = ["leader", ...Array<string>(Math.floor(nodes.length / 2)).fill("another")];
   const time = { kind: "partition", atUs: CUT_US, forUs: CUT_FOR_US } as const;
@@ -120,7 +126,10 @@ function watchLeader(control: Control, context: KvContext, options: WatchOptions
   return { ...watch, targets, monitors: [...(watch.monitors ?? []), { name: "keeps-the-leader", verdict }] };
 }
 
-/** Every write that is invoked during the cut succeeds, whichever server it asks first. */
+/**
+ * Checks that every write invoked during the partition succeeds within `WRITE_US_MAX`, whichever server the client
+ * tries first.
+ */
 function writesComplete(history: readonly HistoryEvent[]): Verdict {
   const name = "writes-complete";
   const open = new Map<number, HistoryEvent>();

@@ -1,4 +1,7 @@
-/** The parts of the store that a run may have or lack, with their monitors and specifications. */
+/**
+ * Defines the optional features of the KV store, and selects the monitors and the TLA+ specification for a run's
+ * features.
+ */
 import { RaftPromisesMonitor } from "../../checkers/raft/promises-monitor.ts";
 import type { RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
 import { listenTo, watchMonitors } from "../../run/monitors.ts";
@@ -20,7 +23,10 @@ export type KvFeatures = {
   readonly hasStorageDrills?: boolean;
 };
 
-/** The settings that only `kv` and `stack` draw. The order matters: an earlier one goes first. */
+/**
+ * The optional features as settings, which only the scenarios `kv` and `stack` draw. The order matters: if two features
+ * conflict, the earlier feature takes precedence.
+ */
 export const KV_FEATURES: { readonly [name in keyof KvFeatures]-?: Feature } = {
   hasMembershipChanges: feature(
     250_000,
@@ -33,7 +39,7 @@ export const KV_FEATURES: { readonly [name in keyof KvFeatures]-?: Feature } = {
     },
   ),
   hasLeaseReads: feature(250_000, "the leader serves reads under a lease; no clock-rho", { hasCheckQuorum: [true] }),
-  // In a changing group, such a node begins again as a new member.
+  // Repair excludes membership changes, with which a damaged node rejoins as a new member instead.
   hasRepair: feature(250_000, "a node repairs its damaged log or snapshot from its peers", {
     hasMembershipChanges: [false],
   }),
@@ -51,7 +57,7 @@ const REPLICA = {
 
 type DataFeature = "hasUntidyData" | "changesReplicas" | "isReplica" | "hasOldLog";
 
-/** Those of `kv` alone. */
+/** Further feature settings, which only the scenario `kv` draws. */
 export const DATA_FEATURES: { readonly [name in DataFeature]: Feature } = {
   hasUntidyData: feature(100_000, "keys and values are any text, also empty or large"),
   changesReplicas: feature(250_000, "isReplica with hasMembershipChanges: every member is asked to change the group", {
@@ -64,10 +70,10 @@ export const DATA_FEATURES: { readonly [name in DataFeature]: Feature } = {
 };
 
 const FOUNDERS = 3;
-/** An election, and two entries. */
+/** Time allowed after healing to complete a membership change, which needs an election and two log entries. */
 const SETTLED_US_MAX = 15_000_000;
 
-/** How many nodes form the group at its start; null if it stays as it is. */
+/** Returns the number of nodes in the initial Raft group, or null if the run has no membership changes. */
 export function foundersOf({ hasMembershipChanges }: KvFeatures, nodes: number): number | null {
   return hasMembershipChanges === true ? Math.min(FOUNDERS, nodes) : null;
 }
@@ -91,10 +97,11 @@ export function watchFeatures(
     founders === null
       ? watchRaft(control, context, options)
       : watchGroup(control, context, options, { founders, isSpare });
-  // A single node has no followers that could promise anything.
+  // Only runs with lease reads need the monitor of lease promises. A single node has no followers that could make such
+  // a promise.
   if (features.hasLeaseReads !== true || !options.hasMonitors || context.nodes.length === 1) return watch;
   const { electionTimeoutUsMin, clockDriftPpmMax } = raftOptions(context.settings);
-  // A clock rounds to microseconds.
+  // Subtract one microsecond, because clocks round to whole microseconds.
   const promiseUs = Math.floor((electionTimeoutUsMin * 1_000_000) / (1_000_000 + clockDriftPpmMax)) - 1;
   const { monitors } = watchMonitors(control, context.nodes, options, [new RaftPromisesMonitor(promiseUs)]);
   return { ...watch, monitors: [...(watch.monitors ?? []), ...monitors] };
@@ -102,7 +109,7 @@ export function watchFeatures(
 
 type Group = { readonly founders: number; readonly isSpare: ((host: string) => boolean) | undefined };
 
-/** Counts what the operator has achieved, too. */
+/** Watches a Raft group with membership changes. It also counts completed changes and replaced disks. */
 function watchGroup(control: Control, context: KvContext, options: WatchOptions, { founders, isSpare }: Group): Watch {
   const watch = withLostLeader(watchRaft(control, context, options, founders, isSpare), control, context);
   const { marks } = control.world.properties;
@@ -117,7 +124,8 @@ function watchGroup(control: Control, context: KvContext, options: WatchOptions,
   return {
     ...watch,
     counts,
-    // A majority of the hosts may not be one of the group. But it always has three voters, so it can spare one host.
+    // A majority of all hosts need not be a majority of the group, so list only the founders. The group always has at
+    // least three voters, so it tolerates the loss of any one host.
     replicas: context.nodes.slice(0, founders),
     canRecover: (core) => !core.some((host) => control.host(host).disk.hasLastingHarm || control.quarantined.has(host)),
     silently: [...(watch.silently ?? []), settles],
@@ -125,7 +133,10 @@ function watchGroup(control: Control, context: KvContext, options: WatchOptions,
   };
 }
 
-/** Whatever change was under way comes to its end, though the operator has gone home. */
+/**
+ * Returns the liveness condition that the leader leaves a joint configuration, without further requests from the
+ * operator.
+ */
 function groupSettles(control: Control): Eventually {
   let newest: RaftStateRecord | null = null;
   listenTo<RaftRecords>(control, {

@@ -1,10 +1,10 @@
 /**
- * An operator who changes the group again and again: adds hosts, promotes learners, replaces and removes voters. First
- * of all it replaces members whose disk was lost, as a person would. Like a person, it sometimes leaves a change half
- * done for a while, repeats a request at once, or asks for something impossible.
+ * A simulated operator that repeatedly changes the Raft group: it adds hosts, promotes learners, and replaces and
+ * removes voters. Replacing a member that has lost its disk takes priority. Like a person, the operator sometimes
+ * leaves a change half done for a while, repeats a request at once, or makes an invalid request.
  *
- * It keeps two rules that the group cannot know of. There are never fewer than VOTERS_MIN voters; and never two of one
- * host, since a second loss of its disk would take both.
+ * It follows two rules that the group cannot enforce. There are always at least `VOTERS_MIN` voters. No two voters
+ * share a host, because another loss of that host's disk would affect both.
  */
 import { Random } from "../../sim/random.ts";
 import type { Address, Host } from "../../sim/host.ts";
@@ -19,19 +19,25 @@ import { has, type KvContext } from "./settings.ts";
 const VOTERS_MIN = 3;
 const VOTERS_MAX = 5;
 const LEARNERS_MAX = 2;
-/** More than the chaos phase has room for. */
+/** Maximum number of the operator's iterations. The chaos phase ends before it is reached. */
 const TURNS_MAX = 200;
 const ANSWER_US_MAX = 60_000;
 const PAUSE_US_MAX = 120_000;
 const LINGER_US_MAX = 1_500_000;
 const LINGER_PER_MILLION = 40_000;
 const MISTAKE_PER_MILLION = 120_000;
-/** The cases of `chooseChange` for an eager operator, most of which lead to a joint configuration. */
+/**
+ * The `switch` cases that `chooseChange` draws from when `isEager` is set. Most of them lead towards a joint
+ * configuration.
+ */
 const EAGER_CASES: readonly number[] = [0, 0, 1, 2, 3, 3, 5];
 const EAGER_PAUSE_US_MAX = 40_000;
 const UNKNOWN_ID = 9_999;
 
-/** Runs on the host of the first client. */
+/**
+ * Starts the operator that changes the group during the chaos phase. Does nothing unless `host` is the first client's
+ * host.
+ */
 export function operateGroup(
   host: Host,
   { settings, nodes, clients }: KvContext,
@@ -41,7 +47,8 @@ export function operateGroup(
   const random = new Random(String(settings.transferDraw), `group/${host.boot.incarnation}`);
   const admin = createKvAdmin(host, { timeoutUs: ANSWER_US_MAX, random, transport });
   const servers = nodes.map((name) => ({ host: name, port }));
-  // Such a run waits for a certain change, at which its leader stops.
+  // A run with `losesLeader` stops the leader during a particular kind of membership change, so its operator makes
+  // changes more often.
   const isEager = has(settings, "losesLeader");
   const pauseUsMax = (): number => {
     if (isEager) return EAGER_PAUSE_US_MAX;
@@ -83,7 +90,7 @@ async function takeTurn(
     await ask(random.pick([leader, leader, random.pick(views)]).server, withMistake(change ?? {}, leader.view, random));
 }
 
-/** The same change again, or with a part that no leader may accept. */
+/** Returns a mistaken request: either `change` again, or a change that every leader must refuse. */
 function withMistake(change: MembershipChange, { configuration }: GroupView, random: Random): MembershipChange {
   const { voters, learners } = configuration;
   const learner = learners[0] ?? UNKNOWN_ID;
@@ -109,17 +116,17 @@ async function askAll(admin: KvAdmin, servers: readonly Address[]): Promise<read
 
 type Situation = Manner & {
   readonly leader: GroupView;
-  /** Who answered, member or not. */
+  /** The ids of the servers that replied, whether or not they are in the configuration. */
   readonly up: readonly NodeId[];
   readonly hosts: number;
 };
 
-/** What to do next; null: nothing. */
+/** Chooses the next membership change, or returns null if there is none to make in this iteration. */
 function chooseChange({ leader, up, hosts, random, isEager }: Situation): MembershipChange | null {
   const { voters, learners } = leader.configuration;
   const places = Array.from({ length: hosts }, (_, i) => ({ id: i + 1 }));
   const isOneHost = (a: NodeId, b: NodeId): boolean => hostOf(places, a) === hostOf(places, b);
-  // Another disk stands where this member was.
+  // A member has lost its disk if its host now replies under another id.
   const lost = [...voters, ...learners].filter((id) => up.some((other) => other !== id && isOneHost(id, other)));
   const ready = learners.filter((id) => up.includes(id));
   const outsiders = up.filter((id) => !voters.includes(id) && !learners.includes(id));
@@ -144,7 +151,7 @@ function chooseChange({ leader, up, hosts, random, isEager }: Situation): Member
     case 4:
       return learners.length < LEARNERS_MAX ? null : { remove: [random.pick(learners)] };
     default:
-      // As many at once as there are: two of three may change their place in one step.
+      // Promote all available learners at once, so that one change can replace two of three voters.
       return ready.length < 2 ? null : { promote: ready, remove: random.shuffle([...voters]).slice(0, ready.length) };
   }
 }

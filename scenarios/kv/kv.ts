@@ -1,4 +1,4 @@
-/** The KV store on Raft under every kind of fault, and under each family alone. */
+/** The scenarios of the Raft-based KV store: one with every kind of fault, and one for each family of faults. */
 import { FAULT_KINDS, kindsOfFamily } from "../../nemesis/kinds/registry.ts";
 import { withOutsiders, withStorms } from "../features.ts";
 import { lossesInModes, lossFeatures } from "../last-losses.ts";
@@ -21,7 +21,7 @@ const underAllFaults = kvScenario({
     }),
     ...KV_FEATURES,
     ...DATA_FEATURES,
-    // A member that has lost more stays out, so there is no recovery to test.
+    // There is no feature for wiped disks: a wiped member stays out of the group, so there is no recovery to test.
     ...lossFeatures({ kill: 40_000, "power-loss": 40_000, "disk-rot": 40_000 }),
     ...FREQUENT_INPUT_CHECKS,
     isWatchedClosely: { ...KV_SETTINGS.isWatchedClosely, truePerMillion: 600_000 },

@@ -1,6 +1,9 @@
 /**
- * Leaders answer reads by a lease, without asking anybody, while clocks drift as much as they may. Directed: what followers
- * answer is late, and then they hear the leader no more. They elect another while their answers still reach the old one.
+ * Scenarios in which the leader serves reads under a lease, without contacting its followers, while clocks drift up to
+ * the declared limit.
+ *
+ * kv-late-answers has a directed plan: the followers' replies are delayed, and then the leader's messages are dropped.
+ * The followers elect a new leader while their delayed replies still reach the old leader.
  */
 import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
 import type { Scenario } from "../../run/scenario.ts";
@@ -10,9 +13,15 @@ import { FREQUENT_INPUT_CHECKS } from "./settings.ts";
 
 const LATE_US = 1_000_000;
 const ELECTION_TIMEOUT_US = 150_000;
-/** Longer than voters wait, and not so long that the leader takes it for silence. */
+/**
+ * Delay of the followers' replies. It is longer than their election timeout, but too short for the leader to conclude
+ * that it has lost its quorum.
+ */
 const DELAY_US = 260_000;
-/** By then answers come again, all of them late. */
+/**
+ * Time between the start of the delay and the partition. By then, the leader receives a steady stream of delayed
+ * replies.
+ */
 const STEADY_US = 600_000;
 const FOR_US = 1_500_000;
 

@@ -1,6 +1,7 @@
 /**
- * A leader's duties have a generous bound, which only a longer partition tests. This aims such partitions at the
- * group's intermediate states, and counts the runs in which a leader that neglected a duty would have been caught.
+ * Adds long partitions to the KV scenarios. A leader's obligations have a generous time limit, so only a partition that
+ * outlasts the limit tests them. The partitions start during intermediate states, such as a joint configuration. This
+ * file also counts the runs that would have caught a leader that neglected an obligation.
  */
 import { isQuorumOf } from "../../checkers/raft/configurations.ts";
 import type {
@@ -21,7 +22,7 @@ import { outlasted } from "../floors.ts";
 import { raftOptions } from "../raft/options.ts";
 import type { KvContext } from "./settings.ts";
 
-/** The target for the leader and as many others as do not make a quorum. */
+/** Name of the fault target that selects the leader and as many other nodes as possible without forming a quorum. */
 export const ALMOST_QUORUM = "almost-quorum";
 
 const OPTIONAL = ["hasPreVote", "hasLeaseReads", "hasRepair", "hasFollowerReads", "isReplica", "transferEveryUs"];
@@ -29,7 +30,8 @@ const OPTIONAL = ["hasPreVote", "hasLeaseReads", "hasRepair", "hasFollowerReads"
 export function kvLastingChains(settings: KvContext["settings"], isChanging: boolean): FaultChains {
   const states = [...(isChanging ? ["joint", "learner"] : []), ...(settings.transferEveryUs > 0 ? ["transfer"] : [])];
   const chains = lastingChains(settings, [settings.transport === "datagrams" ? "snapshot-chunk" : "stream"], {
-    // A leader may notice the silence only at its second check.
+    // Add two election timeouts to the limit, because a leader may notice the loss of its quorum only at its second
+    // check.
     boundUs: (PATIENCE_TIMEOUTS + 2) * raftOptions(settings).electionTimeoutUsMax,
     side: ALMOST_QUORUM,
     states,
@@ -64,7 +66,11 @@ export function withLongCuts(watch: Watch, control: Control, { settings }: KvCon
   };
 }
 
-/** In a joint configuration, it has a majority of one half if it can. The commit index picks that half. */
+/**
+ * Returns the leader's host and as many other hosts as possible without forming a quorum. In a joint configuration, the
+ * result includes a majority of either the old or the new voters if it can. The parity of the commit index selects
+ * which.
+ */
 function almostQuorum(leader: RaftStateRecord, all: readonly RaftStateRecord[]): string[] {
   const { configuration, commit } = leader;
   if (configuration === undefined) return [leader.host];
@@ -76,16 +82,21 @@ function almostQuorum(leader: RaftStateRecord, all: readonly RaftStateRecord[]):
   return [...side.values()];
 }
 
-/** A node's latest leadership, until it hears of a successor. Times are those of its own clock. */
+/** A node's most recent period as leader, kept until it learns of a successor. Times are on the node's own clock. */
 type Leadership = {
   readonly configuration: RaftConfigurationRecord;
   readonly sinceUs: number;
   readonly heardUs: Map<number, number>;
-  /** When it first sent entries in reply to a follower's heartbeat response. */
+  /**
+   * For each follower, the time at which the leader first sent an append in reply to one of its heartbeat responses.
+   */
   readonly resentUs: Map<number, number>;
 };
 
-/** The result changes while the run goes on. */
+/**
+ * Returns, for each obligation of a leader, whether its situation has lasted beyond the monitor's time limit. The
+ * returned object is updated during the run.
+ */
 function followBounds(control: Control, settings: KvContext["settings"]): { readonly [name: string]: boolean } {
   const boundUs = PATIENCE_TIMEOUTS * raftOptions(settings).electionTimeoutUsMax;
   const all: Settings = settings;
@@ -121,7 +132,7 @@ function followBounds(control: Control, settings: KvContext["settings"]): { read
       bounds["retransmission"] ||= nowUs - (resentUs.get(input.from) ?? nowUs) > boundUs;
     }
   };
-  // The monitor excuses a leader's own pause.
+  // A pause discards the measurements, because the monitor restarts its time limits when a leader resumes.
   listenTo<RaftRecords>(
     control,
     { "raft.turn": onTurn, "host.paused": () => leaderships.clear() },

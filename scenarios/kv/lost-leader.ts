@@ -1,7 +1,7 @@
 /**
- * The leader of a changing group stops for good while its members disagree about the configuration. The others must
- * elect a leader and commit again without it. The operator keeps three voters on different hosts in every
- * configuration, so sound survivors are a quorum of each.
+ * A fault chain that stops the leader permanently during a membership change, while the members disagree about the
+ * configuration. The other members must elect a leader and commit again. The operator keeps three voters on different
+ * hosts in every configuration, so the undamaged survivors are a quorum of each.
  */
 import { isSameConfiguration, membersIn } from "../../checkers/raft/configurations.ts";
 import type { RaftConfigurationRecord, RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
@@ -12,16 +12,25 @@ import type { Control } from "../../sim/control.ts";
 import { type Feature, feature } from "../features.ts";
 import { outlasted } from "../floors.ts";
 
-/** An entry enters a joint configuration, leaves it, changes one voter, or changes only learners. */
+/**
+ * The kind of a configuration entry: it enters a joint configuration, leaves it ("final"), changes one voter, or
+ * changes only learners.
+ */
 type Step = "joint" | "final" | "voter" | "learner";
 
-/** A leader's latest configuration entry. */
+/** The latest configuration entry that a leader has appended: its kind, its log index and its configuration. */
 type Change = { readonly step: Step; readonly index: number; readonly configuration: RaftConfigurationRecord };
 
-/** A change of learners moves no quorum, so it is drawn less often. */
+/**
+ * The kinds of configuration entry at which the leader is stopped, repeated by weight. A change of learners affects no
+ * quorum, so it is drawn less often.
+ */
 const STEPS: readonly Step[] = ["joint", "joint", "final", "final", "voter", "voter", "learner"];
 
-/** `requires` is what the feature needs of a scenario's own settings. */
+/**
+ * Defines the feature setting in which the leader stops permanently during a membership change. `requires` lists the
+ * values that it needs of the scenario's other settings.
+ */
 export function losesLeader(perMillion: number, requires: Feature["requires"] = {}): Feature {
   const about = "the leader stops for good while a member lacks its latest configuration";
   return feature(perMillion, about, { ...requires, hasFaults: [true], healing: ["core"] });
@@ -33,7 +42,7 @@ export function lostLeaderChain(settings: { readonly [name: string]: unknown }):
     lostLeader: STEPS.flatMap((step) => [
       { crashAt: `${step}-appended` },
       { cutAt: `${step}-begun`, crashAt: `${step}-appended` },
-      // A commit seldom overtakes a follower by itself.
+      // Cut the network first, because otherwise the leader seldom commits an entry that some follower still lacks.
       { cutAt: `${step}-begun`, crashAt: `${step}-committed` },
       { cutAt: `${step}-begun`, crashAt: `${step}-committed` },
     ]),
@@ -41,8 +50,9 @@ export function lostLeaderChain(settings: { readonly [name: string]: unknown }):
 }
 
 /**
- * Offers three states of a leader to triggers. It has "begun" a step when it has the entry. The step is "appended"
- * once a peer has the entry too, and "committed" at its commit. These two count only while some member lacks it.
+ * Reports the leader's progress with a configuration entry as states that fault triggers can wait for. The entry is
+ * "begun" when the leader has it, "appended" when a peer has it too, and "committed" at its commit. The last two are
+ * reported only while some member lacks the entry.
  */
 export function withLostLeader(watch: Watch, control: Control, { settings }: ScenarioContext): Watch {
   if (settings["losesLeader"] !== true) return watch;
@@ -82,7 +92,7 @@ export function withLostLeader(watch: Watch, control: Control, { settings }: Sce
   return { ...watch, counts: () => ({ ...watch.counts?.(), ...outlasted({ "a leader lost in a change": isLost }) }) };
 }
 
-/** The configuration entry that a leader has appended in this step. */
+/** Returns the last configuration entry that a leader appended in the given state record, or null if there is none. */
 function changeIn({ role, change }: RaftStateRecord, before: RaftConfigurationRecord): Change | null {
   if (role !== "leader" || change?.kind !== "suffix") return null;
   const offset = change.entries.findLastIndex((entry) => entry.configuration !== undefined);

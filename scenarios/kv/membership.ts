@@ -1,6 +1,6 @@
 /**
- * The store while its group changes: an operator adds hosts, promotes, replaces and removes members, and faults strike all
- * the while. A host whose disk was lost comes back as a new member and takes the place of the old one.
+ * The KV store under membership changes: an operator adds, promotes, replaces and removes members while faults are
+ * injected. A host that has lost its disk rejoins as a new member, which replaces its old one.
  */
 import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
 import type { Scenario } from "../../run/scenario.ts";

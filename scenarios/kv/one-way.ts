@@ -1,6 +1,6 @@
 /**
- * Directed: a leader that can send but not receive, and one that can receive but not send. Half of a link is what real
- * switches lose; a leader that nobody answers must step down by itself, or its heartbeats keep everybody from electing
+ * Scenarios with directed plans: the leader can send but not receive, or receive but not send. Real switches fail in
+ * one direction like this. A leader that gets no responses must step down, or its heartbeats prevent the election of
  * another (TiKV issue 6254).
  */
 import type { HistoryEvent } from "../../checkers/history.ts";
@@ -15,7 +15,7 @@ import { listed } from "./index.ts";
 const NAME = "replaces-the-leader";
 const CUT_US = 1_000_000;
 const CUT_FOR_US = 2_600_000;
-/** Step-down, election and the clients' retries, several times over. */
+/** Time allowed to replace the leader: several times what a step-down, an election and the clients' retries need. */
 const RECOVERY_US_MAX = 1_800_000;
 
 const SETTINGS: KvSettingsOverride = {
@@ -64,7 +64,10 @@ function cut(direction: "in" | "out"): unknown {
   return { format: 1, faults: [fault] };
 }
 
-/** A write that was invoked long enough after the cut succeeds before the heal: somebody else leads. */
+/**
+ * Checks that the group replaced its partitioned leader: some write invoked more than `RECOVERY_US_MAX` after the
+ * partition began must succeed before it heals.
+ */
 export function replacesTheLeader(history: readonly HistoryEvent[]): Verdict {
   const pending = new Map<number, HistoryEvent>();
   const healUs = CUT_US + CUT_FOR_US;
@@ -72,7 +75,7 @@ export function replacesTheLeader(history: readonly HistoryEvent[]): Verdict {
   for (const event of history) {
     if (event.type === "invoke") pending.set(event.process, event);
     const invoked = pending.get(event.process);
-    // Everything but a read goes through the log; a compare-and-set that finds another value too.
+    // Every operation except a read is committed through the log, even a compare-and-set whose comparison fails.
     if (event.f === "get" || invoked === undefined) continue;
     const isJudged = invoked.timeUs > CUT_US + RECOVERY_US_MAX && invoked.timeUs < healUs;
     if (!isJudged) continue;

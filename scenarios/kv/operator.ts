@@ -1,6 +1,6 @@
 /**
- * The operator of the store: a user who hands the lead to another member now and then, as before maintenance, with a
- * client of its own.
+ * A simulated operator of the KV store that periodically transfers the leadership to another member, as before
+ * maintenance. It uses its own client.
  */
 import { Random } from "../../sim/random.ts";
 import type { Host, HostRandom } from "../../sim/host.ts";
@@ -9,12 +9,15 @@ import type { KvClient } from "../../systems/kv/client.ts";
 import { bootUsOf } from "../untidy.ts";
 import type { KvContext } from "./settings.ts";
 
-/** A run never needs more; it bounds what a client host that boots late goes on with after the chaos phase. */
+/**
+ * Maximum number of leadership transfers per boot of the operator's host. It limits how long a host that boots late
+ * continues after the chaos phase.
+ */
 const TRANSFERS_MAX = 30;
 
 /**
- * Runs on the host of the first client. `open` makes a client that draws from the stream it is given, so that others
- * keep theirs.
+ * Starts the operator that transfers the leadership. Does nothing unless `host` is the first client's host. `open`
+ * creates the operator's client with the given random stream, so that the random draws of other clients do not change.
  */
 export function operate(host: Host, context: KvContext, open: (random: HostRandom) => KvClient): void {
   const { settings, nodes, clients } = context;
@@ -27,7 +30,7 @@ export function operate(host: Host, context: KvContext, open: (random: HostRando
       await host.timers.sleep(random.between(1, 2 * everyUs));
       if (host.clock.monotonicUs() - bootUsOf(settings) >= chaosEndUs(settings)) return;
       const to = random.between(1, nodes.length);
-      // Nobody can be handed the lead that it has: then another member is, so that every turn is a transfer.
+      // If the chosen member already leads, choose the next member, so that every iteration requests a real transfer.
       if ((await client.transferLeadership(to)) === "leads-already")
         await client.transferLeadership((to % nodes.length) + 1);
     }

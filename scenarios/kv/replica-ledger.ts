@@ -1,6 +1,7 @@
 /**
- * What the test knows of a group on `startReplica`: its newest roster, the calls that may still change it, and the
- * replica of each host. The operators of all hosts consult it, as people who share a console would.
+ * The test's shared record of a group that runs on `startReplica`: its newest roster (the intended membership), the
+ * calls that may still change the roster, and each host's replica. The simulated operators of all hosts use it to
+ * coordinate.
  */
 import type { RaftRecords } from "../../checkers/raft/record.ts";
 import { listenTo } from "../../run/monitors.ts";
@@ -16,17 +17,20 @@ import type { KvContext } from "./settings.ts";
 
 export type RosterRecords = { readonly "raft.roster": RosterRecord };
 
-/** A call may act on any version of the roster while it is open, and after an unknown end on those until then. */
+/**
+ * A call that requests a membership change. `versionMax` is the highest roster version that the call may change:
+ * Infinity while it is pending, the current version if its outcome is unknown, and otherwise -1.
+ */
 export type Attempt = Request & { readonly host: string; versionMax: number };
 
 export type Running = {
   readonly incarnation: number;
   readonly replica: Pick<Replica<never, never, unknown>, "status" | "members">;
-  /** What each of its lasting listeners has received. */
+  /** The statuses that each of the replica's two recording listeners has received, in order. */
   readonly notices: readonly (readonly ReplicaStatus[])[];
 };
 
-/** With fewer, a lost disk would end the group. */
+/** Minimum number of voters that the operators keep. With fewer, one lost disk would cost the group its quorum. */
 const VOTERS_MIN = 3;
 
 const ledgers: WeakMap<object, Ledger> = new WeakMap();
@@ -47,24 +51,34 @@ export class Ledger {
   readonly canChange: boolean;
   readonly attempts: Attempt[] = [];
   readonly running: Map<string, Running> = new Map();
-  /** The id under which each host's disk last ran. */
+  /**
+   * The member id under which each host last ran. A host has no entry if it was never a member, or if its disk was
+   * erased since.
+   */
   readonly ids: Map<string, number> = new Map();
-  /** The ids whose disks an operator has erased. */
+  /** The member ids whose disks an operator has erased. */
   readonly erasedIds: Set<number> = new Set();
-  /** The roster before the newest one. */
+  /** The roster of the record that preceded `newest`. */
   previous: RosterRecord["roster"];
   newest: RosterRecord;
-  /** After the faults, the leader repairs the group and then stops once. */
+  /**
+   * The phase of the test. After the faults, the leader's operator repairs the group, and then stops the leader once to
+   * test the handover.
+   */
   phase: "faults" | "repair" | "handover" | "done" = "faults";
   readonly #control: Control;
   readonly #chaosEndUs: number;
-  /** The latest id under which each host has been a voter. */
+  /** The most recent member id under which each host was a voter. */
   readonly #votingIds: Map<string, number> = new Map();
   #discardedId = 0;
   #newcomer: string | undefined;
-  /** The leader that is stopping in the phase "handover", and whether another member has died meanwhile. */
+  /**
+   * The host of the leader that is stopping in the phase "handover", and whether another member has crashed meanwhile.
+   */
   #handover = { host: "", isDisturbed: false };
-  /** The latest call that a leader's operator has made in the phase "repair". */
+  /**
+   * The last membership change that the leader's operator requested in the phase "repair", or null before the first.
+   */
   #repairCall: Request | null = null;
 
   constructor(control: Control, { nodes, settings }: KvContext) {
@@ -100,17 +114,17 @@ export class Ledger {
     return this.newest.roster.version;
   }
 
-  /** The seats that are not leaving. */
+  /** The members in the newest roster that are not marked as leaving. */
   get staying(): readonly Seat[] {
     return this.newest.roster.seats.filter(({ isLeaving }) => !isLeaving);
   }
 
-  /** The names of those that also vote. */
+  /** The host names of the voters that are not marked as leaving. */
   get voters(): readonly string[] {
     return this.staying.filter(({ id }) => this.newest.configuration.voters.includes(id)).map(({ name }) => name);
   }
 
-  /** Its disk has never had a member, or the operator has erased it. */
+  /** Returns true if the host has never been a member, or if an operator has erased its disk since. */
   isSpare(host: string): boolean {
     return !this.ids.has(host);
   }
@@ -119,7 +133,7 @@ export class Ledger {
     return this.#control.nowUs < this.#chaosEndUs;
   }
 
-  /** No fault has damaged its disk. */
+  /** Returns true if no fault has permanently damaged the host's disk. */
   isSound(host: string): boolean {
     return !this.#control.host(host).disk.hasLastingHarm;
   }
@@ -128,12 +142,15 @@ export class Ledger {
     return this.statusOf(host)?.problem === null;
   }
 
-  /** Whether the host has had a vote under an id from `idMin` on. */
+  /** Returns true if the host has been a voter under a member id of at least `idMin`. */
   hasVoted(name: string, idMin: number): boolean {
     return (this.#votingIds.get(name) ?? -1) >= idMin;
   }
 
-  /** The status of the replica of a host that is up and reaches the others. */
+  /**
+   * Returns the status of a host's replica. Returns undefined if the host is down or quarantined, or has not started
+   * its replica in this boot.
+   */
   statusOf(host: string): ReplicaStatus | undefined {
     const control = this.#control;
     const running = this.running.get(host);
@@ -141,12 +158,18 @@ export class Ledger {
     return running?.incarnation === control.host(host).incarnationNumber ? running.replica.status() : undefined;
   }
 
-  /** Whether enough voters remain without this one, even if every removal that is in doubt takes effect. */
+  /**
+   * Returns true if enough voters remain without the host `name`, even if all removals with an unknown outcome take
+   * effect.
+   */
   canSpare(name: string): boolean {
     return this.#countKept(name) >= VOTERS_MIN + Number(this.#hasDiscarded());
   }
 
-  /** Faults may damage one host. The disk of another may be discarded only while the group can survive both. */
+  /**
+   * Returns true if the operator may erase this host's disk, and records that. An undamaged disk may be erased only if
+   * the group can also survive a fault that damages one more host.
+   */
   tryToDiscard(host: string): boolean {
     if (!this.isSound(host)) return true;
     if (this.#hasDiscarded() || this.#countKept(host) <= VOTERS_MIN) return false;
@@ -166,7 +189,10 @@ export class Ledger {
     return this.staying.filter((seat) => this.voters.includes(seat.name) && isKept(seat)).length;
   }
 
-  /** The next call of the repair: members that are gone leave, lost disks are replaced, and one more host joins. */
+  /**
+   * Returns the next membership change of the phase "repair", or null if none is left. It removes unavailable members,
+   * then replaces lost disks, and finally adds one more host.
+   */
   repair(): Request | null {
     if (!this.canChange) return null;
     const isWaiting = (name: string): boolean => this.statusOf(name)?.role === "waiting";
@@ -188,13 +214,19 @@ export class Ledger {
     this.#handover = { host, isDisturbed: false };
   }
 
-  /** Returns false if a member has died meanwhile. It may have been the successor, so the handover is repeated. */
+  /**
+   * Ends the test of the leader's handover. Returns false, and schedules a repetition, if a member crashed during it,
+   * because that member may have been the successor.
+   */
   endHandover(): boolean {
     this.phase = this.#handover.isDisturbed ? "repair" : "done";
     return this.phase === "done";
   }
 
-  /** Describes the step of the repair or the handover that is still missing. Returns null after the last one. */
+  /**
+   * Describes the next step of the repair or the handover that has not happened yet. Returns null when all steps are
+   * done.
+   */
   missingStep(): string | null {
     if (this.phase === "done") return null;
     const request = this.repair();
@@ -205,11 +237,15 @@ export class Ledger {
     return isMade ? `the call to ${step} fails` : `the group has no leader that could ${step}`;
   }
 
-  /** A host can die without a fault, for example when it reads a sector that an earlier fault has damaged. */
+  /**
+   * Called when a host crashes during the leader's handover. That can happen after the faults have ended, for example
+   * when the host reads a damaged sector.
+   */
   #noteDeathInHandover(host: string): void {
-    // The host's operator has died too, so the next leader's operator has to take over.
+    // The old leader's operator crashed with its host, so the next leader's operator must start over.
     if (host === this.#handover.host) this.phase = "repair";
-    // A damaged host that exits at each boot never takes part, and must not prevent every handover.
+    // Count the crash only if the host had started its replica. A damaged host that exits at each boot must not
+    // invalidate every handover.
     else if (this.running.get(host)?.incarnation === this.#control.host(host).incarnationNumber)
       this.#handover.isDisturbed = true;
   }

@@ -1,4 +1,7 @@
-/** What a group on `startReplica` promises beyond Raft. The operator checks the results of its own calls. */
+/**
+ * Checks the guarantees that `startReplica` adds to Raft, concerning membership changes and status notifications.
+ * replica-operator.ts checks the results of single calls.
+ */
 import type { Listeners, Monitor, Violation } from "../../checkers/monitor.ts";
 import type { RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
 import { watchMonitors } from "../../run/monitors.ts";
@@ -7,7 +10,10 @@ import type { Control } from "../../sim/control.ts";
 import { membersOf } from "../../systems/raft/configuration.ts";
 import type { Ledger, RosterRecords, Running } from "./replica-ledger.ts";
 
-/** Several elections, and snapshots in small pieces. */
+/**
+ * Time limit of the liveness conditions. It allows for several elections, and for snapshots that are sent in small
+ * chunks.
+ */
 const WITHIN_US = 20_000_000;
 
 export function withObligations(watch: Watch, control: Control, ledger: Ledger, options: WatchOptions): Watch {
@@ -23,7 +29,8 @@ export function withObligations(watch: Watch, control: Control, ledger: Ledger, 
     },
   ];
   const repair = (): string | null => {
-    // This is first asked after the silence, in which the operators must not help.
+    // The first evaluation starts the operators' repair. It follows the period without requests, in which the group
+    // must recover without their help.
     if (ledger.phase === "faults") ledger.phase = "repair";
     return ledger.missingStep();
   };
@@ -35,7 +42,10 @@ export function withObligations(watch: Watch, control: Control, ledger: Ledger, 
   };
 }
 
-/** The leaders complete each change that was decided, and all hosts learn the result. */
+/**
+ * Describes a decided membership change that is incomplete, or that some host has not learned of. Returns null if there
+ * is none.
+ */
 function unfinished(ledger: Ledger): string | null {
   const { roster, configuration } = ledger.newest;
   const members = membersOf(configuration);
@@ -45,7 +55,8 @@ function unfinished(ledger: Ledger): string | null {
   const stale = members.find((id) => !staying.some((seat) => seat.id === id) && !isSucceeded(id));
   if (stale !== undefined) return `node ${stale} has been removed, but Raft still counts it`;
   const expected = staying.map(({ id, name }) => `${name}${configuration.voters.includes(id) ? "" : "?"}`).sort();
-  // A founder that has missed every change knows only the other founders.
+  // A founder that has missed every change can learn of its removal only from another founder, because it knows no
+  // other members.
   const canAsk = ledger.founders.some((name) => ledger.voters.includes(name) && ledger.isServing(name));
   for (const host of ledger.nodes.filter((name) => ledger.isSound(name) && !ledger.isSpare(name))) {
     const role = ledger.statusOf(host)?.role;
@@ -71,7 +82,7 @@ class GroupMonitor implements Monitor<RaftRecords & RosterRecords> {
     "raft.roster": (_, { host }) => this.#observeRoster(host),
   };
   readonly #ledger: Ledger;
-  /** The host of each id that has run, and the highest term that it has stored. */
+  /** For each member id that has run, its host and its latest durable term. */
   readonly #disks: Map<number, { readonly host: string; readonly term: number }> = new Map();
   /** The terms in which each replica has led since its listeners subscribed. */
   readonly #ledTerms: Map<Running, Set<number>> = new Map();
@@ -94,7 +105,9 @@ class GroupMonitor implements Monitor<RaftRecords & RosterRecords> {
     if (disk?.term !== durableTerm) this.#disks.set(node, { host, term: durableTerm });
   }
 
-  /** A change needs a call that is open, or that has ended without saying that it had no effect. */
+  /**
+   * Checks that each change of the roster was requested by a call that is still pending, or whose outcome is unknown.
+   */
   #observeRoster(host: string): void {
     const { previous, newest, attempts, version } = this.#ledger;
     if (version === this.#checkedVersion) return;
@@ -111,7 +124,10 @@ class GroupMonitor implements Monitor<RaftRecords & RosterRecords> {
     }
   }
 
-  /** Each listener has had a notice of each leadership of its member, and its last notice is the present status. */
+  /**
+   * Describes a status notification that a listener has missed, or returns null. Each listener must be notified of
+   * every term in which its member led, and its last notification must be the current status.
+   */
   missingNotice(): string | null {
     for (const [host, running] of this.#ledger.running) {
       const status = this.#ledger.statusOf(host);

@@ -1,6 +1,7 @@
 /**
- * The operator on each host of the store on `startReplica`. It listens to its replica, stops and starts it, sometimes
- * with an empty disk, and asks it for changes of the group, also impossible ones. The other operators do the same.
+ * The simulated operator on each host of the KV store that runs on `startReplica`. It subscribes to its replica's
+ * status, restarts the replica, sometimes with an empty disk, and requests membership changes, including invalid ones.
+ * The operators of all hosts do this concurrently.
  */
 import type { Host } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
@@ -29,11 +30,17 @@ const STOP_PER_MILLION = 40_000;
 const EARLY_STOP_PER_MILLION = 200_000;
 const DISCARD_PER_MILLION = 150_000;
 const MISTAKE_PER_MILLION = 150_000;
-/** A change takes several heartbeats, which the shortest timeouts of clients would not allow. */
+/**
+ * Time added to the timeout of calls if the group can change. A membership change takes several heartbeats, which is
+ * longer than the clients' shortest timeouts.
+ */
 const CHANGE_US = 400_000;
-/** Validation follows 16 members, and the repair adds some. */
+/**
+ * Highest member id that may be assigned during the faults. Trace validation supports 16 members, and the final repair
+ * of the group adds a few.
+ */
 const IDS_MAX = 10;
-/** A call may be this many election timeouts late, which `stop` needs. */
+/** Number of election timeouts by which a call may exceed its own timeout. `stop` needs this allowance. */
 const LATE_TIMEOUTS = 4;
 const WATCH_STEPS = 20;
 const METHODS = { add: "addMember", remove: "removeMember", replace: "replaceMember" } as const;
@@ -50,13 +57,13 @@ export async function operateReplica<State, Command, Result>(
 }
 
 class Operator<State, Command, Result> {
-  /** Each start replaces it. */
+  /** The current replica. Each call of `start` replaces it. */
   replica!: Replica<State, Command, Result>;
   readonly #host: Host;
   readonly #options: Options<State, Command, Result>;
   readonly #ledger: Ledger;
   readonly #random: Random;
-  /** The calls of the present replica that have not settled. */
+  /** The pending calls of the current replica. */
   #open: Set<unknown> = new Set();
   #isInCall = false;
   #hasList = false;
@@ -78,7 +85,8 @@ class Operator<State, Command, Result> {
     const host = this.#host;
     const { founders, nodes, canChange } = this.#ledger;
     const isFounding = host.boot.isClusterFirst && !this.#ledger.running.has(host.name);
-    // The founders may all leave, so the repair needs `join` with all names.
+    // After the faults, always start with `join` and all host names instead of the list of founders, because all
+    // founders may have left the group.
     const mayKeepList = this.#ledger.isUnderFaults() && this.#random.chance(500_000);
     this.#hasList = founders.includes(host.name) && (!canChange || isFounding || mayKeepList);
     const group = this.#hasList ? { members: founders, canChange } : { join: nodes };
@@ -105,11 +113,13 @@ class Operator<State, Command, Result> {
   async work(): Promise<void> {
     const ledger = this.#ledger;
     while (ledger.phase !== "done") {
-      // A member that joins is a learner only briefly, and the operator must not miss that.
+      // Poll more often while waiting to join, because the member will be a learner only briefly. Do the same during
+      // the final repair.
       const isAlert = ledger.isUnderFaults() ? this.replica.status().role === "waiting" : ledger.phase !== "faults";
       await this.#host.timers.sleep(this.#random.between(1, isAlert ? SHORT_PAUSE_US_MAX : PAUSE_US_MAX));
       const { role, term } = this.replica.status();
-      // A listener has stopped it. A learner without a term has acknowledged nothing, so it cannot become a voter.
+      // A listener has stopped the replica. If its term is 0, erase its disk too: such a learner has acknowledged
+      // nothing, so it cannot have become a voter.
       if (role === "stopped") await this.#restart(term === 0);
       else if (ledger.isUnderFaults()) await this.#takeTurn(role);
       else if (ledger.phase !== "faults") await this.#finish(role);
@@ -203,13 +213,16 @@ class Operator<State, Command, Result> {
     await this.start();
   }
 
-  /** The watch counts its own steps, so a pause of the host does not use up the call's time. */
+  /**
+   * Makes the call, and asserts that it settles in time. The watchdog counts timer ticks instead of elapsed time, so
+   * that a pause of the host does not use up the limit.
+   */
   #settled<T>(what: string, call: () => Promise<T>): Promise<T> {
     const { timers } = this.#host;
     const limitUs = this.#options.timeoutUs + LATE_TIMEOUTS * this.#options.raft.electionTimeoutUsMax;
     let step = 0;
     const watch = (): void => {
-      // The disk may be slow, and `stop` has to wait for it.
+      // `stop` has no time limit while faults are injected, because it must wait for a disk that may be slow.
       if (what !== "stop" || !this.#ledger.isUnderFaults()) step += 1;
       this.#host.always(step <= WATCH_STEPS, "replica-settles", () => `${what} is still open after ${limitUs} µs`);
       timer = timers.after(Math.ceil(limitUs / WATCH_STEPS), watch);

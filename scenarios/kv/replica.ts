@@ -1,4 +1,7 @@
-/** The store as a user of `seedbed/raft` writes it: any member serves any operation, and clients do not retry. */
+/**
+ * A KV store written as a user of `seedbed/raft` would write it: any member serves any operation, and clients do not
+ * retry.
+ */
 import type { Client, Outcome, PlannedOperation, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host, Program } from "../../sim/host.ts";
@@ -21,7 +24,10 @@ type State = { values?: { [key: string]: string | null }; overhead?: number };
 const PORT = 7001;
 const codec = jsonCodec<Message>();
 
-/** A callback throws this after it has done its work, which must stay. */
+/**
+ * Thrown on purpose by an `apply` or query callback after it has done its work. The callback's changes to the state
+ * must persist.
+ */
 class ThrownOutcome extends Error {
   readonly outcome: Outcome;
   constructor(outcome: Outcome) {
@@ -47,14 +53,16 @@ function write(state: State, operation: PlannedOperation): Outcome {
   const [from, to] = (f === "cas" ? value : [null, value]) as [string | null, string | null];
   if (f === "cas" && (state.values![key] ?? null) !== from) return { type: "ok", result: false };
   state.values![key] = to;
-  // Not a bug: after an empty value this is not JSON data until the next write, which the group must survive.
+  // Not a bug: an empty value makes this Infinity or NaN, so the state is not valid JSON until the next write. The
+  // group must survive that.
   state.overhead = key.length / (to?.length ?? 1);
   return f === "cas" ? { type: "ok", result: true } : { type: "ok" };
 }
 
 export function replicaNode(context: KvContext, port: number): Program {
   const { settings } = context;
-  // This outlives boots: a request that the network doubles is submitted once, so a second effect is Raft's fault.
+  // The ids of handled requests, kept across restarts. A request that the network duplicates is thus submitted only
+  // once, so a second effect must be a bug in Raft.
   const seen = new Set<string>();
   return async (host) => {
     const timeoutUs = 2 * settings.attemptTimeoutUs;
@@ -63,7 +71,8 @@ export function replicaNode(context: KvContext, port: number): Program {
     const onMessage = async ({ id, body }: Message, from: { host: string; port: number }): Promise<void> => {
       if (seen.has(id)) return;
       seen.add(id);
-      // A rerun with other timing draws `host.random` again, but has the same operations.
+      // Seed from the request rather than using `host.random`, so that a rerun with other timing makes the same choices
+      // for the same operations.
       const random = new Random(JSON.stringify([id, body]), "awkward");
       const isAwkward = (): boolean => random.chance(100_000);
       const op: Command = { ...(body as PlannedOperation), ...(isAwkward() && { throws: true }) };
@@ -81,7 +90,8 @@ export function replicaNode(context: KvContext, port: number): Program {
         );
       const query = ({ values }: State): Outcome => deliver({ type: "ok", value: values?.[op.key!] ?? null }, op);
       const { replica } = node;
-      // After a linearizable read, the local state is as recent as that read.
+      // Sometimes read through `readLocal`. Directly after a linearizable read, the local state is at least as recent
+      // as that read.
       const isLocal = isAwkward();
       const read = (): Promise<Outcome> =>
         isLocal ? replica.read(() => null).then(() => replica.readLocal(query)) : replica.read(query);
@@ -93,10 +103,10 @@ export function replicaNode(context: KvContext, port: number): Program {
   };
 }
 
-/** Makes the call from the query of a read. */
+/** Makes `call` from inside the query callback of a read, to test re-entrancy. Returns the result of `call`. */
 async function insideQuery(replica: Replica<State, Command, Outcome>, call: () => Promise<Outcome>): Promise<Outcome> {
   let nested: Promise<Outcome> | undefined;
-  // The nested call may reject before the read resolves.
+  // Attach a handler at once, because the nested call may reject before the read resolves.
   await replica.read(() => void (nested = call()).catch(() => {}));
   return nested!;
 }
@@ -123,7 +133,10 @@ export function replicaClient(host: Host, { nodes, settings }: KvContext): Clien
   };
 }
 
-/** The last write can leave a state that cannot be stored, so no snapshot is due after healing. */
+/**
+ * Watches the KV store that runs on `startReplica`. It does not require a snapshot after healing, because the last
+ * write can leave a state that cannot be serialized.
+ */
 export function watchReplicas(control: Control, context: KvContext, options: WatchOptions): Watch {
   const settings = { ...context.settings, snapshotThresholdEntries: Infinity };
   const ledger = openLedger(control, context);

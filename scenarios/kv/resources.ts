@@ -1,4 +1,4 @@
-/** What a node of the store may hold at the end of a run. */
+/** Limits on the open files, sockets and timers that a node of the KV store may hold at the end of a run. */
 import type { RaftConfigurationRecord, RaftStateRecord } from "../../checkers/raft/record.ts";
 import type { ResourceBounds } from "../../run/leaks.ts";
 import { listenTo } from "../../run/monitors.ts";
@@ -8,7 +8,7 @@ import { membersOf } from "../../systems/raft/configuration.ts";
 
 type Context = Pick<ScenarioContext, "nodes">;
 
-/** For each run with a changing group, the latest configuration of each host. */
+/** For each run with membership changes, the latest configuration of each host. */
 const configurations: WeakMap<Context, Map<string, RaftConfigurationRecord>> = new WeakMap();
 
 export function followConfigurations(control: Control, context: Context): void {
@@ -20,8 +20,9 @@ export function followConfigurations(control: Control, context: Context): void {
 }
 
 /**
- * Raft has a connection to each member, and not to each host. Until the operator removes a member whose disk was lost,
- * it shares a host with its successor. That host accepts one more connection from every node, and opens one to itself.
+ * Returns the limits of one node for the leak check. Raft opens a connection per member, not per host. A member that
+ * has lost its disk shares a host with its successor until it is removed. That host then accepts one more connection
+ * from every node, and opens one to itself.
  */
 export function kvResources(context: Context): ResourceBounds {
   const hosts = context.nodes.length;

@@ -1,4 +1,4 @@
-/** The observations of the key-value store in explanations, with those of Raft. */
+/** Turns the observations of the KV store and of Raft into sentences for the explanation of a failure. */
 import { compare } from "../../checkers/differences.ts";
 import type { KvCommandRecord, KvRecords, KvResultRecord } from "../../checkers/kv/record.ts";
 import type { RaftRecords } from "../../checkers/raft/record.ts";
@@ -8,7 +8,7 @@ import { raftSentences } from "../raft/sentences.ts";
 export function kvSentences(): Sentences {
   const raft = raftSentences();
   const keys = new Set<string>();
-  /** By index: the first host that applied the entry, and its state afterwards. */
+  /** For each log index, the first host that applied the entry, and that host's state afterwards. */
   const firsts = new Map<number, { readonly host: string; readonly state: Record<string, unknown> }>();
   const own: Sentences<KvRecords & RaftRecords> = {
     "raft.turn": (turn, host) => {

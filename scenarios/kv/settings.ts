@@ -29,7 +29,7 @@ const OWN_SETTINGS = {
     about: "seed for the times and targets of leadership transfers",
   },
   hasFollowerReads: { kind: "boolean", about: "followers serve linearizable reads too" },
-  // The store's snapshots have a few hundred bytes.
+  // The minimum is small so that some runs split the store's snapshots, which have only a few hundred bytes.
   chunkBytes: {
     kind: "integer",
     min: 16,
@@ -63,10 +63,13 @@ export const KV_SETTINGS: Omit<typeof RAFT_SETTINGS, "chunkBytes"> & typeof OWN_
 
 export type KvContext = ScenarioContext<typeof KV_SETTINGS>;
 
-/** What a scenario of its own narrows. */
+/** The settings that a specialized KV scenario redefines, usually with a narrower range. */
 export type KvSettingsOverride = SettingsOverride<typeof KV_SETTINGS>;
 
-/** For `kv`, and the scenarios that concentrate on a part of the protocol. */
+/**
+ * Enables the monitors of each node's inputs in 80% of the runs. Used by `kv`, and by scenarios that focus on one part
+ * of the protocol.
+ */
 export const FREQUENT_INPUT_CHECKS = {
   hasInputChecks: {
     kind: "boolean",
@@ -75,7 +78,10 @@ export const FREQUENT_INPUT_CHECKS = {
   },
 } as const;
 
-/** For scenarios that promise that writes complete: no session expires, however long its client only reads. */
+/**
+ * Settings under which no session expires or is evicted, even if its client only reads. Used by scenarios that require
+ * writes to complete.
+ */
 export const LASTING_SESSIONS = {
   sessions: { kind: "choice", of: ["ample"], about: "enough sessions that none is evicted" },
   sessionTtlUs: {
@@ -85,7 +91,7 @@ export const LASTING_SESSIONS = {
   },
 } as const;
 
-/** Whether the run has a feature that only some scenarios draw. */
+/** Returns true if the run has the named feature. It is false in scenarios that do not define that setting. */
 export function has(settings: object, name: "hasUntidyData" | "isReplica" | "losesLeader"): boolean {
   return (settings as ScenarioContext["settings"])[name] === true;
 }

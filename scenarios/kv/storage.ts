@@ -1,6 +1,6 @@
 /**
- * Raft's storage alone, on one node: batches, truncations and snapshots under crashes and disk errors, and recovery
- * from damaged copies of its files. A run has far more boots than a group could afford.
+ * Tests Raft's storage alone, on one node: batches, truncations and snapshots under crashes and disk errors, and
+ * recovery from damaged copies of its files (drills). Without a group to simulate, a run can afford far more restarts.
  */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
@@ -25,10 +25,10 @@ const WEIGHTS: { readonly [write in Write]: number } = {
 };
 
 const WEIGHTED: readonly Write[] = WRITES.flatMap((write) => new Array<Write>(WEIGHTS[write]).fill(write));
-/** Of `drillStorage`. */
+/** Number of storage operations that `drillStorage` performs. */
 const WRITES_ALONE = 80;
 
-/** A request, and its echo when the write is done. */
+/** A request for one storage operation. The node sends the same message back when the operation is done. */
 type Request = { readonly id: number; readonly write: Write };
 
 const codec: Codec<Request> = {
@@ -61,7 +61,10 @@ export const kvStorage: Scenario = scenario({
   floors: floorsOf(20),
 });
 
-/** The writes and drills of this scenario on a host that no fault hits. The writer's model lasts for one boot. */
+/**
+ * Runs random storage operations and recovery drills on a host that no fault targets. Runs only at the first boot,
+ * because the model of the expected contents does not survive a restart.
+ */
 export function drillStorage(host: Host): void {
   if (!host.boot.isClusterFirst) return;
   const writeAll = async (perform: (write: Write) => Promise<void>): Promise<void> => {
@@ -74,7 +77,10 @@ export function drillStorage(host: Host): void {
   host.spawn("storage", async () => writer(host));
 }
 
-/** The node makes the assertions. A run without a drill has left most of them out. */
+/**
+ * Returns an unknown verdict unless the run completed a recovery drill. The node itself makes the assertions, and most
+ * of them are in the drills.
+ */
 function drilled(history: readonly HistoryEvent[]): Verdict {
   const { length } = history.filter(({ f, type }) => f === "drill" && type === "ok");
   return length === 0 ? unknownVerdict(DRILLED, 0, "no drill was completed") : validVerdict(DRILLED, length);

@@ -1,7 +1,7 @@
 /**
- * Directed: the lead is handed over again and again while nothing fails (Raft thesis, section 3.10). The member that
- * was named leads next, in the next term, within an election timeout; nobody else ever does, and clients notice nothing
- * but a retry.
+ * A scenario with repeated leadership transfers and no faults (Raft thesis, section 3.10). The chosen member must
+ * become leader in the next term, within an election timeout. No other member may become leader, and clients may notice
+ * nothing but a retry.
  */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { handOverMonitor } from "../../checkers/kv/transfer-monitor.ts";

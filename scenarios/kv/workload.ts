@@ -1,6 +1,6 @@
 /**
- * Operations on the KV store: few keys, one of them hot, unique values, kinds switched on and off by the seed, quiet
- * stretches.
+ * Generates the operations of the KV scenarios. They use a few keys, one of them hot, and unique values. The seed
+ * enables a subset of the kinds of operation, and adds idle periods.
  */
 import type { Random } from "../../sim/random.ts";
 import { type KvOperation, refuseOperation } from "../../systems/kv/operation.ts";
@@ -11,13 +11,22 @@ import { has, type KvContext } from "./settings.ts";
 
 type Kind = KvOperation["f"];
 
-/** Usual weights; a run doubles, keeps or drops each, but never both ways to write. */
+/**
+ * Base weight of each kind of operation. A run doubles, keeps or zeroes each weight, but never disables both put and
+ * cas.
+ */
 const WEIGHTS: { readonly [kind in Kind]: number } = { get: 40, put: 35, cas: 18, delete: 7 };
 const KINDS = Object.keys(WEIGHTS) as readonly Kind[];
 const HOT_KEY_PER_MILLION = 500_000;
-/** Clients drift apart from the plan, so a compare-and-set seldom swaps unless its client has just written the key. */
+/**
+ * Probability that a client writes the expected value just before a compare-and-set. Clients drift from their planned
+ * times, so a compare-and-set seldom succeeds otherwise.
+ */
 const PREPARED_PER_MILLION = 750_000;
-/** More than the chaos phase has room for: a run never falls silent for want of work. */
+/**
+ * Number of operations planned for each client. It is more than fits into the chaos phase, so that clients never run
+ * out of work.
+ */
 const OPERATIONS_PER_PROCESS = 220;
 
 export function kvKeys({ settings }: KvContext): string[] {
@@ -55,8 +64,8 @@ export function kvOperations(
 }
 
 /**
- * The same with a put in place of each read that follows a read of its process, for checks that judge by writes: one is
- * never far.
+ * Returns the operations with a put in place of each read that follows a read of the same process. Checks that examine
+ * writes can thus rely on frequent writes.
  */
 export function withWrites(operations: readonly PlannedOperation[]): PlannedOperation[] {
   const wasRead = new Map<number, boolean>();
@@ -69,11 +78,14 @@ export function withWrites(operations: readonly PlannedOperation[]): PlannedOper
 }
 
 export function kvPace({ settings }: KvContext): PaceOptions {
-  // To the leader and back, and from it to a quorum and back.
+  // An operation takes two round trips: between the client and the leader, and between the leader and a quorum.
   return { operationUs: 4 * settings.latencyUs, asRead: () => ({ f: "get", value: null }) };
 }
 
-/** A large value spans several chunks of a snapshot. Only empty values are not unique. */
+/**
+ * Returns the value to write, which is normally `name`. With `hasUntidyData`, it may be empty, contain unusual text, or
+ * span several snapshot chunks. All values except the empty string are unique.
+ */
 function valueNamed(name: string, random: Random, { settings }: KvContext): string {
   if (!has(settings, "hasUntidyData")) return name;
   if (random.chance(50_000)) return "";
@@ -88,7 +100,10 @@ function argumentOf(kind: Kind, value: string, before: string | null): PlannedOp
   return kind === "get" || kind === "delete" ? null : refuseOperation(kind, "the workload");
 }
 
-/** Every client of this workload starts here, so that the compiler names those that lack a new operation. */
+/**
+ * Converts a planned operation to a typed KV operation. Every client of this workload calls it, so that the compiler
+ * finds the clients that do not handle a new kind of operation.
+ */
 export function asKv({ f: name, key = "", value }: PlannedOperation): KvOperation {
   const f = name as Kind;
   if (f === "put") return { f, key, value: String(value) };
@@ -96,7 +111,7 @@ export function asKv({ f: name, key = "", value }: PlannedOperation): KvOperatio
   return f === "get" || f === "delete" ? { f, key } : refuseOperation(f, "the workload");
 }
 
-/** A kind is repeated to make it likelier. */
+/** Draws a run's weights, and returns a list in which each kind of operation is repeated according to its weight. */
 function drawKinds(random: Random): readonly Kind[] {
   const weights = { ...WEIGHTS };
   for (const kind of KINDS) weights[kind] *= random.pick([0, 1, 1, 1, 2]);

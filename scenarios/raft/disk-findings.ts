@@ -1,4 +1,4 @@
-/** What the monitors share that read a state machine's keys and values from the simulated disk. */
+/** Shared code of the monitors that read a state machine's keys and values from the simulated disk. */
 import type { Violation } from "../../checkers/monitor.ts";
 import type { Control } from "../../sim/control.ts";
 import type { HostDisk } from "../../sim/disk/host-disk.ts";
@@ -21,7 +21,10 @@ export class DiskFindings {
     return this.#count;
   }
 
-  /** Reports "<host> <claim>, but <flaw>". A disk that a fault has damaged is not checked. */
+  /**
+   * Runs `flawOf` on the host's disk, and reports a flaw as the violation "<host> <claim>, but <flaw>". Skips a disk
+   * that a fault has damaged.
+   */
   protected check(host: string, claim: string, flawOf: (disk: HostDisk) => string | null): void {
     const { disk } = this.control.host(host);
     if (disk.hasLastingHarm || this.control.quarantined.has(host)) return;
@@ -37,7 +40,10 @@ export class DiskFindings {
   }
 }
 
-/** The first key at which they differ, or null. `what` is the noun for an entry. */
+/**
+ * Describes the first difference between the found and the expected entries, or returns null if they are equal. `what`
+ * is the word for an entry in that description.
+ */
 export function differenceOf(what: string, found: Entries, expected: Entries): string | null {
   const nameOf = (key: Bytes): string => `the ${what} ${JSON.stringify(key)}`;
   for (const [key, value] of expected) {

@@ -1,10 +1,15 @@
-/** Looks in a row, a second in all, that must each find a new commit before a log counts as restless. */
+/**
+ * Number of consecutive polls (one second in all) that must each find a higher commit index before a log counts as
+ * continuously growing.
+ */
 const RESTLESS_LOOKS = 20;
 
 /**
- * Says at each look up to where all nodes must have applied: everything that is committed. But a store may commit by
- * itself without a pause (checkpoints of leases), and followers hear of each commit after the leader. Of such a restless
- * log, what was committed at the look before is due.
+ * Returns a function that is called with the commit index at each poll, and returns the index that all nodes must have
+ * applied. Normally that is the commit index itself.
+ *
+ * A store may commit continuously without clients (checkpoints of leases, for example), and followers learn of each
+ * commit after the leader. For such a log, the function returns the commit index of the previous poll.
  */
 export function dueIndex(): (commit: number) => number {
   let before = 0;

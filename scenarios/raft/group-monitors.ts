@@ -1,4 +1,7 @@
-/** Raft's monitors for the groups of nested hosts: each group gets its own instance, under one verdict for all. */
+/**
+ * Runs Raft's monitors for many groups on nested hosts. Each group gets its own instance of a monitor, and all
+ * instances share one verdict.
+ */
 import type { Listeners, Moment, Monitor, Violation } from "../../checkers/monitor.ts";
 import { RaftCountsMonitor } from "../../checkers/raft/counts-monitor.ts";
 import { RaftDistrustMonitor } from "../../checkers/raft/distrust-monitor.ts";
@@ -18,7 +21,10 @@ export type GroupRecords = { readonly [Kind in keyof RaftRecords as `nested/${Ki
 
 type Listener = (record: unknown, moment: Moment) => void;
 type Harm = Parameters<NonNullable<Monitor<RaftRecords>["forgive"]>>;
-/** Creates the monitor of a group at one of its records; null skips the record. */
+/**
+ * Creates the monitor of the group `label`, given a record of that group. Returns null to skip the record and try again
+ * at the next.
+ */
 type Create = (label: string, record: unknown) => Monitor<RaftRecords> | null;
 type Instance = { readonly label: string; readonly monitor: Monitor<RaftRecords>; reportedCount: number };
 
@@ -31,7 +37,7 @@ class EachGroup implements Monitor<GroupRecords> {
   readonly #harms: Harm[] = [];
   #judged = 0;
 
-  /** `sample` only supplies the name and the kinds of records. */
+  /** `sample` is an instance of the monitor that supplies only the name and the kinds of records to listen to. */
   constructor(sample: Monitor<RaftRecords>, create: Create) {
     this.name = sample.name;
     this.#create = create;
@@ -67,7 +73,8 @@ class EachGroup implements Monitor<GroupRecords> {
 
   #pass(instance: Instance, kind: string, record: unknown, moment: Moment): void {
     const { label, monitor } = instance;
-    (monitor.listens as { readonly [kind: string]: Listener })[kind]!(record, moment); // as the sample has
+    // The listener exists, because every instance of a monitor listens to the same kinds of records.
+    (monitor.listens as { readonly [kind: string]: Listener })[kind]!(record, moment);
     for (; instance.reportedCount < monitor.violations.length; instance.reportedCount++) {
       const violation = monitor.violations[instance.reportedCount]!;
       this.violations.push({ ...violation, message: `In group ${label}, ${violation.message}` });
@@ -77,7 +84,10 @@ class EachGroup implements Monitor<GroupRecords> {
 
 export type GroupChecks = { readonly isWatchedClosely: boolean; readonly hasInputChecks: boolean };
 
-/** The monitors of watch.ts, chosen by the same settings. */
+/**
+ * Returns the Raft monitors for all groups. They are the same as for a single group (watch.ts), and the same settings
+ * enable them.
+ */
 export function groupMonitors(control: Control, checks: GroupChecks): Monitor<GroupRecords>[] {
   const folders = new Map<string, string>();
   listenTo<GroupRecords>(control, {
@@ -85,7 +95,7 @@ export function groupMonitors(control: Control, checks: GroupChecks): Monitor<Gr
   });
   const diskOf = (label: string, host: string) => {
     const { disk } = control.host(host);
-    const folder = folders.get(`${label} ${host}`)!; // a nested host reports its start first
+    const folder = folders.get(`${label} ${host}`)!; // A nested host reports its folder at its start.
     return {
       hasLastingHarm: disk.hasLastingHarm,
       fileSizes: () => disk.fileSizes().filter(({ path }) => path.startsWith(folder)),
@@ -99,7 +109,8 @@ export function groupMonitors(control: Control, checks: GroupChecks): Monitor<Gr
   };
   const each = (create: (label: string) => Monitor<RaftRecords>): EachGroup => new EachGroup(create(""), create);
   return [
-    // The first founder to boot names the founders. Before it there are only empty members that wait to be added.
+    // The first record with voters gives the initial configuration. Earlier records are from empty members that wait to
+    // be added.
     new EachGroup(safety("", []), (label, record) => {
       const voters = (record as RaftStateRecord).configuration?.voters ?? [];
       return voters.length === 0 ? null : safety(label, voters);

@@ -9,15 +9,21 @@ import { memberReader, membershipSpecification } from "./membership-specificatio
 import { groupOf, RAFT_SPECIFICATION, withLeaseReads } from "./specification.ts";
 
 export type GroupsSpecificationOptions = {
-  /** The number of founders of every group that has no `firstState`. Default: all groups have one. */
+  /**
+   * The number of founding members of each group that is started without a `firstState`. Omit it if all groups have a
+   * `firstState`.
+   */
   readonly founders?: number;
-  /** Whether groups may answer reads by a lease. Default: false. */
+  /** Whether groups may serve reads under a lease. Default: false. */
   readonly hasLeaseReads?: boolean;
 };
 
 type Tell = (observation: Observation) => void;
 
-/** A group is followed until it has had more distinct members than the specification has nodes. */
+/**
+ * Returns the TLA+ specification for runs with many Raft groups. Validation of a group stops once it has had more
+ * distinct members than the specification has nodes.
+ */
 export function groupsSpecification(options: GroupsSpecificationOptions = {}): Specification {
   const { founders = 0, hasLeaseReads = false } = options;
   const base = membershipSpecification(founders);
@@ -38,7 +44,8 @@ export function groupsSpecification(options: GroupsSpecificationOptions = {}): S
         "nested/raft.step": ({ label, data: step }, { host }) => {
           if (step.name === "boot" && control.quarantined.has(host)) silent.add(`${label} ${host}`);
           if (silent.size > 0 && silent.has(`${label} ${host}`)) return;
-          // Until a founder has booted, there are only empty members that wait to be added.
+          // Start validating a group when its first founder boots. Earlier steps are from empty members that wait to be
+          // added.
           if (!readers.has(label) && step.configuration.voters.length > 0)
             readers.set(
               label,
@@ -51,7 +58,10 @@ export function groupsSpecification(options: GroupsSpecificationOptions = {}): S
   };
 }
 
-/** `first` is the first boot of a founder. */
+/**
+ * Returns a function that translates one group's protocol steps into events of the specification. `first` is the boot
+ * step of the first founder to start.
+ */
 function groupReader(first: RaftStep, tell: Tell): (step: RaftStep) => void {
   const { voters } = first.configuration;
   const { numberOf, read } = memberReader(voters, tell);
@@ -59,7 +69,8 @@ function groupReader(first: RaftStep, tell: Tell): (step: RaftStep) => void {
   const group = groupOf({ voters: voters.map(numberOf), outgoing: [], learners: [] });
   tell({ event: "start" });
   return (step) => {
-    // A founder that is not given the first state boots empty, and gets it from the leader.
+    // Report "found" only for a founder that first boots with the initial state. Other founders boot empty, and get
+    // that state from the leader.
     if (unborn.delete(step.node) && step.lastIndex > 0) {
       const path = [numberOf(step.node)];
       const changes = [

@@ -1,4 +1,7 @@
-/** The latest state of every member of every Raft group of nested hosts, for fault targets and liveness. */
+/**
+ * Tracks the latest state of every member of every Raft group on nested hosts, for fault targets and liveness
+ * conditions.
+ */
 import { isQuorumOf } from "../../checkers/raft/configurations.ts";
 import type { RaftStateRecord } from "../../checkers/raft/record.ts";
 import { listenTo } from "../../run/monitors.ts";
@@ -7,15 +10,18 @@ import { membersOf } from "../../systems/raft/configuration.ts";
 import type { GroupRecords } from "./group-monitors.ts";
 import { type LiveNode, settling } from "./settled.ts";
 
-/** `boot` is that of the parent host. */
+/**
+ * The latest state of one member of a group. `boot` is the incarnation number of the parent host in which the member
+ * started.
+ */
 type Member = { record: RaftStateRecord; boot: number; isEnded: boolean };
 
 type Group = {
-  /** By Raft's id. */
+  /** The members of the group, by Raft member id. */
   readonly members: Map<number, Member>;
   readonly ledTerms: Set<number>;
   readonly missing: ReturnType<typeof settling>;
-  /** Orders the groups by their leaders' latest commits. */
+  /** Sort key of the group: the more recently its leader has committed, the higher the value. */
   commitOrdinal: number;
 };
 
@@ -36,7 +42,9 @@ export class GroupStates {
     });
   }
 
-  /** The groups that have a running member, beginning with the one that committed last. */
+  /**
+   * Returns the labels of the groups that have a running member, starting with the group that committed most recently.
+   */
   labels(): string[] {
     return [...this.#groups]
       .filter(([label]) => this.running(label).length > 0)
@@ -49,7 +57,10 @@ export class GroupStates {
     return members.filter((member) => this.#isRunning(member)).map(({ record }) => record);
   }
 
-  /** What the group still lacks after healing, or null. Nothing is required of one whose quorum is down or damaged. */
+  /**
+   * Describes why the group has not recovered after healing, or returns null if it has. Also returns null if too many
+   * members are down or damaged to form a quorum.
+   */
   missing(label: string): string | null {
     const group = this.#groupOf(label);
     const records = [...group.members.values()].map(({ record }) => record);
@@ -64,7 +75,8 @@ export class GroupStates {
       const record = this.#isRunning(member) ? member.record : undefined;
       nodes.set(id, { node: host, record, isSound: !this.#control.host(host).disk.hasLastingHarm });
     }
-    // A member that has never started has no known host. Its host counts as down if any is.
+    // The host of a member that has never started is unknown, so that member counts as available only if all hosts are
+    // up and undamaged.
     const isAllUp = this.#control.hosts.every(({ state, disk }) => state !== "down" && !disk.hasLastingHarm);
     const canTakePart = (id: number): boolean => (group.members.has(id) ? nodes.get(id)?.isSound === true : isAllUp);
     return isQuorumOf(configuration, canTakePart) ? group.missing([...nodes.values()]) : null;

@@ -1,4 +1,7 @@
-/** Watches the Raft groups of nested hosts, one for each label, as watch.ts does a single group. */
+/**
+ * Provides monitors, fault targets and liveness conditions for many Raft groups on nested hosts, one group per label.
+ * watch.ts does the same for a single group.
+ */
 import type { RaftStateRecord } from "../../checkers/raft/record.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
@@ -8,20 +11,29 @@ import { GroupStates } from "./group-states.ts";
 import { RAFT_SETTINGS } from "./settings.ts";
 import { APPLIED_US_MAX, laggards, namesOf, strongest } from "./watch.ts";
 
-/** They choose the runs with the costly monitors. */
+/** The settings that enable the expensive Raft monitors in a share of the runs. */
 export const GROUP_SETTINGS: Pick<typeof RAFT_SETTINGS, "isWatchedClosely" | "hasInputChecks"> = {
   isWatchedClosely: RAFT_SETTINGS.isWatchedClosely,
   hasInputChecks: RAFT_SETTINGS.hasInputChecks,
 };
 
 export type GroupsOptions = {
-  /** More fault targets, each the leader of the group with a label: `{ "meta-leader": "r1" }`. */
+  /**
+   * Additional fault targets. Each maps a target's name to the label of a group, and selects that group's leader: `{
+   * "meta-leader": "r1" }`.
+   */
   readonly named?: { readonly [target: string]: string };
-  /** Whether a group with a running member has to recover after healing. Default: all have to. */
+  /**
+   * Returns true if the group with this label must recover after healing, provided that it has a running member. By
+   * default, all groups must.
+   */
   readonly isDue?: (label: string) => boolean;
 };
 
-/** The targets are RAFT_TARGETS, each in the group that committed last among those that have such a member. */
+/**
+ * Watches all Raft groups of a run. It provides the fault targets `RAFT_TARGETS`. Each target is resolved in the group
+ * that committed most recently among those with a matching member.
+ */
 export function watchRaftGroups(
   control: Control,
   { nodes, settings }: ScenarioContext<typeof GROUP_SETTINGS>,
@@ -56,7 +68,10 @@ export function watchRaftGroups(
   };
 }
 
-/** Each group has to settle once. With many groups and background work, they may never be at rest all at once. */
+/**
+ * Returns the liveness condition that each group has applied its committed entries at some time. The groups need not do
+ * so simultaneously, which background work could prevent forever.
+ */
 function applied(states: GroupStates, isDue: (label: string) => boolean): Eventually {
   const settled = new Set<string>();
   const pending = (): string | null => {
@@ -72,7 +87,10 @@ function applied(states: GroupStates, isDue: (label: string) => boolean): Eventu
   return { name: "raft-applied", withinUs: APPLIED_US_MAX, pending };
 }
 
-/** Joins watches. Where only one value is possible (a target's name, `witness`), the later one counts. */
+/**
+ * Merges several watches into one. If two define the same single value, such as a fault target or `witness`, the later
+ * watch wins.
+ */
 export function combineWatches(...watches: readonly Watch[]): Watch {
   const merged = <T>(part: (watch: Watch) => T | undefined): T => Object.assign({}, ...watches.map(part));
   return {

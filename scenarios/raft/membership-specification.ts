@@ -1,9 +1,9 @@
 /**
- * How a run is read in which members come and go, as a behaviour of tla/specs/raft/RaftMembershipTrace.tla: as
- * specification.ts reads the others, and changes of the group.
+ * Translates a run with membership changes into a behaviour of tla/specs/raft/RaftMembershipTrace.tla. It extends the
+ * translation in specification.ts with changes of the configuration.
  *
- * A host whose disk was lost comes back under an id of its own, and ids are far apart. Here members are numbered as they
- * turn up, up to MEMBERS_MAX: the specification has to know how many there may be.
+ * A host that has lost its disk rejoins under a new member id, and ids are sparse. The specification needs a fixed set
+ * of nodes, so members are renumbered in order of appearance, up to `MEMBERS_MAX`.
  */
 import type { RaftConfigurationRecord } from "../../checkers/raft/record.ts";
 import { listenTo } from "../../run/monitors.ts";
@@ -15,16 +15,22 @@ import { type RaftStep, STEP_ARGUMENTS } from "../../systems/raft/step.ts";
 import type { Observation } from "../../tla/index.ts";
 import { groupOf, type ObservedStep, RAFT_MAPPING, raftConfig, stepReader } from "./specification.ts";
 
-/** More than a run has room for: a host has to be replaced in its group before its disk is lost again. */
+/**
+ * Maximum number of distinct members in the specification. A run is too short to reach it, because a host must be
+ * replaced in its group before it can lose its disk again.
+ */
 const MEMBERS_MAX = 16;
 
-/** Those of STEP_ARGUMENTS that are members. */
+/** The names in `STEP_ARGUMENTS` whose values are member ids, and must therefore be renumbered. */
 const MEMBER_ARGUMENTS: ReadonlySet<string> = new Set(["to", "from", "candidate", "vote"]);
 
-/** Nodes are asked whom they take for the group after these. */
+/** Steps after which a node's configuration is compared with the specification. */
 const ASKING_STEPS: ReadonlySet<string> = new Set(["boot", "install", "timeout", "polled-timeout", "become-leader"]);
 
-/** `founders`: how many of the nodes form the group at its start. */
+/**
+ * Returns the TLA+ specification for runs with membership changes. `founders` is the number of nodes in the initial
+ * group.
+ */
 export function membershipSpecification(founders: number): Specification {
   const action = (name: string) => ({ kind: "action", action: name }) as const;
   return {
@@ -61,7 +67,8 @@ function observeMembers(control: Control, { nodes }: ScenarioContext, tell: (obs
   tell({ event: "start" });
   listenTo<{ readonly "raft.step": RaftStep }>(control, {
     "raft.step": (step, { host }) => {
-      // What is left of a disk that lied speaks to nobody; a disk that was lost belongs to a member that is new.
+      // Ignore a host that boots in quarantine after undetectable disk damage, because its messages are dropped. A
+      // wiped host needs no such exception, since it rejoins as a new member.
       if (step.name === "boot" && control.quarantined.has(host)) silent.add(host);
       if (!silent.has(host)) read(step);
     },
@@ -70,12 +77,15 @@ function observeMembers(control: Control, { nodes }: ScenarioContext, tell: (obs
 
 export type MemberReader = { readonly numberOf: (id: NodeId) => number; readonly read: (step: RaftStep) => void };
 
-/** Reads the steps of one group as observations. The members `first` get the numbers from 1. */
+/**
+ * Returns a reader that translates one group's protocol steps into observations for the specification. The members in
+ * `first` are numbered from 1, and others follow in order of appearance.
+ */
 export function memberReader(first: readonly NodeId[], tell: (observation: Observation) => void): MemberReader {
   const numbers = new Map<NodeId, number>([[0, 0], ...first.map((id, i) => [id, i + 1] as const)]);
   const numberOf = (id: NodeId): number => {
     if (!numbers.has(id)) numbers.set(id, numbers.size);
-    return numbers.get(id)!; // set above
+    return numbers.get(id)!; // The previous line ensures the entry.
   };
   const readStep = stepReader(MEMBERS_MAX);
   const seen = new Map<NodeId, RaftStep>();
@@ -84,7 +94,7 @@ export function memberReader(first: readonly NodeId[], tell: (observation: Obser
     seen.set(told.node, told);
     const step = renumbered(told, numberOf);
     const group = isGroupAsked(told, before) ? renumberedGroup(told.configuration, numberOf) : undefined;
-    // Nobody is number 0.
+    // The map also has an entry for the id 0, which means no member.
     if (numbers.size - 1 > MEMBERS_MAX) {
       tell({ event: "too-many-members" });
       return;
@@ -99,14 +109,17 @@ export function memberReader(first: readonly NodeId[], tell: (observation: Obser
   return { numberOf, read };
 }
 
-/** Those that a leader sends its log to since this step. Who was removed and comes back is among them. */
+/**
+ * Returns the followers that the leader has begun to replicate to in this step. That includes members that were removed
+ * and added again.
+ */
 function newFollowers({ match }: RaftStep, before: RaftStep | undefined): readonly FollowerMatch[] {
   const known = before?.match ?? null;
   if (match === null || known === null) return [];
   return match.filter(({ node }) => !known.some((follower) => follower.node === node));
 }
 
-/** A leader that appends who belongs to the group does not propose a value. */
+/** Turns the proposal of a configuration entry into the event "change-group". Returns other observations unchanged. */
 function withGroup(step: ObservedStep, observation: Observation): Observation {
   const group = step.name === "propose" ? step.log?.entries[0]?.configuration : undefined;
   return group === undefined
@@ -114,7 +127,10 @@ function withGroup(step: ObservedStep, observation: Observation): Observation {
     : { ...observation, event: "change-group", args: [step.node, groupOf(group)] };
 }
 
-/** Whenever it may have changed, and wherever much depends on it. */
+/**
+ * Returns true if the node's configuration should be compared with the specification after this step: it may have
+ * changed, or the step is one of those in which it matters most.
+ */
 function isGroupAsked({ name, log, configuration }: RaftStep, before: RaftStep | undefined): boolean {
   return (
     configuration !== before?.configuration ||

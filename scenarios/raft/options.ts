@@ -1,10 +1,10 @@
-/** How a store's scenario sets up its Raft group. */
+/** Converts a run's settings into Raft options. */
 import type { ScenarioContext } from "../../run/scenario.ts";
 import { RAFT_DEFAULTS, type RaftOptions } from "../../systems/raft/options.ts";
 import { wordLimit } from "../untidy.ts";
 import type { RAFT_SETTINGS } from "./settings.ts";
 
-/** The settings by which any store on Raft has its group drawn. */
+/** The settings from which any Raft-based scenario derives its Raft options. */
 type GroupSettings = Pick<
   typeof RAFT_SETTINGS,
   | "electionTimeoutUsMin"
@@ -38,7 +38,10 @@ export function raftOptions(
   };
 }
 
-/** With `hasOldLog`, where the log begins: the second election, and one of the first entries, pass 2^31 or 2^32. */
+/**
+ * Returns the index and term at which the log starts in a run with `hasOldLog`, or undefined without that setting. The
+ * second election and one of the first entries then cross 2^31 or 2^32, which exposes integer overflows.
+ */
 export function firstPositionOf(settings: ScenarioContext["settings"]): { index: number; term: number } | undefined {
   const limit = wordLimit(settings.chaosUs);
   return settings["hasOldLog"] === true ? { index: limit - 1 - (settings.chaosUs % 61), term: limit - 2 } : undefined;

@@ -1,6 +1,7 @@
 /**
- * Fault plans for a Raft state machine in the LSM engine. Its paths of several steps last milliseconds, so drawn times
- * seldom hit them. In each round, one node falls behind, and is interrupted while it boots and while it catches up.
+ * Fault plans for a Raft state machine that is stored in the LSM engine. Its multi-step operations, such as installing
+ * a snapshot, last only milliseconds, so faults at random times seldom hit them. In each round of these plans, one node
+ * falls behind, and then crashes while it boots and while it catches up.
  */
 import { interrupt } from "../../nemesis/draw/chains.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
@@ -10,7 +11,10 @@ import type { ScenarioContext } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Random } from "../../sim/random.ts";
 
-/** Each begins a path, or lies within one. */
+/**
+ * Marks at which crashes are triggered. Each is reported at the start or in the middle of a multi-step storage
+ * operation.
+ */
 export const STORAGE_MARKS: readonly string[] = [
   "raft.snapshot-taken",
   "raft.image-streaming",
@@ -27,9 +31,11 @@ const CRASHES = ["kill", "power-loss"] as const;
 export type RecoveryPlan = { readonly format: 1; readonly faults: readonly object[] };
 
 type Targets = {
-  /** The system's own steps. */
+  /** Further marks, specific to the system under test, at which crashes are triggered. */
   readonly marks: readonly string[];
-  /** Path prefixes of its engine, and of its other files. */
+  /**
+   * The path prefix of the LSM engine's files, for disk faults. `others` has the prefixes of the system's other files.
+   */
   readonly engine: string;
   readonly others: readonly string[];
 };
@@ -64,7 +70,8 @@ export function recoveryPlan(
       crash(host, { when: { on: "disk", name, target: host, afterUs: backUs, count: random.logarithmic(1, 12) } });
     }
     const when = after(random.pick(["raft.image-streaming", "raft.install-begun"]), backUs);
-    // A receiver that survives has to discard what it has when another snapshot arrives.
+    // Sometimes crash the sender of the snapshot instead. The receiver must then discard its partial snapshot when
+    // another arrives.
     if (random.chance(400_000)) crash("leader", { when: { ...after("raft.image-streaming", backUs), delayUs: 0 } });
     else crash("trigger", { when });
     crash("trigger", { when: after(random.pick(random.pick([STORAGE_MARKS, marks, marks])), roundUs) });
@@ -73,7 +80,7 @@ export function recoveryPlan(
     else if (random.chance(200_000))
       faults.push({ kind: "disk-eio", hosts: [host], pathPrefix: engine, atUs, forUs: 200_000, perMillion: 100_000 });
   }
-  // Late, because the monitors do not read a damaged disk.
+  // Corrupt a disk only near the end of the faults, because the monitors stop checking a damaged disk.
   if (endUs >= SETUP_US + ROUND_US && random.chance(500_000)) {
     const host = random.pick(nodes);
     const atUs = endUs - random.between(ROUND_US / 2, ROUND_US);
@@ -95,7 +102,10 @@ const PATHS = {
   "a crash interrupts a flush or compaction": "lsm.stray-table-found",
 };
 
-/** The value for `Watch.sometimes`. `own` has the system's further paths, each with the mark that shows it. */
+/**
+ * Returns the value of `Watch.sometimes`: whether the run reached each rare code path. `own` maps the description of
+ * each system-specific path to the mark that it reports.
+ */
 export function pathsReached(
   { world }: Control,
   system: string,

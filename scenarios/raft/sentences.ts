@@ -1,4 +1,7 @@
-/** The observations of Raft in explanations: one sentence for each input of a node, with all that it led to. */
+/**
+ * Turns Raft's observations into sentences for the explanation of a failure. Each input of a node gets one sentence,
+ * which includes all its effects.
+ */
 import { entries, objectsOf } from "../../checkers/raft/objects.ts";
 import type { RaftConfigurationRecord, RaftInput, RaftRecords, RaftView } from "../../checkers/raft/record.ts";
 import type { Sentence, Sentences } from "../../run/definition/sentences.ts";
@@ -7,7 +10,10 @@ import type { RaftStep } from "../../systems/raft/step.ts";
 type Records = Omit<RaftRecords, "raft.step"> & { readonly "raft.step": RaftStep };
 type NameOf = (node: number) => string;
 
-/** What a node's steps have reported since its last input. */
+/**
+ * What is kept for one node between its inputs: its last state, its last printed match indexes, and its protocol steps
+ * since the last input.
+ */
 type Pending = { view: RaftView | null; match: string; steps: RaftStep[] };
 
 const SENT_MAX = 3;
@@ -92,7 +98,10 @@ function restored(values: { readonly [object: string]: string }, { lastIndex, te
   return { text: text.join("; "), about: [...Object.keys(values), `entry ${lastIndex}`] };
 }
 
-/** A step that replaces entries also lists the durable index and the configuration, which must follow the log. */
+/**
+ * Describes how a node's state changed during one input. If log entries were replaced, it mentions the durable index
+ * and the configuration even if they are unchanged, because a bug may have left them stale.
+ */
 function changesOf(before: RaftView, after: RaftView, steps: readonly RaftStep[], nameOf: NameOf): Sentence[] {
   const changes: Sentence[] = [];
   const add = (text: string, ...about: string[]): void => void changes.push({ text, about });
@@ -218,7 +227,7 @@ function configurationText({ voters, outgoing, learners }: RaftConfigurationReco
   return `voters ${voters.join(" ") || "(none)"}${joint}${learners.length === 0 ? "" : `, learners ${learners.join(" ")}`}`;
 }
 
-/** The term of the log's entries from this index on. */
+/** Describes the term of the log entries from index `from` on. Only the term of the last entry is known. */
 function termOf(from: number, { lastIndex, lastTerm }: RaftView): string {
   return `${from === lastIndex ? "" : "the last of "}term ${lastTerm}`;
 }

@@ -1,7 +1,10 @@
-/** The settings that every store on Raft has. */
+/** The settings that all Raft-based scenarios share. */
 import { PACE_SETTING } from "../pace.ts";
 
-/** Small limits drawn at random make rare paths common: snapshots, segment changes, back-tracking, expiry. */
+/**
+ * The limits are small and random, so that rare paths become common: snapshots, new log segments, log backtracking and
+ * timeouts.
+ */
 const OWN_SETTINGS = {
   nodes: { kind: "choice", of: [3, 3, 3, 3, 5, 5, 5, 5, 5, 1], about: "members of the group" },
   clients: { kind: "integer", min: 5, max: 8, about: "client processes" },
@@ -102,7 +105,7 @@ const OWN_SETTINGS = {
   },
 } as const;
 
-/** For a state machine in the LSM engine. */
+/** The setting that enables checks of the durable files of a state machine that is stored in the LSM engine. */
 export const STORE_CHECKS_SETTING = {
   kind: "boolean",
   truePerMillion: 300_000,

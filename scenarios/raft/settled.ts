@@ -1,19 +1,25 @@
-/** What a Raft group must reach by itself after healing. */
+/** The liveness condition of a Raft group: the state that it must reach after healing, without further requests. */
 import type { RaftStateRecord } from "../../checkers/raft/record.ts";
 import { membersOf } from "../../systems/raft/configuration.ts";
 import { dueIndex } from "./due-index.ts";
 
-/** A host that is up and not quarantined, with the last record of its present boot. */
+/**
+ * A host that is up and not quarantined. `record` is its latest Raft state, or undefined if it has reported none in
+ * this boot.
+ */
 export type LiveNode = {
   readonly node: string;
   readonly record: RaftStateRecord | undefined;
-  /** Its disk has no lasting damage. Another node may lead, but is not required to take part. */
+  /**
+   * True if the disk has no permanent damage. A node with a damaged disk may lead, but is not required to participate.
+   */
   readonly isSound: boolean;
 };
 
 /**
- * Returns a function that says what is still missing, or null. The group needs a leader that has committed its whole log.
- * Every sound member must have applied all of it, and have taken the snapshot that is due.
+ * Returns a function that describes why a Raft group has not recovered yet, or returns null if it has. The group needs
+ * a leader that has committed its whole log. Every member with an undamaged disk must have applied that log, and have
+ * taken any snapshot that is due.
  */
 export function settling(snapshotThresholdEntries: number): (nodes: readonly LiveNode[]) => string | null {
   const dueOf = dueIndex();

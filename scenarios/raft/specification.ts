@@ -1,9 +1,11 @@
 /**
- * How a run of a Raft group is read as a behaviour of tla/specs/raft/RaftTrace.tla: each "raft.step" is one action.
+ * Translates a run of a Raft group into a behaviour of tla/specs/raft/RaftTrace.tla. Each "raft.step" record is one
+ * action.
  *
- * Observed are the term, vote, role, log and commit index of every node, and what leaders know of the others, after
- * each step; told are the differences. Everything else in the specification is the network or history: ghosts, which
- * the actions move. The disk is one too, but what a node writes is compared with what the specification says it should.
+ * After each step, it reports the changes of the node's term, vote, role, log and commit index, and of a leader's match
+ * indexes. The specification's other variables model the network and the history. They are ghost variables, which are
+ * not observed and which the actions alone update. The disk is a ghost variable too, but each write of a node is
+ * compared with the write that the specification expects.
  */
 import type { RaftConfigurationRecord, RaftEntryRecord } from "../../checkers/raft/record.ts";
 import type { Control } from "../../sim/control.ts";
@@ -14,7 +16,7 @@ import { listenTo } from "../../run/monitors.ts";
 import type { ScenarioContext, Specification } from "../../run/scenario.ts";
 import { firstPositionOf } from "./options.ts";
 
-/** The fields of a step that become an observation. */
+/** The fields of a Raft protocol step that trace validation uses. */
 export type ObservedStep = Pick<
   RaftStep,
   "name" | "node" | "args" | "term" | "vote" | "role" | "commit" | "log" | "match"
@@ -26,7 +28,10 @@ const nodeOnly = ({ node }: ObservedStep): PlainValue[] => [node];
 const nodeAndAll = ({ node, args }: ObservedStep): PlainValue[] => [node, ...args];
 const action = (name: string, args: StepMapping["args"] = nodeAndAll): StepMapping => ({ action: name, args });
 
-/** The action of each step, and what it takes next to the node. */
+/**
+ * Maps each protocol step to its action in the specification, and to the action's arguments. By default these are the
+ * node, followed by the step's arguments.
+ */
 const STEPS: { readonly [name in StepName]: StepMapping } = {
   boot: action("SnapshotRestart", nodeOnly),
   timeout: action("Timeout"),
@@ -70,7 +75,10 @@ const STEPS: { readonly [name in StepName]: StepMapping } = {
 
 const { "lease-read": LEASE_READ, ...STEPS_WITHOUT_LEASE } = STEPS;
 
-/** As the mapping of a group that stays as it is, and does not read by a lease; others add to it. */
+/**
+ * The mapping of events to actions for a Raft group without membership changes or lease reads. The mappings for those
+ * features extend it.
+ */
 export const RAFT_MAPPING: TraceMapping = {
   events: {
     start: { kind: "skip" },
@@ -100,7 +108,9 @@ export const RAFT_MAPPING: TraceMapping = {
   predicateEvery: 16,
 };
 
-/** The configuration for `count` nodes, by the specification `name`; `more` are lines of its own. */
+/**
+ * Returns the TLA+ configuration text for the specification `name` with `count` nodes. `more` lists additional lines.
+ */
 export function raftConfig(name: string, count: number, more: readonly string[] = []): string {
   return [
     `SPECIFICATION ${name}`,
@@ -120,13 +130,16 @@ export const RAFT_SPECIFICATION: Specification = {
   isBatched: true,
 };
 
-/** For a group with `hasLeaseReads`. */
+/** Extends a Raft specification with the action for reads under a lease, for groups with `hasLeaseReads`. */
 export function withLeaseReads({ mapping, ...rest }: Specification): Specification {
   const events = { ...mapping.events, "lease-read": { kind: "action", action: LEASE_READ.action } } as const;
   return { ...rest, mapping: { ...mapping, events } };
 }
 
-/** Reads a boot after a repair as RepairedRestart, unless the node has reported the observation `abandoned` since. */
+/**
+ * Extends a Raft specification so that a node's first boot after a disk repair is the action RepairedRestart. If the
+ * node reports the observation named by `abandoned` after the repair, its next boot is an ordinary restart.
+ */
 export function withRepairs(raft: Specification, abandoned?: string): Specification {
   const events = { ...raft.mapping.events, "repaired-boot": { kind: "action", action: "RepairedRestart" } } as const;
   return {
@@ -135,7 +148,7 @@ export function withRepairs(raft: Specification, abandoned?: string): Specificat
     observe: (control, context, tell) => {
       const repaired = new Set<string>();
       let boot: RaftStep | null = null;
-      // These listeners come first, and so hear of a step before it is told.
+      // Register these listeners first, so that they see each step before `raft.observe` translates it.
       listenTo<{ readonly "raft.step": RaftStep; readonly "raft.repaired": object }>(control, {
         "raft.repaired": (_, { host }) => void repaired.add(host),
         ...(abandoned !== undefined && {
@@ -161,15 +174,18 @@ function observeRaft(control: Control, context: ScenarioContext, tell: (observat
   tell({ event: "start" });
   listenTo<{ readonly "raft.step": RaftStep }>(control, {
     "raft.step": (step, { host }) => {
-      // A disk that lied about what it held: its node was put in quarantine before, and nobody hears what it makes of
-      // that.
+      // Ignore a node from its first boot after undetectable disk damage. It is quarantined, so no peer receives its
+      // messages.
       if (step.name === "boot" && isBetrayed(control, host)) silent.add(host);
       if (!silent.has(host)) tell(read(first === undefined ? step : countedFrom(first, step)));
     },
   });
 }
 
-/** The specification's logs begin at index and term 0. A 0 in a step means "none", and stays. */
+/**
+ * Shifts a step's indexes and terms down by `first`, the position at which the log starts, because the specification's
+ * logs start at index and term 0. A value of 0 means "none", and is not shifted.
+ */
 function countedFrom(first: { index: number; term: number }, step: RaftStep): ObservedStep {
   const index = (value: number): number => value && value - first.index;
   const term = (value: number): number => value && value - first.term;
@@ -188,10 +204,13 @@ function isBetrayed(control: Control, host: string): boolean {
     .disk.lastingHarm.some(({ kind }) => isFaultKind(kind) && harmOf({ kind }) === "undetectable");
 }
 
-/** What was told of a node so far. */
+/** The state of a node as it was last reported to the specification. */
 type Mirror = { term: number; vote: number; role: string; commit: number; match: readonly number[] };
 
-/** Reads the steps of `count` nodes, which are numbered from 1, as observations: what each step has changed. */
+/**
+ * Returns a function that translates a protocol step into an observation with the variables that the step changed. The
+ * nodes are numbered from 1 to `count`.
+ */
 export function stepReader(count: number): (step: ObservedStep) => Observation {
   const nobody: readonly number[] = Array.from({ length: count }, () => 0);
   const mirrors: Mirror[] = nobody.map(() => ({ term: 0, vote: 0, role: "follower", commit: 0, match: nobody }));
@@ -206,7 +225,7 @@ function changesOf(step: ObservedStep, mirror: Mirror, nobody: readonly number[]
   const { node, term, vote, commit, log } = step;
   const changes: ObservedChange[] = [];
   const path = [node];
-  // To the protocol, a node that asks for pre-votes is a follower.
+  // The specification treats a pre-candidate as a follower.
   const role = step.role === "pre-candidate" ? "follower" : step.role;
   if (term !== mirror.term) changes.push({ variable: "term", path, value: (mirror.term = term) });
   if (vote !== mirror.vote) changes.push({ variable: "vote", path, value: (mirror.vote = vote) });
@@ -217,7 +236,8 @@ function changesOf(step: ObservedStep, mirror: Mirror, nobody: readonly number[]
     changes.push({ variable: "match", path, value: (mirror.match = match) });
   if (log !== null) {
     const value = log.entries.map(entryOf);
-    // What a boot or a snapshot puts before the base was compacted away: it is in the specification only.
+    // After a boot or the installation of a snapshot, the entries before `log.from` are compacted. Only the
+    // specification still has them.
     const before = step.name === "boot" || step.name === "install" ? "not seen" : "as it was";
     changes.push({ variable: "log", path, from: log.from, value, before });
   }
@@ -228,12 +248,15 @@ function entryOf({ term, hash, configuration }: RaftEntryRecord): PlainValue {
   return configuration === undefined ? { term, value: hash } : { term, group: groupOf(configuration) };
 }
 
-/** Who belongs to a group, as the specification says it. */
+/** Converts a Raft configuration to its value in the specification. */
 export function groupOf({ voters, outgoing, learners }: RaftConfigurationRecord): PlainValue {
   return { voters: new Set(voters), outgoing: new Set(outgoing), learners: new Set(learners) };
 }
 
-/** By node; a node knows its own log without being told. Of those that a leader follows no more, what it knew last. */
+/**
+ * Returns a leader's match indexes as an array by node, or all zeros if the node does not lead. The leader's own entry
+ * stays 0, and removed followers keep their last value.
+ */
 function matchOf({ match }: ObservedStep, before: readonly number[], nobody: readonly number[]): readonly number[] {
   if (match === null) return nobody;
   if (match.every(({ node, index }) => before[node - 1] === index)) return before;

@@ -1,7 +1,7 @@
 /**
- * Messages that reach a Raft port by mistake: from another group that had these addresses, for a member that is gone,
- * or from a program with another version or a faulty encoder. Their checksums are right. Each has a term that would
- * depose the leader if a node took it for real.
+ * Sends stray messages to Raft ports, which nodes must ignore: messages from another cluster that had these addresses,
+ * for a member that no longer exists, or from another version or a faulty encoder. Their checksums are valid. Each has
+ * a term that would depose the leader if a node accepted it.
  */
 import type { Address, Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
@@ -16,15 +16,18 @@ const NOBODY = 65_535;
 const PAUSE_US_MAX = 300_000;
 const VERSION_OFFSET = 4;
 const KIND_OFFSET = 9;
-/** A member that loses power never ends its side of a connection. */
+/**
+ * Keep-alive settings of the connections. A member that loses power never closes its side, so the connection would
+ * otherwise leak.
+ */
 const KEEP_ALIVE = { idleUs: 5_000_000, intervalUs: 1_000_000, probesMax: 5 };
 
 export type Strays = {
-  /** The Raft addresses of members 1, 2, … */
+  /** The addresses of the members' Raft ports, in the order of their ids, starting with member 1. */
   readonly addresses: readonly Address[];
   readonly options: Pick<RaftOptions, "cluster" | "transport">;
   readonly random: Random;
-  /** On the host's monotonic clock. */
+  /** The time, on the host's monotonic clock, at which to stop sending. */
   readonly untilUs: number;
 };
 

@@ -1,4 +1,7 @@
-/** Watches a Raft group from inside: monitors, who leads, and the numbers that floors are stated in. */
+/**
+ * Watches the internal state of a Raft group. It provides monitors, fault targets such as "leader", a liveness
+ * condition, and counts such as the number of leader changes.
+ */
 import type { Monitor } from "../../checkers/monitor.ts";
 import { RaftCountsMonitor } from "../../checkers/raft/counts-monitor.ts";
 import { RaftDistrustMonitor } from "../../checkers/raft/distrust-monitor.ts";
@@ -15,16 +18,22 @@ import { readDurableLog } from "../../systems/raft/durable-log.ts";
 import type { RAFT_SETTINGS } from "./settings.ts";
 import { type LiveNode, settling } from "./settled.ts";
 
-/** Beyond what the liveness phase may take: an election, and snapshots in small pieces. */
+/**
+ * Time allowed after healing for all members to apply the committed entries. It is generous enough for an election, and
+ * for snapshots that are sent in small chunks.
+ */
 export const APPLIED_US_MAX = 20_000_000;
 
-/** What plans may name: the leader with the highest term, those that follow it, and the one that lags most. */
+/**
+ * The fault targets that plans may name. "leader" is the leader with the highest term, and "laggard" the node with the
+ * lowest commit index.
+ */
 export const RAFT_TARGETS = ["leader", "follower", "laggard", "candidate"] as const;
 
-/** States that triggers may wait for. */
+/** The states of a Raft node that fault triggers can wait for. */
 export const RAFT_STATES = ["leader", "candidate", "snapshot-installed"] as const;
 
-/** What this file reads of a scenario: any store on Raft may use it. */
+/** The part of a scenario's context that `watchRaft` needs. Every Raft-based scenario has these settings. */
 type RaftContext = ScenarioContext<
   Pick<typeof RAFT_SETTINGS, "isWatchedClosely" | "hasInputChecks" | "snapshotThresholdEntries">
 >;
@@ -32,8 +41,8 @@ type RaftContext = ScenarioContext<
 type LastState = { record: RaftStateRecord };
 
 /**
- * `founders`: how many nodes form the group at its start, where members come and go. `isSpare`: the host has no member, and
- * is right to take no part.
+ * Watches one Raft group. `founders` is the size of the initial group, or null if all nodes are members. `isSpare`
+ * returns true for a host that is not a member, and so need not participate.
  */
 export function watchRaft(
   control: Control,
@@ -90,17 +99,21 @@ export function watchRaft(
   };
 }
 
-/** Acknowledgements and inputs are costly to check, so settings choose the runs that do. */
+/**
+ * Returns the Raft monitors of a run. Checking acknowledgements and inputs is expensive, so settings enable those
+ * monitors only in some runs.
+ */
 function monitorsOf(
   control: Control,
   { nodes, settings }: RaftContext,
   founders: number | null,
 ): Monitor<RaftRecords>[] {
-  // Damage that a node can detect never excuses it for coming back with less than it had.
+  // Only a quarantined node, whose disk damage is undetectable, may restart without state that it had reported as
+  // durable.
   const group = { voters: founders ?? nodes.length, isForgiven: (host: string) => control.quarantined.has(host) };
   const diskOf = (host: string): HostDisk => control.host(host).disk;
   const readDisk = (host: string): RaftDurableLog => readDurableLog(diskOf(host).durableFiles());
-  // A rule that could judge nothing is left out: its silence must not pass for a verdict.
+  // Omit the monitors that are disabled in this run, so that they do not report a pass without having checked anything.
   return [
     ...(settings.isWatchedClosely
       ? [new RaftMonitor({ ...group, readDisk }), new RaftCountsMonitor()]
@@ -112,7 +125,10 @@ function monitorsOf(
 
 type Counts = { leaderChanges: number; snapshotInstalls: number };
 
-/** Notes the last record of each node in `seen`, tells triggers of new states, and counts. */
+/**
+ * Keeps each node's latest state in `seen`, and reports new states to the fault triggers. Returns counters that are
+ * updated during the run.
+ */
 function follow(control: Control, seen: Map<string, LastState>): Counts {
   const { world } = control;
   const leaders = new Set<number>();
@@ -156,7 +172,10 @@ export function namesOf(records: readonly RaftStateRecord[]): string[] {
   return records.map(({ host }) => host).sort();
 }
 
-/** The leader of the highest term: an older one that does not know yet is not what a plan means by "leader". */
+/**
+ * Returns the host of the leader with the highest term, as a list that is empty if no node leads. A deposed leader that
+ * has not noticed yet is not the fault target "leader".
+ */
 export function strongest(records: readonly RaftStateRecord[]): string[] {
   const leading = records.filter(({ role }) => role === "leader");
   const term = Math.max(-1, ...leading.map((record) => record.term));

@@ -1,6 +1,7 @@
 /**
- * Counts the kinds of Raft's work that the totals of messages, bytes and latencies hide, for the comparison of costs.
- * A correct group does some of each, because a cost that a baseline lacks never fails.
+ * Counts kinds of Raft work, such as split batches, that the totals of messages, bytes and latencies would hide.
+ * Campaigns compare these costs with a baseline. Each counter is chosen so that a correct group has a nonzero count,
+ * because a cost that the baseline lacks never fails the comparison.
  */
 import type { RaftRecords, RaftTurnRecord } from "../../checkers/raft/record.ts";
 import { listenTo } from "../../run/monitors.ts";
@@ -8,17 +9,20 @@ import type { Control } from "../../sim/control.ts";
 
 type Count = (name: string, amount?: number) => void;
 
-/** What a node has sent and heard since it became leader. */
+/** What a node has sent and received since it became leader. */
 type Leadership = {
-  /** For each follower, the last index of the latest append. */
+  /** For each follower, the last log index of the latest append that was sent to it. */
   readonly sentUpTo: Map<number, number>;
-  /** For each follower, the highest index of any append. */
+  /** For each follower, the highest log index in any append that was sent to it. */
   readonly highestSent: Map<number, number>;
   round: number;
   answeredRound: number;
 };
 
-/** The counts are marks that offer no point to the faults, so they change no run. */
+/**
+ * Starts counting Raft's work in a run. The counts are stored as marks that cannot trigger faults, so counting does not
+ * change the run.
+ */
 export function countRaftWork(control: Control): void {
   const { marks } = control.world.properties;
   const count: Count = (name, amount = 1) => {
@@ -56,7 +60,7 @@ function countAppends({ input, sent, after }: RaftTurnRecord, leadership: Leader
   for (const message of sent) {
     if (message.kind !== "append") continue;
     const lastIndex = message.prevIndex + message.entries.length;
-    // A probe does not continue the append before it, and may well be small.
+    // Count a split only if the append continues the previous append. A probe does not, and may legitimately be small.
     if (sentUpTo.get(message.to) === message.prevIndex && lastIndex < after.lastIndex) count("raft.batch-split");
     sentUpTo.set(message.to, lastIndex);
     const highest = highestSent.get(message.to) ?? 0;

@@ -1,6 +1,7 @@
 /**
- * The path from a client to the KV store. Each KV server reports to the balancer on its machine whether it leads. The
- * balancer publishes it as a backend, with the weight 0 unless it leads, and proxies to the backends of all nodes.
+ * Routes clients to the KV store's leader. Each KV server tells the balancer on its machine whether it leads. The
+ * balancer publishes that server as a backend, with weight 1 if it leads and 0 otherwise, and proxies connections to
+ * the backends of all nodes.
  */
 import { ProxyMonitor } from "../../checkers/balancer/proxy-monitor.ts";
 import { listenTo, watchMonitors } from "../../run/monitors.ts";
@@ -22,7 +23,7 @@ const HEALTH_PORT = 81;
 const SERVICE = "kv";
 const POLL_US = 100_000;
 const THROW_EVERY = 17;
-/** Scaled to a run of a few seconds. */
+/** The proxy's options, with timeouts that suit a run of a few seconds. */
 const PROXY = proxyOptions({ connectTimeoutUs: 150_000, idleUs: 800_000, failuresMax: 2, backoffUs: 500_000 });
 
 type Health = { readonly type: "health"; readonly isLeader: boolean };
@@ -62,7 +63,10 @@ export function startBalancer(host: Host, membership: Membership): void {
   startTappedProxy(host, { port: PROXY_PORT, backends, options: PROXY });
 }
 
-/** Adds the proxy's monitor, and requires that every directory is right within `healUs`, before clients go on. */
+/**
+ * Adds the proxy's monitors and liveness conditions to `watch`. Within `healUs` after healing, and before clients
+ * resume, every balancer must list the correct backends and weights.
+ */
 export function withBalancerMonitors(
   watch: Watch,
   control: Control,

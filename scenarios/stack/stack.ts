@@ -32,13 +32,17 @@ const kv = kvScenario({
   settings: {
     ...KV_FEATURES,
     ...FREQUENT_INPUT_CHECKS,
-    // Five machines cost twice as much as three.
+    // Draw membership changes less often here, because they need five machines, which take twice as long to simulate as
+    // three.
     hasMembershipChanges: { ...KV_FEATURES.hasMembershipChanges, truePerMillion: 120_000 },
   },
   proxy: { port: PROXY_PORT, onServing: reportHealth },
 });
 
-/** The workload and monitors of membership, with the nodes of `serve balancer`. */
+/**
+ * The membership part of the stack: the workload and monitors of the membership scenario, on nodes configured as in
+ * `serve balancer`.
+ */
 const membership: Scenario = {
   ...membershipScenario({ ...listed("stack"), kinds }),
   settings: { keys, keysDrift, thinkUsMax, clientPace },
@@ -55,10 +59,12 @@ const membership: Scenario = {
   watch: (control, context, watchOptions) => {
     const served = servedOptions(context.nodes);
     const options = { ...watchOptions, membership: served, healUs: healUsOf(served) };
-    // The bound on detection does not hold under clock-rho, and the protocol monitor knows no publisher.
+    // Disable two checks. The time limit for failure detection does not hold under the fault "clock-rho", and the
+    // protocol monitor does not model the balancer's own publications.
     const scope = { judgesDetection: false, judgesProtocol: false, needsContacts: false };
     const watch = watchMembership(control, context, { ...options, ...scope });
-    // Half links are checked only in seconds of quiet after convergence, which would double the cost of a run.
+    // Omit the check for overlay links that only one side has. It needs seconds of idle time after convergence, which
+    // would double the cost of a run.
     const monitors = (watch.monitors ?? []).filter(({ name }) => name !== "membership-half-links");
     return withBalancerMonitors(
       { ...watch, monitors, eventually: watch.silently ?? [] },
@@ -69,7 +75,10 @@ const membership: Scenario = {
   },
 };
 
-/** A replica has no connections, so their faults do not affect it. `crdt-sets` covers its types more cheaply. */
+/**
+ * The CRDT part of the stack. Its replicas use no connections, so it can accept connection faults. Campaigns need not
+ * cover all its settings here, because `crdt-sets` does that more cheaply.
+ */
 const crdt: Scenario = {
   ...crdtSets,
   settings: withoutCovering(crdtSets.settings),
@@ -98,12 +107,15 @@ export const stack: Scenario = compose({
   faults: {
     intensityPerMille: 1500,
     storms: true,
-    // Long enough for SWIM to declare a node dead.
+    // Fault durations are scaled to this timeout, which is long enough for SWIM to declare a node dead.
     timing: () => ({ timeoutsUs: [1_200_000] }),
   },
 });
 
-/** The options of `serve balancer`, with quicker detection, free ports and the workload's limit on values. */
+/**
+ * Returns the membership options of `serve balancer`, with faster failure detection, ports that the other systems do
+ * not use, and the workload's limit on the size of values.
+ */
 function servedOptions(nodes: readonly string[]): MembershipOptions {
   const { overlay, detector, kv: map, ...rest } = productionOptions(nodes);
   if (detector.kind !== "swim") throw new RangeError("stack expects that served nodes use SWIM.");

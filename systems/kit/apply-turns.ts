@@ -1,6 +1,7 @@
 /**
- * Lets the records of a journal take turns if their `apply` returns promises. Such a promise may stand for a change
- * that is still under way. It may also wait for a peer or for a later record, so no wait here is endless.
+ * Runs a journal's `apply` calls one after another when they return promises. A pending promise may mean that a change
+ * of the state is incomplete. It may also wait for a peer or for a later record, so the wait has a timeout. After one
+ * timeout, later calls no longer wait.
  */
 import type { Host } from "../../sim/host.ts";
 
@@ -10,7 +11,7 @@ export class ApplyTurns {
   readonly #host: Host;
   readonly #folder: string;
   readonly #waiting: (() => unknown)[] = [];
-  /** The number of promises that have not settled. */
+  /** The number of promises from `apply` that are still pending. */
   #open = 0;
   #isBlocked = false;
   #isPatient = true;
@@ -20,13 +21,19 @@ export class ApplyTurns {
     this.#folder = folder;
   }
 
-  /** Calls `task` once the promises of all earlier ones have settled. Without any, that is at once. */
+  /**
+   * Calls `task` once the promises of all earlier tasks have settled or timed out. If none is pending, the call is
+   * synchronous.
+   */
   add(task: () => unknown): void {
     this.#waiting.push(task);
     this.#proceed();
   }
 
-  /** Applies the stored records, which must be none after the first call. Then it is like `isComplete`. */
+  /**
+   * Applies the stored records in order at boot. `records` must be empty in every call after the first. The result is
+   * that of `isComplete` after the last record.
+   */
   restore(records: readonly string[], apply: (record: string) => unknown): boolean | Promise<boolean> {
     for (const [i, record] of records.entries()) {
       const result = apply(record);
@@ -35,7 +42,10 @@ export class ApplyTurns {
     return this.isComplete();
   }
 
-  /** Rejects if a promise does, since the snapshot would lack that record. A late rejection crashes the host. */
+  /**
+   * Continues to apply stored records after `apply` has returned the promise `first`. Rejects if any such promise
+   * rejects, because a snapshot would then lack that record. A rejection after the timeout crashes the host.
+   */
   async #restoreInTurns(first: unknown, rest: readonly string[], apply: (record: string) => unknown): Promise<boolean> {
     for (let i = -1; i < rest.length; i++) {
       const result = Promise.resolve(i < 0 ? first : apply(rest[i]!));
@@ -47,7 +57,10 @@ export class ApplyTurns {
     return this.isComplete();
   }
 
-  /** Whether the state has all changes that have begun. It is a promise while tasks are taking turns. */
+  /**
+   * Returns true if no promise from `apply` is pending, so that the state includes every change that has begun. While
+   * tasks are waiting, it returns a promise of that result.
+   */
   isComplete(): boolean | Promise<boolean> {
     if (!this.#isBlocked) return this.#open === 0;
     return new Promise<void>((resolve) => this.add(resolve)).then(() => this.isComplete());

@@ -1,18 +1,21 @@
 /**
- * Byte strings: text with one character, U+0000 to U+00FF, for each byte. So they
- * serve as keys of a Map, and `<` compares them as bytes compare.
+ * A byte string has one character, U+0000 to U+00FF, for each byte. Unlike an array, it can be the key of a Map, and
+ * `<` compares two byte strings in byte order.
  */
 import { ByteReader, ByteWriter } from "./bytes.ts";
 import { sizeOfText32 } from "./sizes.ts";
 
 export type Bytes = string;
 
-/** As many as one call of a function surely takes. */
+/**
+ * Maximum number of bytes passed as arguments in one call of `String.fromCharCode`. It is safely below the engine's
+ * limit on arguments.
+ */
 const PART_BYTES = 4_096;
-/** Such a text is its own UTF-8. */
+/** Matches text that equals its own UTF-8 encoding, and so needs no conversion. */
 const PRINTABLE_ASCII = /^[ -~]*$/;
 
-/** The UTF-8 bytes of a text. */
+/** Encodes text as UTF-8, and returns the result as a byte string. */
 export function bytesOfText(text: string): Bytes {
   if (PRINTABLE_ASCII.test(text)) return text;
   const writer = new ByteWriter(sizeOfText32(text));
@@ -20,7 +23,7 @@ export function bytesOfText(text: string): Bytes {
   return bytesOfArray(writer.finish().subarray(4));
 }
 
-/** The text whose UTF-8 bytes these are. Throws DecodeError for others. */
+/** Decodes a byte string as UTF-8. Throws DecodeError if the encoding is invalid. */
 export function textOfBytes(bytes: Bytes): string {
   if (PRINTABLE_ASCII.test(bytes)) return bytes;
   const writer = new ByteWriter(bytes.length + 4);
@@ -36,7 +39,7 @@ export function arrayOfBytes(bytes: Bytes): Uint8Array {
 }
 
 export function bytesOfArray(array: Uint8Array): Bytes {
-  // Several times as fast as spreading the array.
+  // Passing the array with `Reflect.apply` is several times as fast as spreading it.
   if (array.length <= PART_BYTES) return Reflect.apply(String.fromCharCode, null, array) as Bytes;
   const parts: Bytes[] = [];
   for (let at = 0; at < array.length; at += PART_BYTES) {
@@ -45,7 +48,7 @@ export function bytesOfArray(array: Uint8Array): Bytes {
   return parts.join("");
 }
 
-/** Of two byte strings, for sorting. */
+/** Compares two byte strings lexicographically, for sorting. Returns -1, 0 or 1. */
 export function compareBytes(a: Bytes, b: Bytes): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }

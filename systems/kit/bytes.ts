@@ -1,9 +1,10 @@
 /**
- * Bytes of messages, files and states: a writer that grows and a reader that trusts nothing.
+ * Binary encoding of messages, files and states: a writer with a growing buffer, and a reader that validates all input.
  *
- * Numbers have one of two forms. `uint` and `int` are LEB128 (7 bits a byte, least significant first) up to 2^53 - 1,
- * signed ones zigzag. `u16` to `u64` have a fixed width, most significant byte first. The reader demands the shortest
- * form of every LEB128 number and refuses trailing bytes: a value has one encoding, so equal bytes mean equal values.
+ * Integers have two encodings. `uint` and `int` use LEB128 (7 bits per byte, least significant first) up to 2^53 - 1,
+ * and `int` adds zigzag encoding for the sign. `u16` to `u64` have a fixed width and are big-endian. The reader
+ * requires the shortest form of every LEB128 number, and rejects trailing bytes. Each value thus has exactly one
+ * encoding, so values can be compared by their bytes.
  */
 import { DecodeError } from "./decode-error.ts";
 import { NameTable } from "./name-table.ts";
@@ -11,25 +12,28 @@ import { sizeOfUint } from "./sizes.ts";
 import { readText, utf8Length, writeText } from "./text.ts";
 
 /**
- * Engines keep arrays of up to 64 bytes inside the heap, where they cost little as long as nobody asks for their
- * `buffer`.
+ * Initial size of a writer's buffer. V8 allocates typed arrays of up to 64 bytes on its heap, which is cheap unless
+ * their `buffer` property is accessed.
  */
 const LENGTH_FIRST = 64;
 const VARINT_BYTES_MAX = 8;
 const U32_RADIX = 4_294_967_296;
 const U48_MAX = 281_474_976_710_655;
 
-/** An argument list for each short length. `byteStringOf` overwrites one before each use, so they carry no state. */
+/**
+ * Reusable argument arrays for `String.fromCharCode`, one for each length up to 128. `byteStringOf` overwrites an array
+ * before each use, so no state carries over.
+ */
 const CODES: readonly number[][] = Array.from({ length: 129 }, (_, length) => Array.from({ length }, () => 0));
 
 export class ByteWriter {
   #bytes: Uint8Array;
-  /** Made by the first float: most encodings hold none. */
+  /** A view of the buffer for writing floats. It is created on first use, because most encodings contain no float. */
   #view: DataView | null = null;
   #length = 0;
   #names: NameTable | null = null;
 
-  /** `first`: a guess at the number of bytes, or zeros to write into; more is taken as needed. */
+  /** `first` is the initial capacity in bytes, or a zero-filled buffer to write into. The buffer grows as needed. */
   constructor(first: number | Uint8Array = LENGTH_FIRST) {
     this.#bytes = typeof first === "number" ? new Uint8Array(first) : first;
   }
@@ -54,7 +58,10 @@ export class ByteWriter {
     setU32(this.#bytes, at, value);
   }
 
-  /** An integer below 2^48: any index, term, or time in microseconds since a boot. Throws RangeError for another. */
+  /**
+   * Writes an unsigned integer below 2^48 in 6 bytes, enough for any index, term or uptime in microseconds. Throws
+   * RangeError if it is out of range.
+   */
   u48(value: number): void {
     if (!(value >= 0 && value <= U48_MAX)) throw new RangeError(`${value} does not fit into 48 bits.`);
     const at = this.#take(6);
@@ -65,7 +72,8 @@ export class ByteWriter {
   }
 
   /**
-   * An integer up to 2^53 - 1 in 8 bytes: times since an epoch do not fit into 48 bits. Throws RangeError for another.
+   * Writes an unsigned integer up to 2^53 - 1 in 8 bytes, such as a wall-clock time in microseconds. Throws RangeError
+   * if it is out of range.
    */
   u64(value: number): void {
     if (!(value >= 0 && value <= Number.MAX_SAFE_INTEGER)) throw new RangeError(`${value} does not fit into 53 bits.`);
@@ -73,7 +81,7 @@ export class ByteWriter {
     this.u32(value >>> 0);
   }
 
-  /** An integer from 0 to 2^53 - 1. Throws RangeError for a larger number. */
+  /** Writes an integer from 0 to 2^53 - 1 as LEB128. Throws RangeError for a larger number. */
   uint(value: number): void {
     if (value > Number.MAX_SAFE_INTEGER) throw new RangeError(`${value} does not fit into 53 bits.`);
     if (this.#length + VARINT_BYTES_MAX > this.#bytes.length) this.#reserve(sizeOfUint(value));
@@ -89,7 +97,7 @@ export class ByteWriter {
     this.#bytes[this.#length++] = rest;
   }
 
-  /** An integer of magnitude below 2^52. Throws RangeError for another value. */
+  /** Writes a signed integer of magnitude below 2^52 as zigzag LEB128. Throws RangeError for any other value. */
   int(value: number): void {
     if (!Number.isInteger(value)) throw new RangeError(`${value} is not an integer.`);
     this.uint(value < 0 ? -value * 2 - 1 : value * 2);
@@ -108,14 +116,14 @@ export class ByteWriter {
     this.#length += bytes.length;
   }
 
-  /** One byte for each character, without their number. */
+  /** Writes one byte for each character, without a length prefix. */
   byteString(value: string): void {
     const at = this.#take(value.length);
     const bytes = this.#bytes;
     for (let i = 0; i < value.length; i++) bytes[at + i] = value.charCodeAt(i);
   }
 
-  /** Leaves `count` zero bytes. */
+  /** Skips `count` bytes, which stay zero. */
   skip(count: number): void {
     this.#take(count);
   }
@@ -125,14 +133,14 @@ export class ByteWriter {
     this.raw(bytes);
   }
 
-  /** The number of bytes as a uint, then the bytes. */
+  /** Writes a string as its UTF-8 length in LEB128, followed by its UTF-8 bytes. */
   text(value: string): void {
     const size = utf8Length(value);
     this.uint(size);
     this.#text(value, size);
   }
 
-  /** The number of bytes as a u32, then the bytes. */
+  /** Writes a string as its UTF-8 length in 4 bytes, followed by its UTF-8 bytes. */
   text32(value: string): void {
     const size = utf8Length(value);
     this.u32(size);
@@ -140,8 +148,8 @@ export class ByteWriter {
   }
 
   /**
-   * A text that comes again and again (an actor): written out the first time, as its number in order of appearance
-   * after that.
+   * Writes a string that is likely to recur, such as the name of a replica. Only its first occurrence includes the
+   * text. Later occurrences are only its number, in order of first appearance.
    */
   name(value: string): void {
     this.#names ??= new NameTable();
@@ -152,9 +160,9 @@ export class ByteWriter {
     this.text(value);
   }
 
-  /** What was written. Later writes do not change it. */
+  /** Returns the bytes written so far. Later writes do not change the result. */
   finish(): Uint8Array {
-    // A full buffer is never written again: whatever follows needs a larger one.
+    // A full buffer can be returned without a copy, because any further write allocates a larger buffer.
     return this.#length === this.#bytes.length ? this.#bytes : this.#bytes.slice(0, this.#length);
   }
 
@@ -164,7 +172,7 @@ export class ByteWriter {
     this.#length = writeText(this.#bytes, this.#length, value);
   }
 
-  /** The offset of `count` more bytes, which are the caller's to fill. */
+  /** Reserves the next `count` bytes for the caller to fill, and returns their offset. */
   #take(count: number): number {
     const at = this.#length;
     this.#reserve(count);
@@ -177,7 +185,7 @@ export class ByteWriter {
   }
 
   #grow(needed: number): void {
-    // Without spare room, the few bytes after a large value would copy it again.
+    // Add a little spare capacity, so that a few bytes written after a large value do not cause another copy.
     const grown = new Uint8Array(Math.max(needed + (needed >>> 12), this.#bytes.length * 2));
     grown.set(this.#bytes);
     this.#bytes = grown;
@@ -210,7 +218,7 @@ export class ByteReader {
     throw new DecodeError(this.#offset, message);
   }
 
-  /** Refuses the byte that was just read. */
+  /** Throws DecodeError with the offset of the byte that was just read. */
   failBefore(message: string): never {
     throw new DecodeError(this.#offset - 1, message);
   }
@@ -219,7 +227,7 @@ export class ByteReader {
     return this.#bytes[this.#take(1, what)]!;
   }
 
-  /** 0 or 1. */
+  /** Reads a boolean from one byte. Throws DecodeError unless the byte is 0 or 1. */
   flag(what: string = "a flag"): boolean {
     const value = this.byte(what);
     if (value > 1) this.failBefore(`${what} is ${value}, expected 0 or 1.`);
@@ -238,7 +246,7 @@ export class ByteReader {
   u48(what: string = "a number"): number {
     const high = this.u16(what);
     const low = this.u32(what);
-    // A small integer that has been through floating point stays boxed, and so does every field that it is put in.
+    // Avoid floating-point arithmetic for small values. V8 would box the result, and then every field that stores it.
     return high === 0 ? low : high * U32_RADIX + low;
   }
 
@@ -272,7 +280,10 @@ export class ByteReader {
     return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
   }
 
-  /** A number of things that follow, each of at least `bytesMin` bytes: bounds what a lying length can allocate. */
+  /**
+   * Reads the number of items that follow, each of at least `bytesMin` bytes. Throws DecodeError if they cannot fit
+   * into the remaining input, so that a corrupt count cannot cause a huge allocation.
+   */
   count(what: string, bytesMin: number): number {
     const start = this.#offset;
     const value = this.uint(what);
@@ -291,16 +302,19 @@ export class ByteReader {
     return value;
   }
 
-  /** A copy, so that a small part does not keep a large buffer alive. */
+  /** Reads `length` bytes. Returns a copy, so that a small part does not keep a large buffer alive. */
   raw(length: number, what: string = "a part"): Uint8Array {
     if (this.remaining < length) this.fail(`${what} needs ${length} bytes, but only ${this.remaining} follow.`);
-    // The `slice` of a Buffer does not copy.
+    // Use the `slice` of Uint8Array, because that of Node's Buffer does not copy.
     const bytes = Uint8Array.prototype.slice.call(this.#bytes, this.#offset, this.#offset + length);
     this.#offset += length;
     return bytes;
   }
 
-  /** One character for each byte. It passes them as arguments, so it is for short strings. */
+  /**
+   * Reads `length` bytes as a string with one character per byte. Use it only for short strings, because each byte
+   * becomes an argument of one call.
+   */
   shortByteString(length: number): string {
     if (this.remaining < length) this.fail(`a byte string needs ${length} bytes, but only ${this.remaining} follow.`);
     this.#offset += length;
@@ -335,7 +349,7 @@ export class ByteReader {
     return value;
   }
 
-  /** Throws when bytes are left over. */
+  /** Throws DecodeError if unread bytes remain. */
   end(): void {
     if (this.remaining > 0) this.fail(`${this.remaining} bytes follow the end of the value.`);
   }
@@ -346,7 +360,7 @@ export class ByteReader {
     return readText(this.#bytes, start, this.#offset, what);
   }
 
-  /** The offset of `count` bytes that are there and now read. */
+  /** Consumes the next `count` bytes, and returns their offset. Throws DecodeError if fewer remain. */
   #take(count: number, what: string): number {
     const at = this.#offset;
     if (at + count > this.#end) this.fail(`the input ends where ${what} should be.`);
@@ -355,21 +369,24 @@ export class ByteReader {
   }
 }
 
-/** One character for each byte of a short part of an array. */
+/** Converts `bytes[start, end)` to a string with one character per byte. The range must be short. */
 export function byteStringOf(bytes: Uint8Array, start: number, end: number): string {
   const codes = CODES[end - start] ?? new Array<number>(end - start);
   for (let i = 0; i < codes.length; i++) codes[i] = bytes[start + i]!;
   return String.fromCharCode.apply(null, codes);
 }
 
-/** Four bytes at an offset, most significant first. A DataView would move a short array out of the heap. */
+/**
+ * Reads a big-endian unsigned 32-bit integer. It avoids DataView, which would make V8 move a short array's contents off
+ * its heap.
+ */
 export function getU32(bytes: Uint8Array, offset: number): number {
-  // An offset that comes from an earlier result may be a boxed number, on which V8 deoptimizes again and again.
+  // Force the offset to a small integer. A boxed number here would make V8 deoptimize this function repeatedly.
   const at = offset | 0;
   return ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>> 0;
 }
 
-/** Writes what getU32 reads. */
+/** Writes a big-endian unsigned 32-bit integer at the offset `at`. */
 export function setU32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = value >>> 24;
   bytes[at + 1] = value >>> 16;
@@ -377,7 +394,7 @@ export function setU32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at + 3] = value;
 }
 
-/** All parts, one behind the other. */
+/** Returns a new array with the bytes of all parts, in order. */
 export function concatenate(parts: readonly Uint8Array[]): Uint8Array {
   const bytes = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
   let offset = 0;

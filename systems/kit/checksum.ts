@@ -1,19 +1,25 @@
-/** CRC-32 (IEEE 802.3), and messages and files that begin with that of all their other bytes. */
+/**
+ * Computes CRC-32 (IEEE 802.3). Also writes and verifies messages and files whose first four bytes are the CRC-32 of
+ * the rest.
+ */
 import { ByteReader, setU32 } from "./bytes.ts";
 import { DecodeError } from "./decode-error.ts";
 
 export const CHECKSUM_BYTES = 4;
-/** Of the reflected polynomial. */
+/** The CRC-32 polynomial, in reflected (least significant bit first) form. */
 const POLYNOMIAL = 0xedb88320;
 
-/** Frozen by intent: filled here and only read afterwards. */
+/** The CRC remainder of each byte value. Treat it as read-only: a typed array cannot be frozen. */
 const CRC_TABLE: Int32Array = Int32Array.from({ length: 256 }, (_, byte) => {
   let crc = byte;
   for (let i = 0; i < 8; i++) crc = (crc >>> 1) ^ (POLYNOMIAL & -(crc & 1));
   return crc;
 });
 
-/** The same for a byte that one, two and three zero bytes follow: four bytes take one step ("slicing by four"). */
+/**
+ * The CRC remainders of a byte followed by one, two and three zero bytes. With these tables, one step processes four
+ * bytes ("slicing by four").
+ */
 const CRC_TABLE_1: Int32Array = CRC_TABLE.map(shiftByte);
 const CRC_TABLE_2: Int32Array = CRC_TABLE_1.map(shiftByte);
 const CRC_TABLE_3: Int32Array = CRC_TABLE_2.map(shiftByte);
@@ -22,12 +28,18 @@ function shiftByte(crc: number): number {
   return (crc >>> 8) ^ CRC_TABLE[crc & 0xff]!;
 }
 
-/** As an unsigned integer. `before` is the CRC-32 of what comes before these bytes. */
+/**
+ * Returns the CRC-32 of `bytes` as an unsigned integer. To continue a checksum, pass the CRC-32 of the preceding bytes
+ * as `before`.
+ */
 export function crc32(bytes: Uint8Array, before: number = 0): number {
   return crc32OfRange(bytes, 0, bytes.length, before);
 }
 
-/** Of bytes[start, end). A subarray would cost more than the checksum of a short message. */
+/**
+ * Returns the CRC-32 of `bytes[start, end)`. It takes a range because creating a subarray costs more than the checksum
+ * of a short message.
+ */
 export function crc32OfRange(bytes: Uint8Array, start: number, end: number, before: number = 0): number {
   let crc = ~before;
   let i = start;
@@ -43,13 +55,16 @@ export function crc32OfRange(bytes: Uint8Array, start: number, end: number, befo
   return ~crc >>> 0;
 }
 
-/** Writes the CRC-32 of everything after the first four bytes, up to `end`, into them; returns the same bytes. */
+/** Stores the CRC-32 of `bytes[4, end)` in the first four bytes, and returns the same array. */
 export function sealChecksum(bytes: Uint8Array, end: number = bytes.length): Uint8Array {
   setU32(bytes, 0, crc32OfRange(bytes, CHECKSUM_BYTES, end));
   return bytes;
 }
 
-/** A reader behind the checksum of sealed bytes. Throws DecodeError when it is wrong. */
+/**
+ * Verifies the checksum in the first four bytes, and returns a reader positioned after it. Throws DecodeError if the
+ * checksum is wrong.
+ */
 export function openChecksum(bytes: Uint8Array): ByteReader {
   const reader = new ByteReader(bytes);
   const expected = reader.u32("the checksum");

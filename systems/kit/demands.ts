@@ -1,28 +1,34 @@
-/** Checks of the arguments of public functions, for callers that have no type checker. */
+/**
+ * Validates the arguments of public functions at run time, for callers without a type checker. Also reserves folders,
+ * so that two components cannot share one.
+ */
 import type { Boot } from "../../sim/host.ts";
 
 type FolderHost = { readonly disk: object; readonly boot: Pick<Boot, "incarnation"> };
 
 const CLAIMS = Symbol("claims");
 
-/** A value of any type in a message. */
+/** Formats a value of any type for an error message. */
 export function shown(value: unknown): string {
   if (typeof value === "string") return JSON.stringify(value.slice(0, 80));
   if (typeof value === "bigint") return `${value}n`;
   return Object(value) === value ? Object.prototype.toString.call(value) : String(value);
 }
 
-/** The message for a value that is not what a function expects. */
+/** Returns the error message "<what>: expected <expected>, found <found>." */
 export function mismatch(what: string, expected: string, found: unknown): string {
   return `${what}: expected ${expected}, found ${shown(found)}.`;
 }
 
-/** Throws RangeError unless `isMet`. */
+/** Throws a RangeError that describes the expected and the found value, unless `isMet` is true. */
 export function demand(isMet: boolean, what: string, expected: string, found: unknown): void {
   if (!isMet) throw new RangeError(mismatch(what, expected, found));
 }
 
-/** Throws RangeError unless the value has the types of the sample at every depth, and no negative number or NaN. */
+/**
+ * Throws RangeError unless `value` has the same types as `sample` at every depth, and contains no negative number or
+ * NaN.
+ */
 export function demandLike(what: string, value: unknown, sample: unknown): void {
   if (Array.isArray(sample)) {
     demand(Array.isArray(value), what, "an array", value);
@@ -35,7 +41,7 @@ export function demandLike(what: string, value: unknown, sample: unknown): void 
   else demand(typeof value === typeof sample, what, `a ${typeof sample}`, value);
 }
 
-/** An override that is `undefined` leaves its default. */
+/** Returns the defaults with the overrides applied. An override that is `undefined` keeps the default. */
 export function withOverrides<T extends object>(defaults: T, overrides: Partial<T> | undefined): T {
   return { ...defaults, ...Object.fromEntries(Object.entries(overrides ?? {}).filter(([, it]) => it !== undefined)) };
 }
@@ -44,27 +50,39 @@ export function isPort(port: number): boolean {
   return Number.isInteger(port) && port >= 1 && port <= 65_535;
 }
 
-/** A copy that later changes by the caller do not reach. Throws RangeError for anything but bytes, of any realm. */
+/**
+ * Copies a caller's bytes, so that the caller's later changes have no effect. Throws RangeError unless `bytes` is a
+ * byte array, which may be from another realm.
+ */
 export function copyOfBytes(what: string, bytes: Uint8Array): Uint8Array {
   demand(ArrayBuffer.isView(bytes) && bytes.BYTES_PER_ELEMENT === 1, what, "a Uint8Array", bytes);
   return new Uint8Array(bytes);
 }
 
-/** True for the result of a callback that is wrongly async. Its rejection is handled, or it would end the process. */
+/**
+ * Returns true if `result` is a promise, for rejecting async callbacks. It also suppresses the promise's rejection,
+ * which would otherwise end the process.
+ */
 export function discardPromise(result: unknown): boolean {
   if (typeof (result as Promise<unknown> | null)?.then !== "function") return false;
   (result as Promise<unknown>).then(undefined, () => {});
   return true;
 }
 
-/** The parts of a resource that are in use. The resource itself keeps them, unless it is frozen. */
+/**
+ * Returns the set of reserved names, such as folders, of a resource such as a disk. The set is stored on the resource,
+ * so a frozen resource gets a new empty set at each call.
+ */
 export function claimsOn(resource: object): Set<string> {
   const value: Set<string> = Object.getOwnPropertyDescriptor(resource, CLAIMS)?.value ?? new Set();
   Reflect.defineProperty(resource, CLAIMS, { value });
   return value;
 }
 
-/** Reserves the folders for this boot, unless `start` rejects. Two users of one would delete each other's files. */
+/**
+ * Reserves the folders for this boot, and calls `start`. Releases them again if `start` rejects. Throws RangeError for
+ * a folder that is invalid or already in use, since two components would delete each other's files.
+ */
 export async function withFolders<T>(
   host: FolderHost,
   folders: readonly string[],
@@ -84,12 +102,15 @@ export async function withFolders<T>(
   }
 }
 
-/** Ends a reservation of `withFolders`. */
+/** Releases a folder that `withFolders` has reserved. */
 export function releaseFolder(host: FolderHost, folder: string): void {
   claimsOn(host.disk).delete(claimOf(host, folder));
 }
 
-/** Some file systems ignore case, and a program's own host may keep its disk from one boot to the next. */
+/**
+ * Returns the key under which a folder is reserved. It is in lower case, because some file systems ignore case. It
+ * includes the boot number, because a user-defined host may reuse its disk object across boots.
+ */
 export function claimOf({ boot }: FolderHost, folder: string): string {
   return `${boot.incarnation}${folder.toLowerCase()}`;
 }

@@ -1,12 +1,12 @@
 /**
- * Whole files on Host.disk, with the same patience in every system:
+ * Reads and writes whole files on `Host.disk`, with the same error handling for every system:
  *
- * - EIO on a read: tried again at once, READ_ATTEMPTS_MAX times in all for one file, since a bus may fail where the
- *   data are sound.
- * - ENOSPC: waited for. Nothing is lost meanwhile, and a boot that ended instead would meet the same disk, without what
- *   its memory held.
- * - Any other error rejects with DiskError. Above all a failed sync: the pages may be gone although the next sync
- *   reports success (fsyncgate), so the caller has to end the boot, or to write the whole file again.
+ * - EIO on a read is retried at once, because a bus can fail while the data is intact. A block gets `READ_ATTEMPTS_MAX`
+ *   attempts.
+ * - ENOSPC is retried until there is space. Waiting loses nothing, whereas a restart would lose the state in memory and
+ *   find the same full disk.
+ * - Any other error rejects with DiskError. After a failed sync, the pages may be lost even if the next sync succeeds
+ *   ("fsyncgate"), so the caller must exit or write the whole file again.
  */
 import { type Disk, DiskError, type File, type Host } from "../../sim/host.ts";
 
@@ -15,15 +15,21 @@ export type DiskHost = Pick<Host, "disk" | "timers" | "mark">;
 const READ_ATTEMPTS_MAX = 5;
 const FULL_RETRY_US = 100_000;
 
-/** What a store leaves free for its own records and for a restart, on a disk that reports its free space. */
+/**
+ * Disk space that a store keeps free for its internal records and for a restart. It applies only to disks that report
+ * their free space.
+ */
 export const RESERVE_BYTES: number = 2_097_152;
 
-/** True on a disk that does not report its free space. */
+/** Returns true if at least `bytes` are free, or if the disk does not report its free space. */
 export function hasRoom(disk: Disk, bytes: number): boolean {
   return disk.freeBytes === undefined || disk.freeBytes() >= bytes;
 }
 
-/** Repeats the work while the disk is full. What a failed attempt leaves must be overwritten by the next. */
+/**
+ * Runs `work`, and retries it periodically while it fails with ENOSPC. Each attempt must overwrite whatever a failed
+ * attempt has left.
+ */
 export function waitForRoom<T>(host: DiskHost, work: () => Promise<T>): Promise<T> {
   return work().then(undefined, async (error: unknown) => {
     if (!(error instanceof DiskError) || error.code !== "ENOSPC") throw error;
@@ -33,14 +39,14 @@ export function waitForRoom<T>(host: DiskHost, work: () => Promise<T>): Promise<
   });
 }
 
-/** All bytes of a file; null when there is none. */
+/** Reads a whole file. Returns null if the file does not exist. */
 export async function readFile(host: DiskHost, path: string): Promise<Uint8Array | null> {
   const file = await orNull(["ENOENT", "ENOTDIR"], () => host.disk.open(path));
   if (file === null) return null;
   return await closing(file, async () => readBlock(host, file, { path, start: 0, size: await file.size() }));
 }
 
-/** All bytes of a file, in blocks of this length; none when there is no file. */
+/** Reads a whole file as blocks of at most `blockBytes`. Returns an empty array if the file does not exist. */
 export async function readBlocks(host: DiskHost, path: string, blockBytes: number): Promise<Uint8Array[]> {
   const file = await orNull(["ENOENT", "ENOTDIR"], () => host.disk.open(path));
   if (file === null) return [];
@@ -53,7 +59,10 @@ export async function readBlocks(host: DiskHost, path: string, blockBytes: numbe
   return blocks;
 }
 
-/** Closes the file after the work. An error does not wait for that, because the caller may have to exit at once. */
+/**
+ * Runs `work`, and then closes the file. If `work` fails, this rejects without waiting for the close, because the
+ * caller may have to exit at once.
+ */
 async function closing<T>(file: File, work: () => Promise<T>): Promise<T> {
   const result = await work().catch((error: unknown) => {
     file.close().catch(() => undefined);
@@ -65,7 +74,10 @@ async function closing<T>(file: File, work: () => Promise<T>): Promise<T> {
 
 type Block = { readonly path: string; readonly start: number; readonly size: number };
 
-/** Rejects with DiskError if the file ends within the block. */
+/**
+ * Reads exactly `size` bytes from the offset `start`, retrying after EIO. Rejects with DiskError if reads keep failing
+ * or the file ends too early.
+ */
 export async function readBlock(host: DiskHost, file: File, { path, start, size }: Block): Promise<Uint8Array> {
   const bytes = new Uint8Array(size);
   let at = 0;
@@ -84,14 +96,16 @@ export async function readBlock(host: DiskHost, file: File, { path, start, size 
   return bytes;
 }
 
-/** Writes at a fixed offset, so that the write can be repeated. */
+/** Writes `bytes` at `offset`, and waits while the disk is full. The fixed offset makes a retry safe. */
 export function writeAt(host: DiskHost, file: File, offset: number, bytes: Uint8Array): Promise<void> {
   return waitForRoom(host, () => file.write(offset, bytes));
 }
 
-/** The same, and a sync of the file, which holds nothing else that is unsynced. */
+/**
+ * Writes `bytes` at `offset` and syncs them, waiting while the disk is full. The file must have no other unsynced data.
+ */
 export function writeDurably(host: DiskHost, file: File, offset: number, bytes: Uint8Array): Promise<void> {
-  // A program's own host may lack it (ReplicaHost in systems/crdt).
+  // A user-defined host may lack `writeAndSync` (see ReplicaHost in systems/crdt).
   if (file.writeAndSync === undefined)
     return waitForRoom(host, () => file.write(offset, bytes).then(() => file.sync()));
   return waitForRoom(host, () => file.writeAndSync(offset, bytes));
@@ -100,8 +114,8 @@ export function writeDurably(host: DiskHost, file: File, offset: number, bytes: 
 export type Place = { readonly folder: string; readonly name: string };
 
 /**
- * Puts a whole new file in place, durably and atomically: what is found under `name` afterwards is the old one or the
- * new one, never a mixture.
+ * Replaces a file durably and atomically. After a crash, `name` has either the old or the new contents, never a
+ * mixture.
  */
 export async function replaceFile(
   host: DiskHost,
@@ -124,20 +138,20 @@ export async function replaceFile(
 }
 
 /**
- * Makes a folder right below the root, durably. One that is there may come from a boot that ended before its name was
- * durable.
+ * Durably creates a folder directly below the root. It syncs even if the folder exists, because an earlier boot may
+ * have crashed before its sync.
  */
 export async function makeFolder(host: DiskHost, folder: string): Promise<void> {
   await orNull(["EEXIST"], () => waitForRoom(host, () => host.disk.mkdir(folder)));
   await host.disk.syncDir("/");
 }
 
-/** The names in a folder; null when it does not exist. */
+/** Returns the names in a folder, or null if the folder does not exist. */
 export function listFolder(disk: Disk, path: string): Promise<readonly string[] | null> {
   return orNull(["ENOENT", "ENOTDIR"], () => disk.list(path));
 }
 
-/** Removes a file, if it is there. */
+/** Removes a file if it exists. */
 export async function removeFile(disk: Disk, path: string): Promise<void> {
   await orNull(["ENOENT"], () => disk.unlink(path));
 }
@@ -151,7 +165,10 @@ async function orNull<T>(codes: readonly DiskError["code"][], work: () => Promis
   }
 }
 
-/** Ends this boot at an error of the disk; the promise then never settles, as nothing of an ended boot does. */
+/**
+ * Runs `work`, and exits the process if it fails with DiskError. The returned promise then never settles, like all
+ * promises of a process that has exited.
+ */
 export async function orExit<T>(host: Host, work: () => Promise<T>): Promise<T> {
   try {
     return await work();

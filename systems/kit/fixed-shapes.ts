@@ -1,4 +1,7 @@
-/** Shapes whose numbers and lengths have a fixed width. Their `size` does not validate the value. */
+/**
+ * Binary encodings (shapes) whose numbers and length prefixes have a fixed width. Their `size` does not validate the
+ * value.
+ */
 import type { Shape } from "./shape.ts";
 import { sizeOfText32 } from "./sizes.ts";
 

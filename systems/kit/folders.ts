@@ -1,4 +1,7 @@
-/** Folders at any depth. Both functions can be repeated after a crash, and reject with DiskError as files.ts does. */
+/**
+ * Creates and removes folders at any depth. Both operations can be repeated after a crash, and handle disk errors as
+ * files.ts does.
+ */
 import { DiskError } from "../../sim/host.ts";
 import { type DiskHost, listFolder, removeFile, waitForRoom } from "./files.ts";
 
@@ -6,7 +9,7 @@ function parentOf(path: string): string {
   return path.slice(0, path.lastIndexOf("/")) || "/";
 }
 
-/** Creates a folder and those above it, durably. */
+/** Durably creates a folder and any missing parent folders. */
 export async function makeFolders(host: DiskHost, path: string): Promise<void> {
   const parent = parentOf(path);
   if (parent !== "/") await makeFolders(host, parent);
@@ -16,7 +19,7 @@ export async function makeFolders(host: DiskHost, path: string): Promise<void> {
   await host.disk.syncDir(parent);
 }
 
-/** Removes a folder with all that it holds, durably. It is not atomic: a crash can leave any part of the contents. */
+/** Durably removes a folder and its contents. This is not atomic: a crash can leave any part of the contents. */
 export async function removeTree(host: DiskHost, path: string): Promise<void> {
   const parent = parentOf(path);
   if ((await listFolder(host.disk, parent)) === null) return;

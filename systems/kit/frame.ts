@@ -1,9 +1,9 @@
 /**
- * Frames: payloads one behind the other, each after its length (4 bytes, most significant first).
+ * Framing of payloads in files and on connections. Each frame starts with the payload's length (4 bytes, big-endian).
  *
- * At rest a frame also has a checksum: length, CRC-32 of length and payload, payload. The checksum covers the length,
- * so that a run of zeros, which is what a power loss may leave of an append, is not a frame. On a connection there is
- * none: nothing can be torn off there, and every message has a checksum of its own.
+ * In a file, a frame is the length, the CRC-32 of length and payload, and the payload. The checksum covers the length,
+ * so that zeros, which a power loss may leave after an append, are not a valid frame. On a connection, frames have no
+ * checksum: there are no torn writes, and every message has its own checksum.
  */
 import { concatenate, getU32, setU32 } from "./bytes.ts";
 import { crc32, crc32OfRange } from "./checksum.ts";
@@ -11,10 +11,10 @@ import { DecodeError } from "./decode-error.ts";
 
 const LENGTH_BYTES = 4;
 export const FRAME_HEADER = 8;
-/** A longer frame on a connection is damage, or does not come from a peer. */
+/** Default limit on the length of a frame on a connection. A longer frame is corrupt, or does not come from a peer. */
 export const STREAM_FRAME_BYTES_MAX: number = 16_777_216;
 
-/** A frame with a checksum. */
+/** Encodes a payload as a frame for a file, with its length and a checksum. */
 export function frame(payload: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(FRAME_HEADER + payload.length);
   setU32(bytes, 0, payload.length);
@@ -23,7 +23,10 @@ export function frame(payload: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** The payloads of the frames up to the first that is torn or damaged, and whether all bytes were used. */
+/**
+ * Returns the payloads of the frames before the first torn or damaged frame. `isWhole` is true if all bytes belonged to
+ * intact frames.
+ */
 export function readFrames(bytes: Uint8Array): { readonly payloads: readonly Uint8Array[]; readonly isWhole: boolean } {
   const payloads: Uint8Array[] = [];
   let offset = 0;
@@ -34,7 +37,7 @@ export function readFrames(bytes: Uint8Array): { readonly payloads: readonly Uin
   return { payloads, isWhole: offset === bytes.length };
 }
 
-/** Null unless an intact frame begins at the offset. */
+/** Returns the payload of the frame at `offset`, or null if no intact frame starts there. */
 export function payloadAt(bytes: Uint8Array, offset: number): Uint8Array | null {
   if (offset + FRAME_HEADER > bytes.length) return null;
   const end = offset + FRAME_HEADER + getU32(bytes, offset);
@@ -44,7 +47,7 @@ export function payloadAt(bytes: Uint8Array, offset: number): Uint8Array | null 
   return checksum === getU32(bytes, offset + LENGTH_BYTES) ? payload : null;
 }
 
-/** A frame for a connection. */
+/** Encodes a payload as a frame for a connection, with its length and no checksum. */
 export function streamFrame(payload: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(LENGTH_BYTES + payload.length);
   setU32(bytes, 0, payload.length);
@@ -52,10 +55,13 @@ export function streamFrame(payload: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** Cuts what comes on a connection into the payloads of its frames. */
+/** Splits the bytes received on a connection into the payloads of their frames. */
 export class StreamFrames {
   readonly #bytesMax: number;
-  /** The parts of an unfinished frame. They are joined only when its length, or its end, has arrived. */
+  /**
+   * The received parts of an incomplete frame. To avoid repeated copies, they are joined only until the frame's length
+   * is known, and again when the frame is complete.
+   */
   #pending: Uint8Array[] = [];
   #missingBytes = 0;
 
@@ -64,7 +70,8 @@ export class StreamFrames {
   }
 
   /**
-   * Takes the next bytes; returns the payloads that are complete now. Throws DecodeError for a length beyond the limit.
+   * Adds received bytes, and returns the payloads of the frames that are now complete. Throws DecodeError if a frame
+   * exceeds the length limit.
    */
   push(bytes: Uint8Array): readonly Uint8Array[] {
     if (bytes.length < this.#missingBytes) {

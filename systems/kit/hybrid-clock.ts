@@ -1,18 +1,18 @@
 /**
- * A hybrid logical clock (Kulkarni et al., "Logical Physical Clocks", 2014): it follows the wall clock, never goes back,
- * and is above every timestamp that it has been told of. The logical counter is carried into the microseconds, so a
- * timestamp is one integer.
+ * A hybrid logical clock (Kulkarni et al., "Logical Physical Clocks", 2014). It follows the wall clock, never
+ * decreases, and exceeds every timestamp that it has accepted. The logical counter is added to the microseconds, so a
+ * timestamp is a single integer.
  */
 import type { Host } from "../../sim/host.ts";
 
 /** Microseconds since 1970, on a hybrid clock. */
 export type Timestamp = number;
 
-/** How far counting may carry a clock beyond the fastest wall clock. */
+/** Maximum amount by which logical increments may advance a hybrid clock beyond the fastest wall clock. */
 const COUNTED_US_MAX = 1_000;
 
 export class HybridClock {
-  /** The largest difference between two wall clocks for which guarantees hold. */
+  /** The maximum offset between any two wall clocks. The clock's guarantees hold only within this bound. */
   readonly offsetUsMax: number;
   readonly #host: Pick<Host, "clock" | "timers" | "mark">;
   #latest: Timestamp = 0;
@@ -22,23 +22,26 @@ export class HybridClock {
     this.offsetUsMax = offsetUsMax;
   }
 
-  /** The time that it follows. */
+  /** Returns the host's wall-clock time, without the logical component. */
   physicalUs(): number {
     return this.#host.clock.wallUs();
   }
 
-  /** Above every timestamp that this clock has returned or accepted. */
+  /** Returns a timestamp that is greater than every timestamp that this clock has returned or accepted. */
   now(): Timestamp {
     this.#latest = Math.max(this.#latest + 1, this.physicalUs());
     return this.#latest;
   }
 
-  /** At or above every timestamp that any clock within the bound has reached. */
+  /** Returns an upper bound on the current timestamp of any node whose wall clock is within `offsetUsMax`. */
   upperBound(): Timestamp {
     return Math.max(this.#latest, this.physicalUs() + this.offsetUsMax + COUNTED_US_MAX);
   }
 
-  /** Moves the clock up to a timestamp. False, with no effect, if no clock within the bound can have reached it. */
+  /**
+   * Advances the clock to at least `timestamp`. Returns false, and changes nothing, if the timestamp is further ahead
+   * than `offsetUsMax` can explain.
+   */
   update(timestamp: Timestamp): boolean {
     if (timestamp <= this.#latest) return true;
     if (timestamp > this.physicalUs() + this.offsetUsMax + COUNTED_US_MAX) {
@@ -49,7 +52,10 @@ export class HybridClock {
     return true;
   }
 
-  /** Resolves once this clock is above every timestamp of the host's earlier boots, which are not on its disk. */
+  /**
+   * Waits until this clock exceeds every timestamp that the host issued before its restart. The wait is needed because
+   * timestamps are not stored on disk.
+   */
   outwaitEarlierBoots(): Promise<void> {
     return this.#host.timers.sleep(this.offsetUsMax + 2 * COUNTED_US_MAX);
   }

@@ -1,14 +1,14 @@
 /**
- * Records on disk: a snapshot and a journal of what came since, as a pair of files with one number, in frames with
- * checksums.
+ * Stores records durably in a pair of files with the same number: a snapshot, and a journal of the records since that
+ * snapshot. Each record is a frame with a checksum.
  *
- * A boot begins a new pair, so a torn end of a journal is never appended to. The old pair goes once the new one is
- * durable by name. A file that fails a checksum counts only up to there, with a warning. That suits a replica, whose
- * peers have the rest. For the only copy, see sealed-journal.ts.
+ * Each boot starts a new pair, so nothing is ever appended after a torn write. The old pair is removed once the new
+ * pair and its directory entries are durable. A file is loaded only up to its first checksum failure, with a warning.
+ * That suits a replica, whose peers have the rest. sealed-journal.ts handles data that has no other copy.
  *
- * EIO and ENOSPC are met as files.ts says: reads are repeated, and a full disk is waited for, with all records that
- * come meanwhile. Any other error ends this boot, since nothing may be believed after a failed sync; the next boot
- * reads what is there.
+ * EIO and ENOSPC are handled as in files.ts: reads are retried, and records queue up while the disk is full. Any other
+ * disk error exits the process, because the file's contents are unknown after a failed sync. The next boot loads what
+ * is on the disk.
  */
 import type { File, Host } from "../../sim/host.ts";
 import { concatenate } from "./bytes.ts";
@@ -16,25 +16,42 @@ import { orExit, makeFolder, readFile, removeFile, replaceFile, waitForRoom, wri
 import { frame, readFrames } from "./frame.ts";
 
 export type JournalOptions = {
-  /** Right below the root. */
+  /** The folder of the journal's files. It must be directly below the root. */
   readonly folder: string;
-  /** Begins the names of marks: "crdt". */
+  /** The prefix of the marks that the journal reports, such as "crdt" in "crdt.torn-file". */
   readonly name: string;
-  /** The journal is replaced by a snapshot when it is larger than this, and larger than the last snapshot. */
+  /**
+   * The journal file is compacted into a snapshot when it is larger than both this number of bytes and the last
+   * snapshot.
+   */
   readonly bytesMax: number;
   /**
-   * Brings in one record while loading. False: it cannot follow what came before, and the rest of its file counts as
-   * lost. Files whose removal was not durable are loaded too, oldest first, so a snapshot may follow any part of older
-   * records. Unless records only add to a state, a snapshot must begin with a record that clears it.
+   * Applies one stored record during loading. Returns false if the record depends on missing data, and the rest of its
+   * file is then discarded.
+   *
+   * Files whose removal was not durable are loaded too, oldest first, so a snapshot may follow any part of older
+   * records. Unless records only add to the state, a snapshot must therefore begin with a record that clears the state.
    */
   absorb(record: Uint8Array): boolean;
-  /** Records that hold everything that was absorbed, and everything for which `append` was called. */
+  /**
+   * Returns records that rebuild the whole state: everything that was loaded, and everything passed to `append`, even
+   * if it is not durable yet.
+   */
   snapshot(): Iterable<Uint8Array>;
-  /** Called before each snapshot. If it gives false, the journal is not compacted this time. */
+  /**
+   * Called before each snapshot. If it returns false, the journal is not compacted this time. The snapshot at boot is
+   * written regardless.
+   */
   beforeSnapshot?(): boolean | Promise<boolean>;
-  /** Replaces the loading through `absorb`. It gets the names in the folder, and may reject to leave them unchanged. */
+  /**
+   * If set, loads the files in place of the default loading through `absorb`. It gets the names in the folder. If it
+   * rejects, the files stay unchanged.
+   */
   load?(names: readonly string[]): Promise<void>;
-  /** A frame that ends the snapshot of this number, and is added to its journal after each sync. */
+  /**
+   * Returns the seal of the file pair with this number: a frame that is written at the end of the snapshot, and to the
+   * journal after each sync. A seal shows that the data before it was completely written.
+   */
   sealOf?(number: number): Uint8Array;
 };
 
@@ -44,7 +61,7 @@ export class Journal {
   readonly #host: Host;
   readonly #options: JournalOptions;
   #pair: Pair;
-  /** In the order of calls. */
+  /** The records that wait to be written, in the order of their `append` calls. */
   #waiting: Waiting[] = [];
   #isWriting = false;
 
@@ -54,7 +71,10 @@ export class Journal {
     this.#pair = pair;
   }
 
-  /** Loads what is on the disk and begins a new pair of files, so all that was absorbed is durable. */
+  /**
+   * Loads the stored records, and writes a snapshot into a new pair of files. Everything that was loaded is thus
+   * durable when this resolves.
+   */
   static open(host: Host, options: JournalOptions): Promise<Journal> {
     return orExit(host, async () => {
       const { folder } = options;
@@ -67,7 +87,8 @@ export class Journal {
         for (const name of namesToLoad(names)) await load(host, `${folder}/${name}`, options);
       }
       if (options.sealOf !== undefined) {
-        // Invariant: some journal is durable before a sealed snapshot is, so a folder without one has lost it.
+        // Invariant: a journal file is durable before the first sealed snapshot is. A sealed snapshot without any
+        // journal therefore proves that data was lost.
         if (!hasJournal(names)) {
           await (await createJournal(host, folder, 0)).close();
           numbers.unshift(0);
@@ -83,8 +104,8 @@ export class Journal {
   }
 
   /**
-   * Resolves, in the order of calls, once the record is durable. Records that come while others are written share one
-   * sync.
+   * Appends a record, and resolves once it is durable. Calls resolve in order. Records that arrive during a write share
+   * the next sync.
    */
   append(record: Uint8Array): Promise<void> {
     return new Promise((done) => {
@@ -103,7 +124,7 @@ export class Journal {
       const isDue = typeof answer === "object" ? await answer : answer;
       const batch = this.#waiting;
       this.#waiting = [];
-      // A snapshot holds what waits, too, so it takes the place of writing that.
+      // A snapshot includes the waiting records, so they need not be written to the journal too.
       if (isDue) await this.#compact();
       else await this.#write(concatenate(batch.map((waiting) => waiting.bytes)));
       for (const { done } of batch) done();
@@ -130,18 +151,18 @@ export class Journal {
 
 type Pair = {
   readonly number: number;
-  /** The journal. */
+  /** The open journal file. */
   readonly file: File;
   readonly snapshotBytes: number;
-  /** Empty without `sealOf`. */
+  /** The frame that is appended after each sync of the journal. Empty if the option `sealOf` is not set. */
   readonly seal: Uint8Array;
-  /** Of the journal; all but the last seal are synced between writes. */
+  /** The size of the journal file. Between writes, all of it except the last seal is synced. */
   bytes: number;
 };
 
 export const namesOf = (number: number): readonly [string, string] => [`snapshot-${number}`, `journal-${number}`];
 
-/** The numbers of the pairs on the disk, ascending. */
+/** Returns the distinct numbers of the snapshot and journal files among `names`, in ascending order. */
 export function numbersOf(names: readonly string[]): number[] {
   const numbers = names.flatMap((name) => {
     const match = /^(?:snapshot|journal)-(\d+)$/.exec(name);
@@ -150,7 +171,9 @@ export function numbersOf(names: readonly string[]): number[] {
   return [...new Set(numbers)].sort((a, b) => a - b);
 }
 
-/** The files that a boot would load, in its order, out of the names in the folder. */
+/**
+ * Given the names in a journal's folder, returns the snapshot and journal names that a boot tries to load, in order.
+ */
 export function namesToLoad(names: readonly string[]): string[] {
   return numbersOf(names).flatMap(namesOf);
 }
@@ -159,7 +182,10 @@ export function hasJournal(names: readonly string[]): boolean {
   return names.some((name) => /^journal-\d+$/.test(name));
 }
 
-/** The newest snapshot is durable before its journal exists, and only a first boot can end without any journal. */
+/**
+ * Logs a warning if the newest snapshot or all journals are missing. A snapshot is durable before its journal is
+ * created, and only a crash during the first boot can leave no journal at all.
+ */
 function warnOfMissing(host: Host, folder: string, names: readonly string[]): void {
   const [snapshot, journal] = namesToLoad(names).slice(-2);
   if (snapshot === undefined || (names.includes(snapshot) && hasJournal(names))) return;

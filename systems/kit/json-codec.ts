@@ -1,13 +1,13 @@
-/**
- * A codec for systems that would rather be simple than small: JSON with a CRC-32, so that damaged datagrams are
- * dropped.
- */
+/** A message codec that favours simplicity over size: JSON with a CRC-32, so that damaged datagrams are dropped. */
 import type { Codec } from "../../sim/host.ts";
 import { ByteWriter } from "./bytes.ts";
 import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "./checksum.ts";
 import { utf8Length } from "./text.ts";
 
-/** With this, the simulator copies a message through its text, without bytes or a checksum (sim/net/snapshot.ts). */
+/**
+ * Lets the simulator copy a message through its JSON text, without encoding bytes or computing a checksum
+ * (sim/net/snapshot.ts).
+ */
 const shortcut = {
   freeze: (message: unknown): string => JSON.stringify(message),
   sizeOf: (text: string): number => CHECKSUM_BYTES + utf8Length(text),
@@ -21,7 +21,7 @@ export function jsonCodec<M extends { readonly type: string }>(): Codec<M> {
   const encoder = new TextEncoder();
   const decoder = new TextDecoder("utf-8", { fatal: true });
   const codec: Codec<M> = {
-    // A caller in JavaScript may leave the type out.
+    // JavaScript callers may omit the `type` field.
     typeOf: (message) => (typeof message?.type === "string" ? message.type : "message"),
     sizeOf: (message) => CHECKSUM_BYTES + utf8Length(JSON.stringify(message)),
     encode: (message) => {

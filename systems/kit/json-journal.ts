@@ -1,4 +1,4 @@
-/** A `Journal` for users' systems: its records are JSON, and their state changes only once a record is durable. */
+/** A `Journal` of JSON records for users' systems. A record changes the user's state only after it is durable. */
 import { libraryBehavioursOn } from "../../sim/library-behaviours.ts";
 import { type Host, JOURNAL_STEP } from "../../sim/host.ts";
 import { ApplyTurns } from "./apply-turns.ts";
@@ -11,24 +11,30 @@ import { warnOfUnknown } from "./unknown-options.ts";
 /** The options of `openJournal`. */
 export type JsonJournalOptions<Entry, Result = unknown> = {
   /**
-   * Changes your state by a copy of one record. It is called in order: for the stored records during `openJournal`,
-   * and then for each appended one once that is durable. An error crashes the host. If it returns a promise, the next
-   * record waits up to 1 s for that, no snapshot is taken meanwhile, and a rejection is that of `append`.
+   * Applies one record to your state, and gets its own copy of the record. It is called in order: for the stored
+   * records during `openJournal`, and then for each appended record once that is durable. If it throws, the host
+   * crashes.
+   *
+   * If it returns a promise, the next record waits up to 1 s for it, and no snapshot is taken while it is pending. If
+   * that promise rejects, so does `append`.
    */
   readonly apply: (record: Entry) => Result;
   /**
-   * Records from which `apply` rebuilds the present state. They replace the stored ones, also at each boot. If the
-   * result is no iterable of JSON data, the host crashes and the stored ones stay, so validate a record before you
-   * append it.
+   * Returns records from which `apply` can rebuild the current state. They replace the stored records at each
+   * compaction and each boot. If the result is not an iterable of JSON data, the host crashes and keeps the stored
+   * records, so validate a record before you append it.
    */
   readonly snapshot: () => Iterable<Entry>;
-  /** A directory directly below the root, for this journal alone. Default: "/journal". */
+  /** The journal's directory. It must be directly below the root, and used for nothing else. Default: "/journal". */
   readonly folder?: string;
-  /** The journal is compacted when it is larger than this, and than its last snapshot. Default: 65,536. */
+  /**
+   * The journal is compacted when it is larger than both this number of bytes and its last snapshot. Default: 65,536.
+   */
   readonly bytesMax?: number;
   /**
-   * Opens damaged files instead of refusing them. `apply` gets their intact records, so any record may be missing. A
-   * warning names each such file, and a copy stays as `NAME.damaged` until you remove it. Default: false.
+   * If true, damaged files are opened instead of refused. `apply` gets their intact records, so any record may be
+   * missing. A warning names each damaged file, and a copy is kept as `NAME.damaged` until you remove it. Default:
+   * false.
    */
   readonly skipsDamage?: boolean;
 };
@@ -36,9 +42,9 @@ export type JsonJournalOptions<Entry, Result = unknown> = {
 /** An open journal. */
 export type JsonJournal<Entry, Result = unknown> = {
   /**
-   * Resolves to the result of `apply`, once the record is durable. Concurrent records share a sync. Throws TypeError
-   * for what JSON cannot hold, such as a Map, bytes or NaN, and RangeError for more than 1,000 levels of nesting.
-   * Undefined fields are left out.
+   * Appends a record. Resolves to the result of `apply`, once the record is durable. Concurrent records share a sync.
+   * Throws TypeError for values that JSON cannot represent, such as a Map, bytes or NaN, and RangeError for more than
+   * 1,000 levels of nesting. Undefined fields are omitted.
    */
   append(record: Entry): Promise<Result>;
 };
@@ -52,10 +58,12 @@ type Overloads<Entry, Kinds> = Kinds extends [[infer Kind, infer Result], ...inf
   : unknown;
 
 /**
- * Loads a journal of JSON records, or creates it. After a kill or a power loss, it has all records that were applied,
- * and possibly the next ones that were appended, each whole and once. It waits while the disk is full, repeats failed
- * reads, and exits at other disk errors. It rejects damage that a crash cannot explain, and leaves the files unchanged.
- * Each boot writes a new snapshot, so it waits until that fits next to the stored files.
+ * Loads a journal of JSON records, or creates it. After a kill or a power loss, the journal has every record that was
+ * applied, and possibly the next records that were appended. Each record is complete and appears once.
+ *
+ * It waits while the disk is full, retries failed reads, and exits the process on other disk errors. If it finds damage
+ * that a crash cannot explain, it rejects and leaves the files unchanged. Each boot writes a new snapshot, so opening
+ * waits until there is space for that next to the stored files.
  */
 export function openJournal<Entry, Result = unknown>(
   host: Host,
@@ -91,20 +99,24 @@ export async function openJournal<Entry, Result>(
       name: folder.slice(1),
       bytesMax,
       ...(sealsJournals ? { load, sealOf } : {}),
-      // In repros of 0.6.0, an empty record begins each snapshot, and discards the records of older files.
+      // In the format of release 0.6.0, which its repros still use, each snapshot begins with an empty record that
+      // discards the records of older files.
       absorb: (bytes) => {
         if (bytes.length === 0) loaded.length = 0;
         else loaded.push(decoder.decode(bytes));
         return true;
       },
-      // The first snapshot is taken when loading has ended.
+      // The first call follows the loading, so it applies the stored records. Later calls only check that no `apply` is
+      // pending.
       beforeSnapshot: () => turns?.restore(loaded, (json) => apply(JSON.parse(json))) ?? true,
       snapshot: () => {
         const stored = loaded.splice(0);
         if (turns === undefined) for (const json of stored) apply(JSON.parse(json));
-        // Its depth has no limit, because it may wrap records, or hold those that 0.6.0 accepted.
+        // Snapshot records have no depth limit, because they may wrap appended records, or contain deeper records that
+        // release 0.6.0 accepted.
         const textOf = (one: Entry): string => strictJson(one, `The records of snapshot() for ${folder}`);
-        // Only a boot cannot put off its snapshot. If changes may still be under way, it keeps the stored records.
+        // The snapshot at boot cannot be postponed. If an `apply` is still pending then, write the stored records again
+        // instead of calling `snapshot`.
         const records = stored.length > 0 && turns?.isComplete() === false ? stored : Array.from(snapshot(), textOf);
         return [...[sealsJournals ? FORMAT : "", ...records].map((text) => encoder.encode(text)), ...unapplied];
       },
@@ -134,7 +146,10 @@ export async function openJournal<Entry, Result>(
   return { append };
 }
 
-/** The callbacks, which throw TypeError for a mistake that would leave records out of a snapshot. */
+/**
+ * Wraps the user's callbacks so that they throw TypeError for a mistake that would omit records from a snapshot, such
+ * as a reused iterator.
+ */
 function guarded<Entry, Result>(
   { apply, snapshot }: JsonJournalOptions<Entry, Result>,
   folder: string,
@@ -146,7 +161,7 @@ function guarded<Entry, Result>(
     mistake = new TypeError(`${mismatch(`${what} for ${folder}`, expected, found)} The stored records are kept.`);
     throw mistake;
   };
-  // Async functions and generators have this tag.
+  // Async functions and generator functions have a `Symbol.toStringTag`, and ordinary functions do not.
   const tag = Object(apply)[Symbol.toStringTag];
   if (typeof apply !== "function" || (tag !== undefined && !(mayBeAsync && tag === "AsyncFunction")))
     refuse("apply", mayBeAsync ? "a function that is no generator" : "a synchronous function", apply);
@@ -157,7 +172,7 @@ function guarded<Entry, Result>(
       return !mayBeAsync && discardPromise(result) ? refuse("apply()", "a synchronous result", result) : result;
     },
     snapshot: () => {
-      // The program may have survived the error with `onUncaught`.
+      // Throw an earlier error again, because the program may have survived it through `onUncaught`.
       if (mistake !== undefined) throw mistake;
       const records = snapshot();
       if (discardPromise(records) || typeof records !== "object" || !(Symbol.iterator in Object(records)))

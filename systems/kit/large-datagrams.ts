@@ -1,34 +1,42 @@
 /**
- * A datagram socket for messages of any size. A message that fits a UDP datagram is sent as it is. A larger one is sent
- * in pieces, each after the previous one was acknowledged, so that it cannot overflow the receiver's socket buffer.
+ * A datagram socket for messages that may exceed one UDP datagram. A message that fits is sent unchanged. A larger
+ * message is sent in pieces, each after the previous piece was acknowledged, so that it cannot overflow the receiver's
+ * socket buffer.
  *
- * Delivery is still unreliable: a transfer is dropped when its receiver stays silent, and small messages overtake it.
+ * Delivery is still unreliable and unordered: a transfer is dropped if its receiver does not respond, and small
+ * messages can overtake it.
  */
 import type { Address, Codec, DatagramOptions, DatagramSocket, Host, Timer } from "../../sim/host.ts";
 import { concatenate } from "./bytes.ts";
 import { crc32 } from "./checksum.ts";
 import { decodePiece, encodePiece, Piece } from "./piece.ts";
 
-/** UDP carries 65,507 bytes. The difference leaves room for the header of single-port.ts. */
+/**
+ * Maximum size of a message that is sent in one datagram. UDP carries 65,507 bytes, and the difference leaves room for
+ * the header of single-port.ts.
+ */
 export const WHOLE_BYTES_MAX = 65_000;
 const PIECE_BYTES = 32_768;
-/** Larger messages are dropped. */
+/** Maximum size of a message (256 MiB). Larger messages are dropped. */
 const MESSAGE_BYTES_MAX = 1 << 28;
 const RETRY_US = 200_000;
 const ATTEMPTS_MAX = 8;
-/** Large messages that may wait for one receiver. Further ones are dropped. */
+/** Maximum number of large messages queued for one receiver. Further messages are dropped. */
 const QUEUE_MAX = 16;
-/** Senders whose transfers are reassembled at the same time. */
+/** Maximum number of senders whose large messages are reassembled at the same time. */
 const SENDERS_MAX = 256;
 
 type SocketHost = Pick<Host, "boot" | "timers" | "mark"> & { readonly net: Pick<Host["net"], "open"> };
 
 type Transfer = { readonly number: number; readonly bytes: Uint8Array; readonly checksum: number };
-/** The first transfer of `queue` is in progress. */
+/** The large messages queued for one receiver. The first transfer in `queue` is in progress. */
 type Outgoing = { readonly to: Address; readonly queue: Transfer[]; offset: number; attempts: number; timer?: Timer };
 type Incoming = { readonly boot: number; readonly number: number; parts: Uint8Array[]; length: number; timer?: Timer };
 
-/** Like `host.net.open`. Both ends must use it. */
+/**
+ * Opens a datagram socket like `host.net.open`, but one that also carries large messages. Sender and receiver must both
+ * use this function.
+ */
 export function openLarge<M>(host: SocketHost, options: DatagramOptions<M>): DatagramSocket<M> {
   return new LargeSocket(host, options);
 }
@@ -40,7 +48,10 @@ class LargeSocket<M> implements DatagramSocket<M> {
   readonly #socket: DatagramSocket<M | Piece>;
   readonly #outgoing: Map<string, Outgoing> = new Map();
   readonly #incoming: Map<string, Incoming> = new Map();
-  /** The message that `send` is passing on, so that it is measured only once. */
+  /**
+   * The size and encoding of the message that `send` is currently passing to the underlying socket, cached so that they
+   * are computed only once.
+   */
   #sending: { readonly message: M; readonly size: number; readonly bytes: Uint8Array | null } | null = null;
   #number = 0;
 
@@ -103,7 +114,7 @@ class LargeSocket<M> implements DatagramSocket<M> {
       this.#host.mark("pieces.dropped");
       return;
     }
-    // A protocol may repeat a message before its transfer has ended.
+    // Drop a message that is already queued, because a protocol may resend it before its transfer has ended.
     const checksum = crc32(bytes);
     if (queue.some((other) => other.checksum === checksum && other.bytes.length === bytes.length)) return;
     queue.push({ number: ++this.#number, bytes, checksum });
@@ -130,7 +141,7 @@ class LargeSocket<M> implements DatagramSocket<M> {
   #takeAck({ place }: Piece, from: Address): void {
     const outgoing = this.#outgoing.get(keyOf(from));
     if (outgoing === undefined || place.boot !== this.#host.boot.incarnation) return;
-    const { number, bytes } = outgoing.queue[0]!; // an empty queue is removed
+    const { number, bytes } = outgoing.queue[0]!; // An empty queue is removed.
     if (place.number !== number || place.offset !== outgoing.offset) return;
     outgoing.timer?.cancel();
     outgoing.attempts = 0;
@@ -151,7 +162,7 @@ class LargeSocket<M> implements DatagramSocket<M> {
     incoming.length += bytes.length;
     if (incoming.length < place.total) return;
     const whole = concatenate(incoming.parts);
-    // The entry stays until it expires, to acknowledge a repeated last piece.
+    // Free the data but keep the transfer's entry until it expires, so that a resent last piece is acknowledged again.
     incoming.parts = [];
     let message: M;
     try {
@@ -162,7 +173,10 @@ class LargeSocket<M> implements DatagramSocket<M> {
     return this.#options.onMessage(message, from);
   }
 
-  /** The transfer that a piece belongs to; null if a later one has replaced it, or there is no room. */
+  /**
+   * Returns the state of the transfer that a piece belongs to, and creates it if necessary. Returns null if a later
+   * transfer from that sender has replaced it, or if a limit is exceeded.
+   */
   #incomingOf({ boot, number, total }: Piece["place"], key: string): Incoming | null {
     const known = this.#incoming.get(key);
     if (total > MESSAGE_BYTES_MAX || (known === undefined && this.#incoming.size >= SENDERS_MAX)) return null;

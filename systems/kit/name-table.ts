@@ -1,14 +1,14 @@
 /**
- * The names of one encoding, numbered by first appearance.
+ * Numbers the recurring strings of one encoded value, such as the names of replicas, in order of first appearance.
  *
- * An encoding of an operation names an actor or three, that of a state may name thousands: a few are looked up in an
- * array, more in a map.
+ * An operation contains only a few names, but a state may contain thousands. A small table is searched as an array, and
+ * a larger table gets a map.
  */
 
 const SCANNED_MAX = 8;
 
 export class NameTable {
-  // Invariant: #numbers is null or holds the index of every name.
+  // Invariant: `#numbers` is null, or maps every name in `#names` to its position.
   readonly #names: string[] = [];
   #numbers: Map<string, number> | null = null;
 
@@ -16,17 +16,17 @@ export class NameTable {
     return this.#names.length;
   }
 
-  /** The name of a number below `size`. */
+  /** Returns the name with this number, which must be less than `size`. */
   at(number: number): string {
     return this.#names[number]!;
   }
 
-  /** -1 when the name is not here. */
+  /** Returns the number of `name`, or -1 if it is not in the table. */
   numberOf(name: string): number {
     return this.#numbers === null ? this.#names.indexOf(name) : (this.#numbers.get(name) ?? -1);
   }
 
-  /** Adds a name that is not here. */
+  /** Adds a name, which must not be in the table yet. */
   add(name: string): void {
     const { size } = this;
     this.#names.push(name);

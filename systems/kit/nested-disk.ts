@@ -11,7 +11,7 @@ export class NestedDisk {
 
   constructor(life: NestedLife, parent: Disk, directory: string) {
     this.#life = life;
-    // The parent refuses a path that is relative or has "..", so none leads out of the folder.
+    // No path can escape from the folder, because the parent's disk rejects paths that are relative or contain "..".
     const outer = (path: string): string => (path === "/" ? directory : path.startsWith("/") ? directory + path : path);
     const change = (paths: readonly string[], work: () => Promise<void>): Promise<void> =>
       this.#fenced(paths.includes("/") ? refuseRoot : work);
@@ -30,7 +30,10 @@ export class NestedDisk {
     };
   }
 
-  /** After the end of the life: waits for the operations in flight, and closes the files. Never rejects. */
+  /**
+   * Waits for the disk operations in flight, and closes the open files. Called after the nested host has ended. Never
+   * rejects.
+   */
   async release(): Promise<void> {
     if (this.#pendingCount > 0)
       await new Promise<void>((resolve) => {
@@ -73,7 +76,10 @@ export class NestedDisk {
     return never();
   };
 
-  /** Counts an operation as over. True if its caller may learn the result. */
+  /**
+   * Records that a disk operation has completed. Returns true if the nested host is still running, so that the result
+   * may be delivered.
+   */
   #finish(): boolean {
     this.#pendingCount -= 1;
     if (this.#pendingCount === 0) this.#onIdle?.();

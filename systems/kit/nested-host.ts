@@ -1,9 +1,9 @@
 /**
  * A Host within a Host, with its own folder, ports and lifetime. One process can thus run many Raft groups or whole
- * servers, each written as if it had a machine to itself, and end one without the others.
+ * servers, each written as if it had its own machine, and stop one without stopping the others.
  *
- * The clocks, the random stream, marks and properties are the parent's. An observation of the kind K is published as
- * "nested/K" with a label; "nested.life" reports the start and the end.
+ * A nested host shares its parent's clocks, random stream, marks and properties. Its observations of the kind K are
+ * published as "nested/K" with a label, and "nested.life" reports its start and end.
  */
 import { behavioursInheritedFrom } from "../../sim/library-behaviours.ts";
 import type { Boot, Channel, Host, Timer, Timers } from "../../sim/host.ts";
@@ -13,30 +13,50 @@ import { type AddressMap, nestedNet, SAME_ADDRESSES } from "./nested-net.ts";
 
 export type { AddressMap };
 
-/** The observation "nested/K": what the nested program observed as K. `incarnation` is that of the nested host. */
+/**
+ * The record of an observation "nested/K". `data` is what the nested program published as K, and `incarnation` is the
+ * boot number of the nested host.
+ */
 export type Nested<Data> = { readonly label: string; readonly incarnation: number; readonly data: Data };
 
-/** The observation "nested.life": a nested host has started or ended. None follows if it ends with its parent. */
+/**
+ * The record of the observation "nested.life": a nested host has started or ended. No end is reported if the parent
+ * itself stops.
+ */
 export type NestedLifeRecord = {
   readonly label: string;
-  /** Its folder on the parent's disk. */
+  /** The nested host's folder on the parent's disk. */
   readonly directory: string;
   readonly incarnation: number;
   readonly isAlive: boolean;
 };
 
 export type NestOptions = {
-  /** Labels observations, log records and the keys of `agree`. All members of one Raft group have the same label. */
+  /**
+   * Identifies the nested host in observations, log records and the keys of `agree`. All members of one Raft group have
+   * the same label.
+   */
   readonly label: string;
-  /** The parent's folder that becomes "/". The owner creates and removes it; see folders.ts. */
+  /**
+   * The folder on the parent's disk that the nested host sees as "/". The caller creates and removes it (see
+   * folders.ts).
+   */
   readonly directory: string;
-  /** Default: the parent's. A program that is started twice in one boot of the parent needs a higher incarnation. */
+  /**
+   * The boot information of the nested host. Default: the parent's. A program that is started again within one boot of
+   * the parent needs a higher incarnation number.
+   */
   readonly boot?: Boot;
-  /** Default: the parent's. */
+  /** The name of the nested host. Default: the parent's name. */
   readonly name?: string;
-  /** Default: the parent's addresses and ports. */
+  /**
+   * Translates between the nested host's addresses and the parent's. By default, both use the same addresses and ports.
+   */
   readonly addresses?: AddressMap;
-  /** Called after the program has called `exit`, once its folder is free. Default: the parent exits at once. */
+  /**
+   * Called after the nested program has called `exit` and its files are closed. By default, the parent exits at once
+   * instead.
+   */
   readonly onExit?: (reason: string) => void;
 };
 
@@ -44,18 +64,18 @@ export type NestedHost = {
   readonly host: Host;
   readonly isAlive: boolean;
   /**
-   * Ends the nested host at once: timers are cancelled, sockets and connections closed, and pending promises never
-   * settle. Resolves in a later event, when its disk operations are over and its files closed. It may be called
-   * repeatedly, and from a synchronous handler.
+   * Ends the nested host at once: timers are cancelled, sockets and connections are closed, and pending promises never
+   * settle. Resolves in a later event, when its disk operations have completed and its files are closed. It may be
+   * called repeatedly, and from a synchronous handler.
    */
   end(): Promise<void>;
-  /** Calls the program's `onStop` handler. True if the program will exit by itself. */
+  /** Calls the nested program's `onStop` handler. Returns true if the program will exit by itself. */
   stop(): boolean;
 };
 
 /**
- * Throws RangeError unless `directory` is an absolute path below "/". An uncaught error crashes the parent, unless the
- * nested program's `onUncaught` handles it; that handler sees the errors of callbacks and spawned tasks.
+ * Creates a nested host in `parent`. Throws RangeError unless `directory` is an absolute path below "/". An uncaught
+ * error in a callback or a spawned task crashes the parent, unless the nested program's `onUncaught` handles it.
  */
 export function nestHost(parent: Host, options: NestOptions): NestedHost {
   const { label, directory, boot = parent.boot, name = parent.name, addresses = SAME_ADDRESSES, onExit } = options;
@@ -71,7 +91,8 @@ export function nestHost(parent: Host, options: NestOptions): NestedHost {
     if (ended !== null) return ended;
     life.end();
     report(false);
-    // A timer, because a synchronous handler must not queue a microtask.
+    // Release the files from a timer, because `end` may be called from a synchronous handler, which must not queue a
+    // microtask.
     ended = new Promise((resolve) => parent.timers.after(0, () => files.release().then(resolve)));
     return ended;
   };

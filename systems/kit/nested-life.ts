@@ -1,10 +1,16 @@
-/** One life of a nested host: whether it still runs, what it holds of its parent, and where its errors go. */
+/**
+ * The lifetime of a nested host: whether it is still running, which resources of its parent it holds, and its handler
+ * for uncaught errors.
+ */
 import type { Host } from "../../sim/host.ts";
 
-/** A timer, socket, listener, connection or connection attempt of the parent. */
+/**
+ * A resource of the parent that is released when the nested host ends: a timer, socket, listener, connection or
+ * connection attempt.
+ */
 export type Held = { release(): void };
 
-/** What a call returns after the end. */
+/** Returns a promise that never settles. Asynchronous calls return such a promise once the nested host has ended. */
 export function never<T>(): Promise<T> {
   return new Promise<T>(() => {});
 }
@@ -14,7 +20,10 @@ export class NestedLife {
   onUncaught: Parameters<Host["onUncaught"]>[0] | null = null;
   readonly held: Set<Held> = new Set();
 
-  /** Calls the nested program, unless it has ended. An error that it does not handle is left to the parent. */
+  /**
+   * Calls a callback of the nested program, unless the nested host has ended. An error that its `onUncaught` does not
+   * handle propagates to the parent.
+   */
   call<A, B>(callback: (a: A, b: B) => void | Promise<void>, a?: A, b?: B): void | Promise<void> {
     if (!this.isAlive) return;
     if (this.onUncaught === null) return callback(a as A, b as B);

@@ -1,12 +1,20 @@
-/** The network of a nested host: its parent's, under other addresses, until the nested host ends. */
+/**
+ * The network interface of a nested host. It forwards calls to the parent's network and translates addresses, until the
+ * nested host ends.
+ */
 import type { Address, Connection, ConnectionHandlers, Net } from "../../sim/host.ts";
 import { type Held, type NestedLife, never } from "./nested-life.ts";
 
-/** Translates between the addresses that a nested program uses and those of its parent. Each undoes the other. */
+/**
+ * Translates between the addresses that a nested program uses and those of its parent. The two functions are inverses.
+ */
 export type AddressMap = {
-  /** For a destination, and for a port that the program opens (other than 0). */
+  /** Converts a nested address to the parent's. Used for destinations, and for nonzero ports that the program opens. */
   outer(address: Address): Address;
-  /** For the sender of a datagram, and for both ends of a socket or connection. */
+  /**
+   * Converts a parent's address to the nested one. Used for the sender of a datagram, and for both ends of a socket or
+   * connection.
+   */
   inner(address: Address): Address;
 };
 
@@ -74,7 +82,10 @@ export function nestedNet(life: NestedLife, parent: Net, name: string, addresses
   };
 }
 
-/** Returns the connection as the nested program sees it, and its handlers as the parent calls them. */
+/**
+ * Wraps a connection of the parent. Returns the connection for the nested program, and the handlers to register with
+ * the parent.
+ */
 function adopt(
   life: NestedLife,
   outer: Connection,

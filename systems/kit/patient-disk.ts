@@ -1,4 +1,7 @@
-/** A disk on which creating and writing wait while it is full, for an engine that would stop at ENOSPC. */
+/**
+ * Wraps a host's disk so that creating, renaming and writing wait while it is full. It is for storage engines that
+ * would otherwise stop at ENOSPC.
+ */
 import type { Disk, File } from "../../sim/host.ts";
 import { type DiskHost, waitForRoom, writeAt } from "./files.ts";
 
@@ -9,7 +12,7 @@ export function patientDisk(host: DiskHost): Disk {
     read: (range) => file.read(range),
     write: (offset, bytes) => writeAt(host, file, offset, bytes),
     writeAndSync: (offset, bytes) => writeAt(host, file, offset, bytes).then(() => file.sync()),
-    // A part of the bytes may have been appended, so it cannot be repeated.
+    // An append is not retried, because a failed attempt may have written some of the bytes.
     append: (bytes) => file.append(bytes),
     truncate: (length) => file.truncate(length),
     sync: () => file.sync(),

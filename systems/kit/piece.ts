@@ -2,12 +2,15 @@
 import { ByteWriter, getU32 } from "./bytes.ts";
 import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "./checksum.ts";
 
-/** `boot` and `number` name a transfer among those of its sender. */
+/**
+ * The position of a piece. `boot` and `number` identify the transfer at its sender, `offset` is the piece's first byte,
+ * and `total` is the message's length.
+ */
 type Place = { readonly boot: number; readonly number: number; readonly offset: number; readonly total: number };
 
 export class Piece {
   readonly place: Place;
-  /** Null in the acknowledgement of a piece. */
+  /** The data of the piece, or null if this is an acknowledgement. */
   readonly bytes: Uint8Array | null;
 
   constructor(place: Place, bytes: Uint8Array | null) {
@@ -16,7 +19,9 @@ export class Piece {
   }
 }
 
-/** Follows the checksum. With it, it tells a piece from the other messages on the same port. */
+/**
+ * The number that follows a piece's checksum. Together they distinguish a piece from other messages on the same port.
+ */
 const MAGIC = 0x9ec3_71ff;
 
 export function encodePiece({ place, bytes }: Piece): Uint8Array {
@@ -28,7 +33,7 @@ export function encodePiece({ place, bytes }: Piece): Uint8Array {
   return sealChecksum(writer.finish());
 }
 
-/** Returns null for bytes that are not a piece. */
+/** Decodes a piece. Returns null if the bytes are not a valid piece. */
 export function decodePiece(encoded: Uint8Array): Piece | null {
   if (encoded.length < CHECKSUM_BYTES + 4 || getU32(encoded, CHECKSUM_BYTES) !== MAGIC) return null;
   try {

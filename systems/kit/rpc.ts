@@ -1,10 +1,12 @@
 /**
- * Typed calls over datagrams. Each call first fetches a ticket, which names the server's boot and the number of calls
- * that it has run. The server thus knows whether it could have forgotten a call, without a disk or a clock. A ticket for
- * a whole session would save a round trip, but the first call after each restart would fail.
+ * Typed remote calls over datagrams, each executed at most once. A call first fetches a ticket, which identifies the
+ * server's boot and the number of calls that it has run. From the ticket, the server knows whether it could have
+ * forgotten the call, without a disk or a clock. One ticket for a whole session would save a round trip, but the first
+ * call after each restart would fail.
  *
- * Random numbers name the boots of both sides, because addresses are reused and a new data directory counts its
- * incarnations from 1 again. Each side only echoes the other's numbers, so it also works with a peer of 0.6.0.
+ * Both sides identify their boots by random numbers, because addresses are reused and a new data directory counts its
+ * incarnations from 1 again. Each side only echoes the other's numbers, so the protocol is compatible with release
+ * 0.6.0.
  */
 import { libraryBehavioursOn } from "../../sim/library-behaviours.ts";
 import { type Address, DATAGRAM_BYTES_MAX, type Host, type Timer } from "../../sim/host.ts";
@@ -16,38 +18,43 @@ import { warnOfUnknown } from "./unknown-options.ts";
 
 type Methods<M> = { readonly [Name in keyof M]: (...input: never[]) => unknown };
 
-/** The methods as a server implements them. Each may be async. */
+/** The server's implementation of the methods in `M`. Each handler may be async. */
 export type RpcHandlers<M extends Methods<M>> = {
   readonly [Name in keyof M]: (...input: Parameters<M[Name]>) => ReturnType<M[Name]> | Promise<ReturnType<M[Name]>>;
 };
 
-/** The methods as a client calls them. */
+/** The client's view of the methods in `M`. Each returns a promise. */
 export type RpcClient<M extends Methods<M>> = {
   readonly [Name in keyof M]: (...input: Parameters<M[Name]>) => Promise<Awaited<ReturnType<M[Name]>>>;
 };
 
 /** Both sides of a protocol that `rpc` defines. */
 export type Rpc<M extends Methods<M>> = {
-  /** Answers calls until this boot ends. Async handlers run concurrently. */
+  /** Serves calls on `host` until it stops or crashes. Async handlers run concurrently. */
   serve(host: Host, handlers: RpcHandlers<M>): void;
-  /** The methods of the server on the host named `to`. Concurrent calls may run in any order. */
+  /** Returns a client for the server on the host named `to`. Concurrent calls may run in any order. */
   client(host: Host, to: string): RpcClient<M>;
 };
 
 /** The options of `rpc`. */
 export type RpcOptions = {
-  /** A call rejects after this time. Until then, it retries at intervals that grow from 100 ms to 1 s. Default: 1 s. */
+  /**
+   * Time after which a call rejects. Until then, the call is retried at intervals that grow from 100 ms to 1 s.
+   * Default: 1 s.
+   */
   readonly timeoutUs?: number;
-  /** The server stores the replies of this many latest calls, for duplicates. Default: 10,000. */
+  /** Number of recent calls whose replies the server stores, so that it can respond to duplicates. Default: 10,000. */
   readonly repliesMax?: number;
 };
 
 /** The error of a remote call. */
 export class RpcError extends Error {
   /**
-   * "unreachable": the handler did not run, and never will. "thrown": it threw an error with this message, or its
-   * result could not be sent. "unknown": it may have run, or may still run, because the call timed out, or the server
-   * restarted or ran more than `repliesMax` calls meanwhile.
+   * What is known about the call:
+   * - "unreachable": the handler did not run, and never will.
+   * - "thrown": the handler threw an error with this message, or its result could not be sent.
+   * - "unknown": the handler may have run, or may still run. The call timed out, or the server restarted or ran more
+   *   than `repliesMax` calls meanwhile.
    */
   readonly code: "unreachable" | "thrown" | "unknown";
   constructor(code: RpcError["code"], message: string) {
@@ -69,16 +76,23 @@ type Call = (to: Address, name: string, input: unknown[]) => Promise<unknown>;
 
 const RETRY_US_MIN = 100_000;
 const RETRY_US_MAX = 1_000_000;
-/** The rest of a datagram is for the other fields. */
+/**
+ * Maximum size of the arguments or the result as JSON. The rest of a datagram is reserved for the message's other
+ * fields.
+ */
 const VALUE_BYTES_MAX = DATAGRAM_BYTES_MAX - 507;
 const ERROR_LENGTH_MAX = 1_000;
 
 /**
  * Defines remote calls on a port. `names` lists all methods of `M`. A call runs its handler at most once, despite
  * duplicates, late packets and restarts of either side, and exactly once if it resolves. Otherwise it rejects with
- * RpcError. The list of arguments and the result are copied as JSON of at most 65,000 bytes and 1,000 levels; other
- * arguments reject with TypeError or RangeError. A call of `read` takes two round trips: the messages "rpc-hello",
- * "rpc-ticket", "read" with `args`, and "read-reply" with `value`. Each retry begins with "rpc-hello" again.
+ * RpcError.
+ *
+ * The list of arguments and the result are copied as JSON of at most 65,000 bytes and 1,000 levels. Arguments that are
+ * not such JSON reject with TypeError or RangeError.
+ *
+ * A call of a method `read` takes two round trips: the messages "rpc-hello", "rpc-ticket", "read" with `args`, and
+ * "read-reply" with `value`. Each retry begins with "rpc-hello" again.
  */
 export function rpc<M extends Methods<M>>(
   port: number,
@@ -89,7 +103,7 @@ export function rpc<M extends Methods<M>>(
   for (const [name, value] of Object.entries({ port, timeoutUs, repliesMax }))
     if (!Number.isSafeInteger(value) || value < 1)
       throw new RangeError(`rpc(): ${name} must be a positive integer, but is ${value}.`);
-  // The clients of one boot share a socket, so a program may ask for a client at each call.
+  // All clients in one boot of a host share a socket, so a program may create a client for every call.
   const callers = new WeakMap<Host, Call>();
   const warn = (host: Host): void => warnOfUnknown(host, "rpc", options, { names: "timeoutUs repliesMax" });
   return {
@@ -119,7 +133,10 @@ function answerCalls(
   { port, repliesMax }: { readonly port: number; readonly repliesMax: number },
   handle: (request: Message) => Promise<unknown>,
 ): void {
-  /** Those of the latest calls, oldest first. Null while the handler runs. */
+  /**
+   * The results of the latest calls, oldest first, for responding to duplicates. A result is null while its handler
+   * runs.
+   */
   const results = new Map<string, Result | null>();
   const boot = nameBoot(host);
   let calls = 0;
@@ -127,7 +144,8 @@ function answerCalls(
     const { type, id, ticket } = request;
     if (ticket === undefined) return socket.send(from, { type: "rpc-ticket", id, ticket: [boot, calls] });
     const reply = (result: Result): void => socket.send(from, { type: `${type}-reply`, ...result, id });
-    // Clients of 0.6.0 repeat their ids, so only the ticket distinguishes the successive owners of a port.
+    // Clients of release 0.6.0 may reuse call ids, so only the ticket distinguishes successive processes on the same
+    // port.
     const owner = libraryBehavioursOn(host).separatesRpcClients ? `${ticket[0]} ${ticket[1]}` : "";
     const key = `${from.host} ${from.port} ${id} ${owner}`;
     const known = results.get(key);
@@ -171,8 +189,8 @@ function openCaller(host: Host, timeoutUs: number): Call {
       let retryUs = RETRY_US_MIN;
       let isAsking = true;
       const sendCall = (): void => socket.send(to, { type: name, args, id, ticket: ticket! });
-      // A retry first asks for a ticket again. On a slow link, those small messages queue behind the call and its
-      // reply, so the call is resent only after its last copy has left the link.
+      // A retry first requests a ticket again. On a slow link, that small exchange queues behind the call and its
+      // reply, so the call is resent only after its previous copy has left the link.
       const sendAndRetry = (): void => {
         if (isAsking) socket.send(to, { type: "rpc-hello", id });
         else sendCall();
@@ -196,12 +214,13 @@ function openCaller(host: Host, timeoutUs: number): Call {
         if (reply.ticket === undefined) return end(reply);
         if (!isAsking) return;
         isAsking = false;
-        // With a second ticket, the call could run in two boots.
+        // Keep only the first ticket. With a second ticket, the call could run in two boots of the server.
         if (ticket === undefined) {
           [ticket, retryUs] = [reply.ticket, RETRY_US_MIN];
           return sendAndRetry();
         }
-        // The call may have arrived just before the hello, so its handler gets some time.
+        // Wait briefly before resending. The call may have arrived just before the ticket request, and its handler may
+        // still be running.
         resend?.cancel();
         resend = host.timers.after(retryUs >> 2, sendCall);
       });
@@ -209,25 +228,34 @@ function openCaller(host: Host, timeoutUs: number): Call {
     });
 }
 
-/** 53 random bits. */
+/**
+ * Returns an identifier for this boot of the host: 53 random bits, or the incarnation number in the legacy mode of
+ * older repros.
+ */
 function nameBoot(host: Host): number {
   if (!libraryBehavioursOn(host).separatesRpcClients) return host.boot.incarnation;
   return (host.random.uint32() >>> 11) * 0x1_0000_0000 + host.random.uint32();
 }
 
-/** So many such items fit into a datagram, even if each character needs an escape of six bytes. */
+/**
+ * Limits for values that `copy` passes without a JSON round trip. This many items of this many characters fit into a
+ * datagram, even if every character needs a six-byte escape.
+ */
 const SHORT = { items: 16, characters: 500 };
 
-/** Whether JSON would return the value as it is. */
+/** Returns true for a short string or another primitive that a JSON round trip would not change. */
 function isShort(value: unknown): boolean {
   if (typeof value === "string") return value.length <= SHORT.characters;
   return value === null || typeof value === "boolean" || (Number.isFinite(value) && !Object.is(value, -0));
 }
 
-/** A call or a reply may be resent later, and some runs, such as those of older repros, pass it by reference. */
+/**
+ * Validates a value as JSON and copies it. The copy is needed because a call or reply may be resent later, and some
+ * runs pass messages by reference.
+ */
 function copy<T>(value: T, what: string, depthMax?: number): T {
   if (value === undefined || isShort(value)) return value;
-  // Spreading turns a hole into undefined, which JSON must refuse.
+  // Spreading turns holes in the array into `undefined`, so a sparse array goes on to `strictJson`, which rejects it.
   const items = Array.isArray(value) && value.length <= SHORT.items && !("toJSON" in value) ? [...value] : null;
   if (items?.every(isShort)) return items as T;
   const text = strictJson(value, what, undefined, depthMax);
@@ -235,7 +263,10 @@ function copy<T>(value: T, what: string, depthMax?: number): T {
   return JSON.parse(text);
 }
 
-/** A handler may throw anything, also an object that has no conversion to text. */
+/**
+ * Returns the message of a thrown value. A handler may throw anything, even an object that cannot be converted to a
+ * string.
+ */
 function messageOf(error: unknown): string {
   const message: unknown = Object(error).message ?? error;
   return typeof message === "string" ? message : shown(message);

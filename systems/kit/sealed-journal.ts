@@ -1,9 +1,10 @@
 /**
- * The files of `openJournal`, which distinguish damage from the traces of a crash.
+ * The file format of `openJournal`, which distinguishes disk damage from a write that a crash interrupted.
  *
- * A power loss can keep any sectors of an unsynced write, so intact records after a broken one prove nothing. A seal
- * does: it is written only after a sync has completed, so all bytes before it were durable. Snapshots are synced before
- * they get their name, and end with a seal too. Format 1, of 0.6.0, begins with an empty record and has no seals.
+ * A power loss can keep any sectors of an unsynced write, so intact records after a broken record do not prove damage.
+ * A seal does: it is a frame that is written only after a sync has completed, so all bytes before it were durable. A
+ * snapshot is synced before it is renamed into place, and also ends with a seal. Format 1, from release 0.6.0, begins
+ * with an empty record and has no seals.
  */
 import type { Host } from "../../sim/host.ts";
 import { getU32 } from "./bytes.ts";
@@ -11,10 +12,16 @@ import { readFile, replaceFile } from "./files.ts";
 import { FRAME_HEADER, frame, payloadAt } from "./frame.ts";
 import { hasJournal, namesOf, numbersOf } from "./journal.ts";
 
-/** The first record of a snapshot. No JSON begins with "#", so 0.6.0 refuses this format. */
+/**
+ * The first record of a snapshot, which names the format. No JSON text begins with "#", so release 0.6.0 rejects such a
+ * file.
+ */
 export const FORMAT = "#format 2";
 
-/** It has the number of its file, because a power loss may expose the blocks of a removed one. */
+/**
+ * Returns the seal, the frame that marks all earlier bytes of a file as synced. It contains the file's number, because
+ * a power loss may expose blocks of a removed file.
+ */
 export function sealOf(number: number): Uint8Array {
   return frame(new TextEncoder().encode(`#${number}`));
 }
@@ -22,22 +29,25 @@ export function sealOf(number: number): Uint8Array {
 type Frame = { readonly offset: number; readonly text: string };
 type Contents = {
   readonly name: string;
-  /** Null for a missing file. */
+  /** The contents of the file, or null if the file is missing. */
   readonly bytes: Uint8Array | null;
   readonly frames: readonly Frame[];
-  /** The first byte that belongs to no intact frame, or the length. */
+  /** The length of the file's intact prefix: the offset of the first damaged frame, or the file's length. */
   readonly intactBytes: number;
-  /** The end of the last seal, or 0. */
+  /** The offset at which the file's last seal ends, or 0 if it has none. All bytes before it were synced. */
   readonly sealedBytes: number;
 };
 
-/** Returns the stored records as JSON. Unless `skipsDamage`, it rejects a damaged folder without changing it. */
+/**
+ * Loads the stored records as JSON texts. Unless `skipsDamage` is set, it rejects if a file is damaged, and leaves the
+ * files unchanged.
+ */
 export async function loadSealed(
   host: Host,
   names: readonly string[],
   { folder, skipsDamage }: { readonly folder: string; readonly skipsDamage: boolean },
 ): Promise<string[]> {
-  // Older files only await their removal.
+  // Load only the newest pair of files. Older pairs are obsolete, and will be removed.
   const number = numbersOf(names).at(-1) ?? 0;
   if (number === 0) return [];
   const read = async (name: string): Promise<Contents> => scan(name, number, await readFile(host, `${folder}/${name}`));
@@ -62,7 +72,7 @@ export async function loadSealed(
         "Replace the folder with a backup, or open it once with skipsDamage: true to go on with the intact records.",
     );
   if (isTorn) host.mark(`${folder.slice(1)}.torn-file`);
-  // Without seals, the cause may be a crash or damage.
+  // The old format has no seals, so a torn or missing journal may be due to a crash or to damage. Warn in either case.
   if (isOld && (isTorn || hasNoJournal) && !damage.includes(journal)) damage.push(journal);
   if (isTorn && !damage.includes(journal))
     host.log(`${folder}/${journal.name} ends with an unfinished write, which is discarded.`);
@@ -76,7 +86,7 @@ export async function loadSealed(
   return [...snapshot.frames, ...durable].map(({ text }) => text).filter((text) => text !== "" && text[0] !== "#");
 }
 
-/** Finds all intact frames, also those after damage. */
+/** Finds all intact frames in a file, including frames after damaged bytes. */
 function scan(name: string, number: number, bytes: Uint8Array | null): Contents {
   const frames: Frame[] = [];
   const decoder = new TextDecoder();
@@ -84,7 +94,8 @@ function scan(name: string, number: number, bytes: Uint8Array | null): Contents 
   let sealedBytes = 0;
   for (let offset = 0; bytes !== null && offset + FRAME_HEADER <= bytes.length; ) {
     const end = offset + FRAME_HEADER + getU32(bytes, offset);
-    // JSON has no zero byte. Without this test, the search would compute a long checksum for many offsets in garbage.
+    // Skip a candidate frame that contains a zero byte, which JSON never has. Otherwise, searching damaged data would
+    // compute a long checksum at many offsets.
     const isText = end <= bytes.length && !bytes.subarray(offset + FRAME_HEADER, end).includes(0);
     const payload = isText ? payloadAt(bytes, offset) : null;
     if (payload !== null) {

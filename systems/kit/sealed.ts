@@ -1,14 +1,17 @@
-/** Messages and files that consist of a CRC-32 and a value of some shape, which may begin with a version. */
+/**
+ * Encodes messages and files as a CRC-32 followed by a value, which a `Shape` describes. The value may begin with a
+ * version byte.
+ */
 import type { Codec } from "../../sim/host.ts";
 import { ByteWriter } from "./bytes.ts";
 import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "./checksum.ts";
 import { DecodeError } from "./decode-error.ts";
 import type { Shape } from "./shape.ts";
 
-/** The bytes are intact, but another version of the format has written them. */
+/** Thrown if the bytes are intact, but were written in another version of the format. */
 export class VersionError extends DecodeError {}
 
-/** The value after a byte that holds the version of its format. */
+/** Returns a shape that writes a version byte before the value. Reading another version throws VersionError. */
 export function withVersion<T>(version: number, shape: Shape<T>): Shape<T> {
   return {
     size: (value) => 1 + shape.size(value),
@@ -24,7 +27,10 @@ export function withVersion<T>(version: number, shape: Shape<T>): Shape<T> {
   };
 }
 
-/** The value after the CRC-32 of its bytes. For a shape that has no size, pass an estimate. */
+/**
+ * Encodes a value, preceded by the CRC-32 of its bytes. If the shape cannot compute its size, pass an estimate as
+ * `size`.
+ */
 export function seal<T>(shape: Shape<T>, value: T, size: number = shape.size(value)): Uint8Array {
   const writer = new ByteWriter(CHECKSUM_BYTES + size);
   writer.skip(CHECKSUM_BYTES);
@@ -32,7 +38,7 @@ export function seal<T>(shape: Shape<T>, value: T, size: number = shape.size(val
   return sealChecksum(writer.finish());
 }
 
-/** Throws DecodeError for bytes that `seal` cannot have returned. */
+/** Verifies the checksum and decodes the value that `seal` has encoded. Throws DecodeError for invalid bytes. */
 export function unseal<T>(shape: Shape<T>, bytes: Uint8Array): T {
   const reader = openChecksum(bytes);
   const value = shape.read(reader);

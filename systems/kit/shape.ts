@@ -1,23 +1,27 @@
 /**
- * Shapes: one description of a value gives its size, its bytes and its validation. Fields and variants are written in
- * the order of their declaration, so a stored format may only gain variants at the end.
+ * A shape describes the binary encoding of a type: it computes a value's size, and writes, reads and validates the
+ * value. Fields and variants are encoded in the order of their declaration, so a stored format may gain variants only
+ * at the end.
  */
 import { type Bytes, bytesOfArray } from "./byte-string.ts";
 import { ByteReader, ByteWriter } from "./bytes.ts";
 import { sizeOfText, sizeOfUint } from "./sizes.ts";
 
 export type Shape<T> = {
-  /** The number of bytes that `write` writes. The shapes of this file throw RangeError for a value of another shape. */
+  /**
+   * Returns the number of bytes that `write` needs for the value. The shapes in this file also validate the value here,
+   * and throw RangeError if it does not fit.
+   */
   size(value: T): number;
   write(writer: ByteWriter, value: T): void;
-  /** Throws DecodeError. */
+  /** Reads one value. Throws DecodeError for invalid bytes. */
   read(reader: ByteReader): T;
 };
 
 export type Fields<T> = { readonly [Name in keyof T]-?: Shape<T[Name]> };
 
 const NOT_A_BYTE = /[\u0100-\uffff]/;
-/** Below this length, a loop is faster than the call of a regular expression. */
+/** Maximum length of a string that is checked with a loop. For longer strings, a regular expression is faster. */
 const SCANNED_MAX = 24;
 const SHORT_BYTES_MAX = 1_024;
 
@@ -25,7 +29,7 @@ function refuse(expected: string): never {
   throw new RangeError(`Expected ${expected}.`);
 }
 
-/** An integer from 0 to 2^53 - 1. */
+/** The encoding of an integer from 0 to 2^53 - 1, with a variable length. */
 export const UINT: Shape<number> = {
   size: (value) => (Number.isSafeInteger(value) && value >= 0 ? sizeOfUint(value) : refuse("an integer from 0")),
   write: (writer, value) => writer.uint(value),
@@ -57,7 +61,7 @@ function isByteString(value: string): boolean {
   return bits < 256;
 }
 
-/** A byte string of at most this length. */
+/** Returns the shape of a byte string of at most `lengthMax` bytes. */
 export function bytesUpTo(lengthMax: number): Shape<Bytes> {
   return {
     size: (value) => {
@@ -90,7 +94,10 @@ export function nullable<T>(shape: Shape<T>): Shape<T | null> {
   };
 }
 
-/** A last field that may be left out. Nothing may follow it in the bytes, so a message can gain one. */
+/**
+ * Returns the shape of an optional last field, which takes no bytes if it is undefined. Nothing may be encoded after
+ * it. It lets an existing message gain a field.
+ */
 export function trailing<T>(shape: Shape<T>): Shape<T | undefined> {
   return {
     size: (value) => (value === undefined ? 0 : shape.size(value)),
@@ -103,7 +110,10 @@ export function trailing<T>(shape: Shape<T>): Shape<T | undefined> {
 
 const COUNT: Shape<number> = { ...UINT, size: sizeOfUint, read: (reader) => reader.count("the length of a list", 1) };
 
-/** A list after its length, which has the shape `count`. Each item must take at least one byte. */
+/**
+ * Returns the shape of a list: its length, encoded with `count`, and then its items. Each item must take at least one
+ * byte.
+ */
 export function listOf<T>(shape: Shape<T>, count: Shape<number> = COUNT): Shape<readonly T[]> {
   return {
     size: (items) => {
@@ -124,12 +134,12 @@ export function listOf<T>(shape: Shape<T>, count: Shape<number> = COUNT): Shape<
   };
 }
 
-/** A value that is always the same, and so takes no bytes. */
+/** Returns the shape of a constant value, which takes no bytes. */
 export function constant<const T>(value: T): Shape<T> {
   return { size: () => 0, write: () => {}, read: () => value };
 }
 
-/** A value that is written as another one. */
+/** Returns a shape that converts a value with `toStored` before writing, and with `fromStored` after reading. */
 export function converted<T, Stored>(
   shape: Shape<Stored>,
   toStored: (value: T) => Stored,
@@ -142,7 +152,9 @@ export function converted<T, Stored>(
   };
 }
 
-/** Passes each value that is read to `check`, which refuses an invalid one with `reader.fail`. */
+/**
+ * Returns a shape that passes each decoded value to `check`, which rejects an invalid value by calling `reader.fail`.
+ */
 export function checked<T>(shape: Shape<T>, check: (value: T, reader: ByteReader) => void): Shape<T> {
   const read = (reader: ByteReader): T => {
     const value = shape.read(reader);
@@ -152,7 +164,10 @@ export function checked<T>(shape: Shape<T>, check: (value: T, reader: ByteReader
   return { ...shape, read };
 }
 
-/** One of at most 256 strings. */
+/**
+ * Returns the shape of an enumeration of at most 256 strings. A string is encoded as its position in `names`, in one
+ * byte.
+ */
 export function oneOf<const T extends string>(names: readonly T[]): Shape<T> {
   return {
     size: (name) => (names.includes(name) ? 1 : refuse(`one of ${names.join(", ")}`)),
@@ -163,18 +178,21 @@ export function oneOf<const T extends string>(names: readonly T[]): Shape<T> {
 
 type Loose = Record<string, unknown>;
 
-/** An object with these fields. */
+/** Returns the shape of an object with these fields, which are encoded in order. */
 export function struct<T>(fields: Fields<T>): Shape<T> {
   return structOf(fields as Fields<Loose>, {}) as Shape<T>;
 }
 
-/** Each object that is read begins with the properties of `fixed`, which take no bytes. */
+/**
+ * Returns the shape of an object with `fields`. Each decoded object also starts with the constant properties in
+ * `fixed`, which take no bytes.
+ */
 function structOf(fields: Fields<Loose>, fixed: Record<string, string>): Shape<Loose> {
   const entries = Object.entries(fields);
   try {
     return compileStruct(entries, fixed);
   } catch (error) {
-    // The process forbids code generation from strings.
+    // EvalError means that the process forbids code generation from strings, so fall back to loops.
     if (!(error instanceof EvalError)) throw error;
     return {
       size: (value) => {
@@ -192,7 +210,7 @@ function structOf(fields: Fields<Loose>, fixed: Record<string, string>): Shape<L
   }
 }
 
-/** Gives a struct its own code, so that each property access and each call in it is monomorphic. */
+/** Generates code specifically for one struct, so that each property access and call in it is monomorphic. */
 function compileStruct(entries: readonly [string, Shape<unknown>][], fixed: Record<string, string>): Shape<Loose> {
   const each = (code: (shape: string, key: string) => string): string =>
     entries.map(([name], i) => code(`s${i}`, JSON.stringify(name))).join("");
@@ -212,12 +230,18 @@ function compileStruct(entries: readonly [string, Shape<unknown>][], fixed: Reco
 type Variant<T, Tag extends keyof T, Name> = T extends unknown ? (Name extends T[Tag] ? Omit<T, Tag> : never) : never;
 type Variants<T, Tag extends keyof T> = { readonly [Name in T[Tag] & string]: Fields<Variant<T, Tag, Name>> };
 
-/** Objects that differ by their field `kind`: for each kind, its other fields. */
+/**
+ * Returns the shape of a union of objects that the field `kind` discriminates. `variants` gives the other fields of
+ * each kind.
+ */
 export function union<T extends { readonly kind: string }>(variants: Variants<T, "kind">): Shape<T> {
   return choice((value) => value?.kind, structsOf<T>("kind", variants));
 }
 
-/** The same as `union`, for objects that differ by their field `type`. */
+/**
+ * Returns the shape of a union of objects that the field `type` discriminates. `variants` gives the other fields of
+ * each type.
+ */
 export function unionByType<T extends { readonly type: string }>(variants: Variants<T, "type">): Shape<T> {
   return choice((value) => value?.type, structsOf<T>("type", variants));
 }
@@ -227,7 +251,10 @@ function structsOf<T>(tag: string, variants: object): Record<string, Shape<T>> {
   return Object.fromEntries(structs);
 }
 
-/** One of several shapes, selected by `nameOf`. A byte before it holds its position. */
+/**
+ * Returns a shape that encodes a value with the entry of `named` that `nameOf` selects. A leading byte stores that
+ * entry's position.
+ */
 export function choice<T>(nameOf: (value: T) => string, named: Record<string, Shape<T>>): Shape<T> {
   const names = Object.keys(named);
   const shapes = Object.values(named);
@@ -247,14 +274,14 @@ export function choice<T>(nameOf: (value: T) => string, named: Record<string, Sh
   };
 }
 
-/** Throws RangeError for a value that does not have the shape. */
+/** Encodes a value. Throws RangeError if it does not fit the shape. */
 export function encode<T>(shape: Shape<T>, value: T): Uint8Array {
   const writer = new ByteWriter(shape.size(value));
   shape.write(writer, value);
   return writer.finish();
 }
 
-/** Throws DecodeError for bytes that `encode` cannot have returned. */
+/** Decodes a value that `encode` has written. Throws DecodeError for invalid or trailing bytes. */
 export function decode<T>(shape: Shape<T>, bytes: Uint8Array): T {
   const reader = new ByteReader(bytes);
   const value = shape.read(reader);

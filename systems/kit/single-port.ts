@@ -1,9 +1,9 @@
 /**
- * Carries all datagram ports of a program over one real port, between hosts that are named by their address
- * ("10.0.0.1:7100"). Nodes can then join a cluster without a table of names, and several can share a machine.
+ * Multiplexes all datagram ports of a program over one real port. Hosts are named by their address ("10.0.0.1:7100"),
+ * so nodes can join a cluster without a table of names, and several nodes can share a machine.
  *
- * Each datagram names its cluster, its sender and both inner ports. The cluster's name keeps apart programs that were
- * given each other's addresses by mistake; it does not authenticate anything.
+ * Each datagram carries its cluster's name, its sender, and the virtual source and destination ports. The cluster's
+ * name separates programs that were given each other's addresses by mistake. It does not authenticate anything.
  */
 import { type Address, type Codec, type DatagramOptions, type Host, type Net, NetError } from "../../sim/host.ts";
 import { ByteWriter } from "./bytes.ts";
@@ -11,9 +11,9 @@ import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "./checksum.ts";
 import { demand, demandLike } from "./demands.ts";
 
 export type SinglePortOptions = {
-  /** The real port. */
+  /** The real UDP port that carries all datagrams of the host. */
   readonly port: number;
-  /** The address at which the other hosts reach that port. It becomes the host's name. */
+  /** The "host:port" address at which other hosts reach the real port. It becomes the host's name. */
   readonly name: string;
   /** Datagrams with another cluster name are dropped. The name authenticates nothing. */
   readonly cluster: string;
@@ -29,7 +29,7 @@ type Envelope = {
 const PORT_MAX = 65_535;
 const FREE_PORT_MIN = 49_152;
 
-/** Parses "host:port"; null for any other text. The host is an IPv4 address or a name. */
+/** Parses "host:port", where the host is an IPv4 address or a name. Returns null for any other text. */
 export function readAddress(text: string): Address | null {
   const match = /^([a-z0-9_][a-z0-9._-]{0,252}):([1-9]\d{0,4})$/i.exec(text);
   return match === null || Number(match[2]) > PORT_MAX ? null : { host: match[1]!, port: Number(match[2]) };

@@ -1,4 +1,7 @@
-/** How many bytes the methods of ByteWriter write, for codecs that give the size of a message without encoding it. */
+/**
+ * Computes how many bytes the methods of ByteWriter write, so that a codec can report a message's size without encoding
+ * it.
+ */
 import { utf8Length } from "./text.ts";
 
 export function sizeOfUint(value: number): number {

@@ -1,20 +1,25 @@
 /**
- * A map in the order of its keys. Each search starts where the previous one ended, so ascending keys take constant time
- * and stay within the processor's cache, which those of a large hash table do not.
+ * A map that is sorted by its byte-string keys. Each search starts where the previous search ended, so access in
+ * ascending order takes constant time and, unlike a large hash table, stays in the CPU cache.
  */
 import type { Bytes } from "./byte-string.ts";
 
-/** An insertion moves at most this many entries. */
+/** Maximum number of entries in a leaf, which also limits how many entries an insertion moves. */
 const LEAF_ENTRIES_MAX = 256;
 
 type Leaf<Value> = { readonly keys: Bytes[]; readonly values: Value[] };
 
 export class SortedMap<Value> {
-  /** In order. A leaf is empty only if it is the only one. */
+  /** The leaves, in key order. A leaf is empty only if the whole map is. */
   readonly #leaves: Leaf<Value>[] = [{ keys: [], values: [] }];
-  /** Between each leaf and the next: at or above all keys of the one, and below those of the other. */
+  /**
+   * The separators between leaves. `#bounds[i]` is at least every key of leaf i, and less than every key of leaf i + 1.
+   */
   readonly #bounds: Bytes[] = [];
-  /** The leaf of the latest search, and the number of smaller keys in it. */
+  /**
+   * The index of the leaf in which the latest search ended. `#place` is the number of keys in that leaf below the
+   * searched key.
+   */
   #at = 0;
   #place = 0;
 
@@ -22,7 +27,7 @@ export class SortedMap<Value> {
     return this.#seek(key) ? this.#leaves[this.#at]!.values[this.#place] : undefined;
   }
 
-  /** Returns the value that it replaces. */
+  /** Sets the value of a key. Returns the previous value, or undefined if the key is new. */
   set(key: Bytes, value: Value): Value | undefined {
     const isFound = this.#seek(key);
     const { keys, values } = this.#leaves[this.#at]!;
@@ -41,7 +46,7 @@ export class SortedMap<Value> {
     return old;
   }
 
-  /** Returns the value that it removes. */
+  /** Removes a key. Returns its value, or undefined if it was absent. */
   delete(key: Bytes): Value | undefined {
     if (!this.#seek(key)) return undefined;
     const { keys, values } = this.#leaves[this.#at]!;
@@ -54,7 +59,10 @@ export class SortedMap<Value> {
     return remove(values, this.#place);
   }
 
-  /** From `start` to below `end` (null: no bound), until `visit` returns false. It must not add or delete keys. */
+  /**
+   * Visits the keys from `start` up to but excluding `end` (null means no limit), until `visit` returns false. `visit`
+   * must not add or delete keys.
+   */
   scan(
     start: Bytes,
     end: Bytes | null,
@@ -62,7 +70,7 @@ export class SortedMap<Value> {
     isBackward: boolean = false,
   ): void {
     const leaves = this.#leaves;
-    // U+0100 is in no byte string.
+    // U+0100 sorts after every byte string, so it stands for an unlimited `end`.
     this.#seek(isBackward ? (end ?? "\u0100") : start);
     const first = this.#at;
     const place = this.#place;
@@ -77,12 +85,12 @@ export class SortedMap<Value> {
     }
   }
 
-  /** A copy. */
+  /** Returns a new array with all keys in order. */
   keys(): Bytes[] {
     return this.#leaves.flatMap(({ keys }) => keys);
   }
 
-  /** Returns whether the map has the key. */
+  /** Moves the search position to `key`, or to where it would be inserted. Returns true if the map has the key. */
   #seek(key: Bytes): boolean {
     const bounds = this.#bounds;
     let { keys } = this.#leaves[this.#at]!;
@@ -111,7 +119,7 @@ function countBelow(keys: readonly Bytes[], key: Bytes): number {
   return low;
 }
 
-/** Near the ends of an array, these two avoid the cost of calling `splice`. */
+/** Inserts an item at `place`. Near the end of the array, a loop is faster than `splice`. */
 function insert<T>(items: T[], place: number, item: T): void {
   if (items.length - place > 8) items.splice(place, 0, item);
   else for (let i = items.push(item) - 1; i >= place; i--) items[i] = i > place ? items[i - 1]! : item;

@@ -1,18 +1,28 @@
-/** JSON for values that must come back as they were. `JSON.stringify` silently turns a Map into {} and NaN into null. */
+/**
+ * Serializes JSON, but rejects values that would not survive a round trip. `JSON.stringify` silently turns a Map into
+ * {} and NaN into null.
+ */
 import { libraryBehavioursOn } from "../../sim/library-behaviours.ts";
 import type { Host } from "../../sim/host.ts";
 
-/** Returns what to write for a value. `converted` has been through `toJSON`. */
+/**
+ * Returns the value to serialize in place of `given`. `converted` is that value after its `toJSON` method. Call
+ * `refuse` to reject the value.
+ */
 export type Replacer = (given: unknown, converted: unknown, refuse: (found: string) => never) => unknown;
 
-/** For new values of `rpc` and journals. Far deeper ones overflow the stack, at a depth that varies between calls. */
+/**
+ * Returns the maximum nesting depth of new values in `rpc` and journals. Much deeper values would overflow the stack,
+ * at a depth that varies between calls.
+ */
 export function depthMaxOn(host: Host): number {
   return libraryBehavioursOn(host).limitsJsonDepth ? 1_000 : Infinity;
 }
 
 /**
- * Throws TypeError, which begins with the plural `what`, if JSON would change a value, and RangeError for more than
- * `depthMax` levels of arrays and objects. It omits undefined fields.
+ * Serializes a value as JSON, omitting undefined fields. Throws TypeError if JSON would change the value, and
+ * RangeError for more than `depthMax` levels of arrays and objects. `what` is a plural noun phrase that begins the
+ * error message.
  */
 export function strictJson(
   value: unknown,
@@ -20,7 +30,7 @@ export function strictJson(
   replace: Replacer = (given) => given,
   depthMax: number = Infinity,
 ): string {
-  /** The objects from the root to the present value, and the key that is being written in each. */
+  /** The path from the root to the current value: each enclosing object, and the key that is being written in it. */
   const [holders, keys]: [object[], string[]] = [[], []];
   const refuse = (found: string): never => {
     const place = holders.length > 1 ? ` at ${JSON.stringify(keys.slice(1, holders.length).join("."))}` : "";
@@ -40,7 +50,10 @@ export function strictJson(
   return text ?? refuse("undefined");
 }
 
-/** Names a value that JSON cannot hold, such as "NaN" or "a Map". Null for any other, whatever its members are. */
+/**
+ * Describes a value that JSON cannot represent, such as "NaN" or "a Map". Returns null for other values, without
+ * examining their members.
+ */
 export function nonJsonName(value: unknown): string | null {
   if (value === null || typeof value === "string" || typeof value === "boolean" || Array.isArray(value)) return null;
   if (typeof value === "number" || value === undefined) return Number.isFinite(value) ? null : `${value}`;

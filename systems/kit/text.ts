@@ -1,15 +1,15 @@
 /**
- * Text in the systems: one order, and one form as bytes.
+ * Defines the order and the byte encoding of strings for all built-in systems.
  *
- * The form is UTF-8 in which a lone surrogate is written as three bytes (WTF-8), so that every JavaScript string comes
- * back as it was. Reading accepts nothing else, so equal bytes mean equal text.
+ * The encoding is UTF-8 in which a lone surrogate takes three bytes (WTF-8), so that every JavaScript string survives a
+ * round trip. Decoding accepts no other form, so equal strings have equal bytes.
  */
 import { DecodeError } from "./decode-error.ts";
 
-/** Below this many characters, calling the decoder costs more than putting the text together. */
+/** Length up to which a JavaScript loop handles a string faster than a call of native code, such as TextDecoder. */
 const SHORT_TEXT = 32;
 const ASCII_DECODER = new TextDecoder();
-/** From this many characters on, native code writes ASCII faster than a loop. */
+/** Minimum length from which TextEncoder writes ASCII faster than a loop. */
 const LONG_TEXT = 200;
 const ASCII = /^[^\u0080-\uffff]*$/;
 const ASCII_ENCODER = new TextEncoder();
@@ -23,18 +23,22 @@ export function compareText(a: string, b: string): number {
     const x = a.charCodeAt(i);
     const y = b.charCodeAt(i);
     if (x !== y) return codePointRank(x) - codePointRank(y);
-    // Native code is faster on a long common prefix, and has the same order for all but surrogates.
+    // After a long common prefix, use the faster native comparison. It gives the same order unless a string has
+    // surrogates.
     if (i === SHORT_TEXT && !SURROGATE.test(a) && !SURROGATE.test(b)) return a < b ? -1 : 1;
   }
   return a.length - b.length;
 }
 
-/** Surrogates stand for code points above all single units, so they rank above 0xe000 to 0xffff. */
+/**
+ * Returns the sort rank of a UTF-16 code unit. Surrogates encode code points above 0xffff, so they must rank above the
+ * units 0xe000 to 0xffff.
+ */
 function codePointRank(unit: number): number {
   return unit >= 0xd800 && unit <= 0xdfff ? unit + 0x10000 : unit;
 }
 
-/** The number of bytes that writeText needs. */
+/** Returns the length of a string in UTF-8, which is the number of bytes that `writeText` needs. */
 export function utf8Length(value: string): number {
   if (value.length > SHORT_TEXT && ASCII.test(value)) return value.length;
   let size = 0;
@@ -50,7 +54,7 @@ export function utf8Length(value: string): number {
   return size;
 }
 
-/** Writes the text at an offset of bytes that have room for it; returns where it ends. */
+/** Writes a string as UTF-8 at `offset`, and returns the offset after it. `bytes` must be large enough. */
 export function writeText(bytes: Uint8Array, offset: number, value: string): number {
   if (value.length >= LONG_TEXT && ASCII.test(value))
     return offset + ASCII_ENCODER.encodeInto(value, bytes.subarray(offset)).written;
@@ -61,7 +65,7 @@ export function writeText(bytes: Uint8Array, offset: number, value: string): num
       bytes[at++] = unit;
       continue;
     }
-    const point = value.codePointAt(i)!; // i is below the length
+    const point = value.codePointAt(i)!; // `i` is less than the length.
     if (point > 0xffff) i += 1;
     at = writeCodePoint(bytes, at, point);
   }
@@ -85,7 +89,10 @@ function writeCodePoint(bytes: Uint8Array, offset: number, point: number): numbe
   return at;
 }
 
-/** Reads bytes[start, end), which must be there. Throws DecodeError, in which `what` names the text. */
+/**
+ * Decodes `bytes[start, end)` as UTF-8. The range must be within the array. Throws DecodeError for invalid bytes, using
+ * `what` to name the text.
+ */
 export function readText(bytes: Uint8Array, start: number, end: number, what: string): string {
   const ascii = readAscii(bytes, start, end);
   if (ascii !== null) return ascii;
@@ -111,7 +118,7 @@ export function readText(bytes: Uint8Array, start: number, end: number, what: st
   return parts.length === 1 ? parts[0]! : parts.join("");
 }
 
-/** Null when the text is not all ASCII. */
+/** Decodes `bytes[start, end)` as ASCII. Returns null if any byte is not ASCII. */
 export function readAscii(bytes: Uint8Array, start: number, end: number): string | null {
   if (!isAscii(bytes, start, end)) return null;
   if (end - start > SHORT_TEXT) return ASCII_DECODER.decode(bytes.subarray(start, end));
@@ -122,14 +129,17 @@ export function readAscii(bytes: Uint8Array, start: number, end: number): string
   return text;
 }
 
-/** V8 compiles this loop during a long text. If code followed it, every short text would then deoptimize there. */
+/**
+ * Returns true if all bytes in the range are ASCII. It is a separate function because V8 optimizes the loop during a
+ * long text, and every short text would then deoptimize at any code after the loop.
+ */
 function isAscii(bytes: Uint8Array, start: number, end: number): boolean {
   for (let i = start; i < end; i++) if (bytes[i]! >= 0x80) return false;
   return true;
 }
 
 function sizeOfCodePoint(bytes: Uint8Array, at: number, end: number, what: string): number {
-  const first = bytes[at]!; // the caller checked at < end
+  const first = bytes[at]!; // The caller has checked that `at < end`.
   const size = first < 0x80 ? 1 : first >= 0xf0 ? 4 : first >= 0xe0 ? 3 : 2;
   if ((size > 1 && (first < 0xc2 || first > 0xf4)) || at + size > end)
     throw new DecodeError(at, `${what} is not UTF-8.`);

@@ -1,9 +1,15 @@
-/** Misspelt options are logged and not refused, because callers may pass objects that have further fields. */
+/**
+ * Warns about misspelt options. They are logged rather than rejected, because callers may pass objects with additional
+ * fields.
+ */
 import type { Host } from "../../sim/host.ts";
 
 type Unlisted<Key, Names> = Key extends string ? (Names extends `${string}${Key}${string}` ? never : Key) : never;
 
-/** Known are the words of `names` and the keys of `defaults`. A call that omits a key of `T` does not compile. */
+/**
+ * Logs a warning for the keys of `given` that are neither words of `known.names` nor keys of `known.defaults`. A call
+ * does not compile unless `known` covers every key of `T`.
+ */
 export function warnOfUnknown<T extends object, const Names extends string, D extends object = object>(
   host: Pick<Host, "log">,
   what: [Unlisted<Exclude<keyof T, keyof D>, Names>] extends [never] ? string : "an option is not listed",

@@ -5,7 +5,7 @@ import type { ChangeRefusal, MembershipChange } from "../raft/changes.ts";
 import { CONFIGURATION, type Configuration, NODE_IDS } from "../raft/configuration.ts";
 import type { NodeId } from "../raft/message.ts";
 
-/** `request` is new for every attempt, and comes back in the answer. */
+/** An operator's request. `request` is a number that is unique to each attempt, and that the reply echoes. */
 export type KvAdminRequest =
   | { readonly kind: "group"; readonly request: number }
   | { readonly kind: "change"; readonly request: number; readonly change: Required<MembershipChange> };
@@ -14,14 +14,14 @@ export type KvAdminReply =
   | {
       readonly kind: "group-reply";
       readonly request: number;
-      /** The member that answers. */
+      /** The id of the member that replies. */
       readonly member: NodeId;
       readonly isLeader: boolean;
       readonly term: number;
-      /** The group as this member's log says. */
+      /** The latest configuration in this member's log. */
       readonly configuration: Configuration;
     }
-  /** Null: the change has begun. */
+  /** The reply to a request for a membership change. `refusal` is null if the change has begun. */
   | { readonly kind: "change-reply"; readonly request: number; readonly refusal: ChangeRefusal | null };
 
 export type KvAdminMessage = KvAdminRequest | KvAdminReply;

@@ -1,6 +1,6 @@
 /**
- * The client of an operator: asks one server at a time who belongs to the group, and for changes of it. It never
- * retries: what an operator does next depends on what has become of the group.
+ * An operator's client of the KV store. It queries one server at a time for the group's membership, and requests
+ * changes of it. It never retries, because the operator's next step depends on the group's current state.
  */
 import type { Address, DatagramSocket, Host, HostRandom } from "../../sim/host.ts";
 import type { ChangeRefusal, MembershipChange } from "../raft/changes.ts";
@@ -8,20 +8,26 @@ import type { KvAdminReply, KvAdminRequest } from "./admin-protocol.ts";
 import { type KvMessage, kvCodec } from "./protocol.ts";
 import { datagrams, type KvTransport } from "./transport.ts";
 
-/** What a server says of its group. */
+/** A server's report of its id, its term, whether it leads, and its configuration. */
 export type GroupView = Omit<KvAdminReply & { readonly kind: "group-reply" }, "kind" | "request">;
 
 /** An operator's client, which reads and changes the membership of the group. */
 export type KvAdmin = {
   /** Returns a server's view of its group, or null after a timeout. */
   group(server: Address): Promise<GroupView | null>;
-  /** Requests a change, and returns null once it has begun. After "no-answer", it may have begun too. */
+  /**
+   * Requests a membership change. Returns null if it has begun, and otherwise the reason for the refusal. After
+   * "no-answer" (a timeout), the change may have begun too.
+   */
   change(server: Address, change: MembershipChange): Promise<ChangeRefusal | "no-answer" | null>;
 };
 
 type Waiting = { readonly request: number; readonly answer: (reply: KvAdminReply | null) => void };
 
-/** Opens a port of its own on the host. One request at a time. `random` keeps numbers of two boots apart. */
+/**
+ * Creates an operator's client, which opens its own port on the host and supports one request at a time. `random`
+ * chooses the first request number, so that replies to an earlier boot are not mistaken for current replies.
+ */
 export function createKvAdmin(
   host: Host,
   options: { readonly timeoutUs: number; readonly random: HostRandom; readonly transport?: KvTransport },

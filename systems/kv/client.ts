@@ -1,9 +1,10 @@
 /**
- * The client library: finds the leader, retries, and says honestly what it knows of an operation's fate.
+ * The KV store's client. It finds the leader, retries, and reports each operation as `ok`, `fail` or `info` (unknown).
  *
- * A write keeps its session and sequence number over all attempts, so it takes effect once. It is `fail` only if no
- * attempt was ever sent: even a refused one may be duplicated by the network and reach a leader later. A read without
- * an answer is `fail`, since it has no effect. One operation at a time: a client is one of Jepsen's processes.
+ * A write keeps its session and sequence number across attempts, so it takes effect at most once. It is `fail` only if
+ * no attempt was sent, because the network may duplicate even a refused attempt and deliver it to a leader later. A
+ * read without a reply is `fail`, since it has no effect. A client runs one operation at a time, like a process in
+ * Jepsen.
  */
 import type { Address, DatagramSocket, Host, HostRandom, Timer } from "../../sim/host.ts";
 import type { NodeId } from "../raft/message.ts";
@@ -13,50 +14,65 @@ import type { KvClientSettings } from "./options.ts";
 import { type KvMessage, type KvReply, type KvRequest, kvCodec, subjectKey, subjectOf } from "./protocol.ts";
 import { datagrams, type KvTransport } from "./transport.ts";
 
-/** Violated by a server that gives the result of one command as the answer to another. */
+/** Name of the property that is violated if a server replies to one command with the result of another. */
 export const ANSWER_PROPERTY = "kv.answer-names-its-command" as const;
 
 /** The options of `createKvClient`. */
 export type KvClientOptions = {
-  /** The members, each with the address of its port for clients. */
+  /** The servers of the store, each with its member id and the address of its client port. */
   readonly servers: readonly { readonly id: NodeId; readonly address: Address }[];
-  /** Start from `KV_CLIENT_DEFAULTS`. */
+  /** The client's timeouts and retries. Start from `KV_CLIENT_DEFAULTS`. */
   readonly settings: KvClientSettings;
-  /** Which server to ask first, and how long to pause; default: the stream of the host. */
+  /** The random stream that chooses the first server to try and the backoff times. Default: `host.random`. */
   readonly random?: HostRandom;
-  /** Default: datagrams. */
+  /** How the client reaches the servers. Default: datagrams. */
   readonly transport?: KvTransport;
 };
 
-/** Finds the leader, and retries each operation until it succeeds or times out. */
+/** A client of the KV store. It finds the leader, and retries each operation until it succeeds or times out. */
 export type KvClient = {
-  /** Performs one operation, and never rejects. Throws RangeError while another operation is in progress. */
+  /**
+   * Performs one operation, and reports failures in its outcome. Rejects only with RangeError, if another operation is
+   * in progress.
+   */
   invoke(operation: KvOperation): Promise<Outcome>;
-  /** Asks the leader to hand over to a member. Never rejects; throws as invoke does. */
+  /**
+   * Asks the leader to transfer its leadership to the member `to`. Rejects only with RangeError, if another operation
+   * is in progress.
+   */
   transferLeadership(to: NodeId): Promise<TransferOutcome>;
   /** Closes the client's port. */
   close(): void;
 };
 
-/** `started`: the leader has begun to hand over. `leads-already`: the member is the leader. */
+/**
+ * The result of a request for a leadership transfer. `started`: the leader has begun the transfer. `leads-already`: the
+ * target is the leader. `no-answer`: no leader accepted the request in time.
+ */
 export type TransferOutcome = "started" | "leads-already" | "no-answer";
 
-/** Creates a client, which opens a port of its own on the host. */
+/** Creates a client of the KV store, which opens its own port on the host. */
 export function createKvClient(host: Host, options: KvClientOptions): KvClient {
   return new Client(host, options);
 }
 
-/** Request numbers of one boot. They differ from those of all others: an answer outlives the process that asked. */
+/**
+ * Size of the range of request numbers that each boot of a host gets. Boots use different ranges, because a reply can
+ * arrive after a restart.
+ */
 const REQUESTS_MAX = 0x1_0000_0000;
 const BOOTS_MAX = 0x1_0000;
 
-/** A closed client leaves its next request number on the host, because a later client may get its port and its replies. */
+/**
+ * The key under which a closed client stores its next request number on `host.net`. A later client continues from
+ * there, because it may get the same port and receive late replies.
+ */
 const FIRST_UNUSED = Symbol("first unused request");
 const firstUnusedOn = ({ net }: Host): number => Reflect.get(net, FIRST_UNUSED) ?? 0;
 
 type Waiting = { readonly request: KvRequest; readonly answer: (reply: KvReply | null) => void; readonly timer: Timer };
 
-/** One operation's budget of time and attempts. */
+/** The deadline of one operation, and the number of attempts that it has left. */
 type Budget = { readonly deadlineUs: number; attemptsLeft: number };
 
 class Client implements KvClient {
@@ -67,11 +83,11 @@ class Client implements KvClient {
   #nextRequest: number;
   #waiting: Waiting | null = null;
   #isBusy = false;
-  /** Index of the server to ask next: the leader, as far as known. */
+  /** The index of the server to try next, which is the presumed leader. */
   #target: number;
-  /** Attempts in a row that the target has left unanswered. */
+  /** The number of consecutive attempts to which the current server has not replied. */
   #silences = 0;
-  /** 0: none yet, or expired. */
+  /** The id of the client's session, or 0 if it has none yet or the session has expired. */
   #session = 0;
   #sequence = 0;
 
@@ -127,7 +143,7 @@ class Client implements KvClient {
     const isAnyServer = isStaleOk || this.#options.settings.readsFromAnyServer;
     while (this.#hasBudget(budget)) {
       const target = isAnyServer ? this.#random.below(this.#options.servers.length) : this.#target;
-      // Every attempt is a new request: the server takes a new index for it.
+      // Each attempt has a new request number, and the server obtains a new read index for it.
       const reply = await this.#ask({ kind: "get", request: this.#nextRequest++, key, isStaleOk }, budget, target);
       if (reply?.status === "ok") return { type: "ok", value: reply.value };
       if (!isAnyServer) await this.#prepareRetry(reply);
@@ -178,12 +194,12 @@ class Client implements KvClient {
     return budget.attemptsLeft > 0 && this.#host.clock.monotonicUs() < budget.deadlineUs;
   }
 
-  /** Sends one attempt; null when no answer comes in time. */
+  /** Sends one attempt, and resolves with the reply, or with null after a timeout. */
   #ask(request: KvRequest, budget: Budget, target: number = this.#target): Promise<KvReply | null> {
     budget.attemptsLeft -= 1;
     const leftUs = budget.deadlineUs - this.#host.clock.monotonicUs();
     const timeoutUs = Math.max(1, Math.min(this.#options.settings.attemptTimeoutUs, leftUs));
-    const server = this.#options.servers[target]!; // A target is an index of this list.
+    const server = this.#options.servers[target]!; // `target` is always a valid index.
     return new Promise((answer) => {
       const timer = this.#host.timers.after(timeoutUs, () => this.#answer(null));
       this.#waiting = { request, answer, timer };
@@ -198,8 +214,8 @@ class Client implements KvClient {
   }
 
   /**
-   * A result has to name the command that was asked for: another client's is not an answer, whatever attempt it says it
-   * is for.
+   * Returns true if the reply is for the command in `request`. A matching request number is not enough: a reply with
+   * the result of another command violates `ANSWER_PROPERTY`, and is ignored.
    */
   #isResultOf(request: KvRequest, { status, subject }: KvReply): boolean {
     if (status === "not-leader" || status === "retry") return true;
@@ -217,7 +233,10 @@ class Client implements KvClient {
     waiting?.answer(reply);
   }
 
-  /** Turns to the leader that the server named; where none is known, to the next server, after a pause. */
+  /**
+   * Chooses the server for the next attempt. It follows the reply's hint about the leader, and otherwise moves to the
+   * next server, except after "retry" or within `patienceUs`. It backs off after a reply that names no other leader.
+   */
   async #prepareRetry(reply: KvReply | null): Promise<void> {
     const { servers, settings } = this.#options;
     if (reply === null && ++this.#silences * settings.attemptTimeoutUs < settings.patienceUs) return;

@@ -1,8 +1,11 @@
 /**
- * Commands of the replicated log, as bytes.
+ * The commands in the KV store's replicated log, and their encoding. Sizes are in bytes:
  *
- * kind (1) | proposed time (8) | for a register: registration (6), client | for a write: session (6) | sequence (6) |
- * key | for put: value | for cas: has from (1), from, to.
+ *     all:       kind (1), proposed time (8)
+ *     register:  registration (6), client
+ *     a write:   session (6), sequence (6), key
+ *       put:     value
+ *       cas:     has from (1), from, to
  */
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { sizeOfText32 } from "../kit/sizes.ts";
@@ -17,22 +20,27 @@ export type Command =
   | {
       readonly kind: "register";
       readonly proposedUs: number;
-      /** Who asked, as "host:port", and the client's own number of this registration; a retry has the same. */
+      /**
+       * The address of the client, as "host:port". Together with `registration`, which is the same in every retry, it
+       * identifies this registration.
+       */
       readonly client: string;
       readonly registration: number;
     }
   | {
       readonly kind: "write";
-      /** Wall clock of the leader that proposed it. Log time follows it, within bounds. */
+      /**
+       * The wall-clock time of the leader that proposed the command. The store's log time follows it, within limits.
+       */
       readonly proposedUs: number;
       readonly session: number;
-      /** 1, 2, … within a session; a retry has the number of the first attempt. */
+      /** The number of the write within its session, from 1. A retry has the same number as the first attempt. */
       readonly sequence: number;
       readonly write: Write;
     };
 
 const REGISTER = 1;
-/** Logs store these codes, so they never change. */
+/** The byte that identifies each kind of write in the log. These values are stored, so they must never change. */
 const CODES: { readonly [f in Write["f"]]: number } = { put: 2, delete: 3, cas: 4 };
 const WRITES = Object.keys(CODES) as readonly Write["f"][];
 
@@ -55,7 +63,7 @@ export function encodeCommand(command: Command): Uint8Array {
   return writer.finish();
 }
 
-/** Bytes that writeWrite needs. */
+/** Returns the number of bytes that `writeWrite` writes for this operation. */
 export function sizeOfWrite(write: Write): number {
   const key = sizeOfText32(write.key);
   if (write.f === "put") return key + sizeOfText32(write.value);
@@ -85,7 +93,7 @@ export function readWrite(reader: ByteReader, f: Write["f"]): Write {
   return { f, key, value: [from, reader.text32()] };
 }
 
-/** Throws DecodeError for bytes that encodeCommand did not make. */
+/** Decodes a command of the log. Throws DecodeError for invalid bytes. */
 export function decodeCommand(bytes: Uint8Array): Command {
   const reader = new ByteReader(bytes);
   const code = reader.byte();

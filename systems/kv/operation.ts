@@ -1,25 +1,28 @@
-/** What clients of the store ask for, and what they are told. */
+/** The operations that clients of the KV store invoke, and their outcomes. */
 
 export type KvOperation =
-  /** A stale read is served by any server from what it has applied: explicit, because it is not linearizable. */
+  /** Reads a key. With `isStaleOk`, any server replies from its local state, so the read is not linearizable. */
   | { readonly f: "get"; readonly key: string; readonly isStaleOk?: boolean }
   | { readonly f: "put"; readonly key: string; readonly value: string }
   | { readonly f: "delete"; readonly key: string }
-  /** Writes `to` if the key holds `from`; null stands for an absent key. */
+  /** Compare-and-set: writes `to` if the key has the value `from`. A `from` of null requires that the key is absent. */
   | { readonly f: "cas"; readonly key: string; readonly value: readonly [from: string | null, to: string] };
 
 export type Outcome =
   /**
-   * It happened. `value` is what a get found, null for an absent key and for writes; `result` is whether a cas
-   * wrote.
+   * The operation completed. `value` is the result of a get, and is null for an absent key and for writes. `result` is
+   * true if a cas wrote its value.
    */
   | { readonly type: "ok"; readonly value: string | null; readonly result?: boolean }
-  /** It definitely did not happen. */
+  /** The operation definitely had no effect. */
   | { readonly type: "fail"; readonly error: string }
-  /** It may have happened, or may happen yet. */
+  /** The outcome is unknown: the operation may have taken effect, or may do so later. */
   | { readonly type: "info"; readonly error: string };
 
-/** Ends a list of cases. It compiles only if they cover every operation, and throws for one that has no case. */
+/**
+ * Throws RangeError for an unhandled operation. Call it after the last case, so that the compiler checks that the cases
+ * are exhaustive.
+ */
 export function refuseOperation(operation: never, place: string): never {
   const name = (operation as { readonly f?: string }).f ?? operation;
   throw new RangeError(`${place} does not know the operation ${JSON.stringify(name)}.`);

@@ -4,15 +4,18 @@ import type { SessionLimits } from "./sessions.ts";
 
 /** The limits and features of a server. */
 export type KvServerSettings = SessionLimits & {
-  /** The options of the protocol. */
+  /** The options of the Raft protocol. */
   readonly raft: RaftOptions;
-  /** Commands that may wait for their commit at one leader. The clients of further ones must retry. */
+  /**
+   * Maximum number of commands that wait for their commit at one leader. Clients of further commands are asked to
+   * retry.
+   */
   readonly pendingMax: number;
-  /** A follower serves linearizable reads too, by asking the leader for an index. */
+  /** If true, followers also serve linearizable reads, by requesting a read index from the leader. */
   readonly hasFollowerReads: boolean;
 };
 
-/** The usual settings of a server. */
+/** The default settings of a KV server. */
 export const KV_SERVER_DEFAULTS: KvServerSettings = {
   raft: RAFT_DEFAULTS,
   sessionTtlUs: 60_000_000,
@@ -24,21 +27,26 @@ export const KV_SERVER_DEFAULTS: KvServerSettings = {
 
 /** The timeouts and retries of a client. */
 export type KvClientSettings = {
-  /** An attempt without an answer for this long is given up, and the next server is asked. */
+  /** Timeout of one attempt, after which the client retries, normally at the next server. */
   readonly attemptTimeoutUs: number;
-  /** An operation without an answer for this long is over. */
+  /** Timeout of an operation, including all its attempts. */
   readonly operationTimeoutUs: number;
-  /** An operation ends after this many attempts. */
+  /** Maximum number of attempts of one operation. */
   readonly attemptsMax: number;
-  /** The client stays with a server that does not answer until its attempts have timed out for this long in a row. */
+  /**
+   * How long the client keeps retrying an unresponsive server before it tries the next. With 0, it moves on after one
+   * timeout.
+   */
   readonly patienceUs: number;
-  /** Pause before asking again when no leader is known: a random time up to this. */
+  /** Maximum of the random pause before a retry when no leader is known. */
   readonly backoffUsMax: number;
-  /** Reads ask any server, not only the leader: makes sense where followers serve them. */
+  /**
+   * If true, each read goes to a random server instead of the leader. Use it if the servers have `hasFollowerReads`.
+   */
   readonly readsFromAnyServer: boolean;
 };
 
-/** The usual settings of a client. */
+/** The default settings of a KV client. */
 export const KV_CLIENT_DEFAULTS: KvClientSettings = {
   attemptTimeoutUs: 300_000,
   operationTimeoutUs: 3_000_000,

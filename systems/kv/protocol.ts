@@ -1,9 +1,10 @@
 /**
- * The messages between clients and servers, and their encoding: crc32 (4) of all that follows | version (1) |
- * kind (1) | request (6) | fields of the kind.
+ * The messages between KV clients and servers. Their encoding, with sizes in bytes, is the CRC-32 of the rest (4), the
+ * version (1), the kind (1), the request number (6), and the fields of that kind.
  *
- * A reply identifies both the attempt, by its number, and the command whose result it carries, by its subject. The
- * server takes the subject from the executed command and not from the request, so a client detects a misrouted result.
+ * A reply identifies both the attempt, by its request number, and the command whose result it carries, by its
+ * `subject`. The server takes the subject from the executed command and not from the request, so a client detects a
+ * misrouted result.
  */
 import type { Address, Codec } from "../../sim/host.ts";
 import { TEXT32, U16, U48 } from "../kit/fixed-shapes.ts";
@@ -12,9 +13,12 @@ import { choice, constant, FLAG, nullable, oneOf, type Shape, struct } from "../
 import { ADMIN_VARIANTS, type KvAdminMessage } from "./admin-protocol.ts";
 import { readWrite, sizeOfWrite, type Write, writeWrite } from "./command.ts";
 
-/** `request` is new for every attempt, so that an answer belongs to exactly one. */
+/**
+ * A client's request. `request` is a number that is unique to each attempt, so that a reply matches exactly one
+ * attempt.
+ */
 export type KvRequest =
-  /** `registration` stays over the attempts of one registration. */
+  /** Opens a session. `registration` is the same in all attempts to open that session. */
   | { readonly kind: "register"; readonly request: number; readonly registration: number }
   | { readonly kind: "get"; readonly request: number; readonly key: string; readonly isStaleOk: boolean }
   | {
@@ -24,7 +28,9 @@ export type KvRequest =
       readonly sequence: number;
       readonly write: Write;
     }
-  /** Asks the leader to hand over to member `to`; "ok" means that it has begun to. */
+  /**
+   * Asks the leader to transfer its leadership to the member `to`. The reply "ok" means that the transfer has begun.
+   */
   | { readonly kind: "transfer"; readonly request: number; readonly to: number };
 
 export type KvStatus = "ok" | "not-leader" | "unknown-session" | "stale-sequence" | "retry";
@@ -36,7 +42,7 @@ export type KvSubject =
   | { readonly kind: "get"; readonly key: string }
   | { readonly kind: "transfer"; readonly to: number };
 
-/** Equal exactly for equal subjects. */
+/** Returns a string that identifies a command. Two subjects have the same key only if they are equal. */
 export function subjectKey(subject: KvSubject): string {
   switch (subject.kind) {
     case "register":
@@ -50,7 +56,9 @@ export function subjectKey(subject: KvSubject): string {
   }
 }
 
-/** The subject that the reply to a request of the client at `from` must have. */
+/**
+ * Returns the identity of the command in a request from the client at `from`. The reply must carry the same identity.
+ */
 export function subjectOf(request: KvRequest, from: Address): KvSubject {
   switch (request.kind) {
     case "register":
@@ -72,15 +80,18 @@ export type KvReply = {
   readonly kind: "reply";
   readonly request: number;
   readonly status: KvStatus;
-  /** Null where nothing was executed: for "not-leader" and "retry". */
+  /**
+   * Identifies the command that was executed. It may be null if the status is "not-leader" or "retry", because nothing
+   * was executed.
+   */
   readonly subject: KvSubject | null;
   /** The result of a get. It is null for an absent key, and for other requests. */
   readonly value: string | null;
-  /** The result of a cas. */
+  /** For a cas, true if it wrote its value. */
   readonly isSwapped: boolean;
-  /** The result of a register. */
+  /** For a register request, the id of the new session. Otherwise 0. */
   readonly session: number;
-  /** The member that leads as far as the server knows, or 0. */
+  /** The id of the leader as far as the server knows, or 0 if it knows none. */
   readonly leader: number;
 };
 
@@ -96,7 +107,9 @@ const SUBJECT = choice<KvSubject | null>((subject) => subject?.kind ?? "none", {
   transfer: struct({ kind: constant("transfer"), to: U16 }),
 });
 
-/** Each function of a write is a variant of its own. */
+/**
+ * Returns the shape of a write request. Each kind of write (put, delete, cas) is a separate variant in the encoding.
+ */
 function writeRequest(f: Write["f"]): Shape<KvMessage> {
   const write: Shape<Write> = { size: sizeOfWrite, write: writeWrite, read: (reader) => readWrite(reader, f) };
   return struct({ kind: constant("write"), request: U48, session: U48, sequence: U48, write });
@@ -122,7 +135,10 @@ const VARIANTS = {
   ...ADMIN_VARIANTS,
 };
 
-/** The names are built once, because the simulator asks for the type of every message. */
+/**
+ * The type name of each message variant. The names are built once, because the simulator requests the type of every
+ * message.
+ */
 const TYPE_NAMES: ReadonlyMap<string, string> = new Map(Object.keys(VARIANTS).map((name) => [name, `kv-${name}`]));
 
 function variantOf(message: KvMessage): keyof typeof VARIANTS {

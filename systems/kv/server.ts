@@ -1,11 +1,11 @@
 /**
- * A server of the store: one member of the Raft group, and a port for clients.
+ * A server of the KV store: one member of the Raft group, with a port for clients.
  *
- * Writes go through the log and are answered when applied. Reads are linearizable by ReadIndex (Raft thesis, section
- * 6.4), each attempt with an index of its own, or stale where the client says so.
+ * A write goes through the log, and gets its reply when it is applied. Reads are linearizable through ReadIndex (Raft
+ * thesis, section 6.4), and each attempt gets its own read index. A client may request a stale read instead.
  *
- * Observations: "kv.applied" for each entry with a command, "kv.transfer" when this server agreed to hand over its lead
- * (checkers/kv/record.ts).
+ * The server publishes "kv.applied" for each command, "kv.read" for each read, and "kv.transfer" when it starts a
+ * leadership transfer (checkers/kv/record.ts).
  */
 import type { KvAppliedRecord, KvTransferRecord } from "../../checkers/kv/record.ts";
 import type { Address, DatagramSocket, Host, Program } from "../../sim/host.ts";
@@ -41,18 +41,19 @@ export type KvMember = {
 
 /** The options of `kvServer`. */
 export type KvServerOptions = {
-  /** All members. The program finds itself by the name of its host. */
+  /** All servers of the store. Each server finds its own entry by the name of its host. */
   readonly members: readonly KvMember[];
   /**
-   * Members come and go: the first this many of `members` form the group, the others are hosts that an operator may add
-   * (admin.ts). Ids are then places: 1, 2, … Default: the group stays as it is.
+   * Enables membership changes. This many of `members`, from the start of the list, form the initial group, and an
+   * operator may add the others (admin.ts). The ids in `members` must then be 1, 2, … in order. By default, the
+   * membership is fixed.
    */
   readonly founders?: number;
   /** The index and term after which the log of a new group begins. Default: 0. */
   readonly firstPosition?: { readonly index: number; readonly term: number } | undefined;
-  /** Start from `KV_SERVER_DEFAULTS`. */
+  /** The server's limits and Raft options. Start from `KV_SERVER_DEFAULTS`. */
   readonly settings: KvServerSettings;
-  /** How clients are served. Default: by datagrams. */
+  /** The transport on which the server accepts clients. Default: datagrams. */
   readonly transport?: KvTransport;
   /** Called once the port for clients is open. */
   readonly onServing?: (host: Host, node: RaftNode) => void;
@@ -60,7 +61,10 @@ export type KvServerOptions = {
 
 const DIRECTORY = "/raft";
 
-/** The program that every member of the group runs. Throws RangeError on a host that is not a member. */
+/**
+ * Returns the program that every server of the KV store runs. The program throws RangeError on a host that is not in
+ * `members`.
+ */
 export function kvServer(options: KvServerOptions): Program {
   return async (host) => {
     const self = options.members.find((member) => member.host === host.name);
@@ -120,7 +124,8 @@ class KvServer {
         );
         this.#onApplied(entry, result, command);
       },
-      // Who waited for an entry that the snapshot skipped will ask again.
+      // Entries that a snapshot covers are never applied here, so forget the waiting clients. They will time out and
+      // retry.
       onRestored: () => this.#waiting.clear(),
       mark: (name) => host.mark(name),
     });
@@ -184,7 +189,8 @@ class KvServer {
 
   #propose(node: RaftNode, request: KvRequest & { readonly kind: "register" | "write" }, from: Address): void {
     const command = subjectKey(subjectOf(request, from));
-    // An entry of an earlier term may be lost without this server hearing of it.
+    // A retry waits for its first attempt's entry only within the same term. An entry of an earlier term may have been
+    // lost without this server knowing.
     if (node.isLeader && this.#waiting.join({ command, term: node.term, from, request: request.request })) {
       this.#host.mark("kv.retry-joined");
       return;
@@ -230,7 +236,10 @@ class KvServer {
     }
   }
 
-  /** Other entries took the place of theirs: they may not be answered by the others' results. */
+  /**
+   * Asks clients to retry if other entries have replaced their commands in the log. They must not get the results of
+   * those other entries.
+   */
   #releaseLost(lost: readonly Waiting[]): void {
     for (const { from, request } of lost) {
       this.#host.mark("kv.proposal-lost");
@@ -238,7 +247,10 @@ class KvServer {
     }
   }
 
-  /** Clients know servers by their hosts, whoever runs there now. */
+  /**
+   * Converts a Raft member id to the id by which clients know that member's host. The two differ once a host has
+   * rejoined under a new member id.
+   */
   #serverOf(member: NodeId): NodeId {
     return this.#options.founders === undefined ? member : (hostOf(this.#options.members, member)?.id ?? 0);
   }

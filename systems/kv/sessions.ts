@@ -1,34 +1,38 @@
 /**
- * The session table: what makes a retried command take effect once (Raft thesis, section 6.3).
+ * The table of client sessions, which ensures that a retried command takes effect only once (Raft thesis, section 6.3).
  *
- * A client has one command outstanding at a time, so one cached answer for each session is enough. Sessions expire by
- * log time, which all replicas agree on; an unknown session is refused and never created by the way.
+ * A client has one command outstanding at a time, so one cached result per session is enough. Sessions expire by log
+ * time, a clock that is derived from the log's entries and thus equal on all replicas. A command with an unknown
+ * session is refused, and never creates a session.
  */
 import type { ByteReader, ByteWriter } from "../kit/bytes.ts";
 
 export type SessionLimits = {
-  /** A session without a command for this long of log time is dropped. */
+  /**
+   * A session expires after this much log time without a command. Log time is derived from the timestamps of log
+   * entries.
+   */
   readonly sessionTtlUs: number;
-  /** Log time advances by at most this much an entry, so that one leader's wrong clock cannot expire everybody. */
+  /** Maximum advance of the log time per entry, so that one leader's wrong clock cannot expire all sessions. */
   readonly logTimeAdvanceUsMax: number;
-  /** One more session drops the one that was idle longest. */
+  /** Maximum number of sessions. Opening another evicts the session that has been idle longest. */
   readonly sessionsMax: number;
 };
 
 export type Session = {
   lastSequence: number;
-  /** The answer to lastSequence: whether a cas wrote. */
+  /** The cached result of the command `lastSequence`. It is false only for a cas that did not write. */
   lastResult: boolean;
   activeUs: number;
 };
 
 export class SessionTable {
   readonly #limits: SessionLimits;
-  // In the order of their last activity: the one that expires first comes first.
+  // The sessions by id, least recently active first, which is the order in which they expire.
   readonly #sessions: Map<number, Session> = new Map();
-  // Invariant: never decreases.
+  // The replicated clock by which sessions expire. Invariant: it never decreases.
   #logTimeUs = 0;
-  // Invariant: no session has been idle since an earlier time.
+  // A lower bound on `activeUs` of all sessions, so that most entries need no search for expired sessions.
   #activeUsMin = 0;
 
   constructor(limits: SessionLimits) {
@@ -43,10 +47,13 @@ export class SessionTable {
     return this.#sessions.size;
   }
 
-  /** Log time follows what leaders propose: never back, and never far at once. Drops what has expired. */
+  /**
+   * Advances the log time towards the timestamp of an entry, never backwards and by at most `logTimeAdvanceUsMax`.
+   * Removes expired sessions, and returns their number.
+   */
   advance(proposedUs: number): number {
     const limitUs = this.#logTimeUs + this.#limits.logTimeAdvanceUsMax;
-    // The first entry of all sets the clock.
+    // The first entry in the log sets the time without a limit.
     const reachedUs = this.#logTimeUs === 0 ? proposedUs : Math.min(proposedUs, limitUs);
     this.#logTimeUs = Math.max(this.#logTimeUs, reachedUs);
     if (this.#logTimeUs - this.#activeUsMin < this.#limits.sessionTtlUs) return 0;
@@ -70,7 +77,7 @@ export class SessionTable {
     this.#sessions.set(id, { lastSequence: 0, lastResult: false, activeUs: this.#logTimeUs });
   }
 
-  /** The session, moved to the end of the queue of those that expire; undefined when it is unknown. */
+  /** Marks a session as active now, and returns it. Returns undefined if the session is unknown. */
   touch(id: number): Session | undefined {
     const session = this.#sessions.get(id);
     if (session === undefined) return undefined;

@@ -10,17 +10,22 @@ import { type SessionLimits, SessionTable } from "./sessions.ts";
 
 export type CommandResult =
   | { readonly status: "registered"; readonly session: number }
-  /** `isSwapped` is true for every put and delete. */
+  /**
+   * The write was applied, or with `isRepeated`, its cached result was returned. `isSwapped` is false only for a cas
+   * that did not write.
+   */
   | { readonly status: "applied"; readonly isSwapped: boolean; readonly isRepeated: boolean }
-  /** Expired, or never there: whether an earlier attempt was applied is not known any more. */
+  /**
+   * The session has expired or never existed. Whether an earlier attempt of the command was applied is no longer known.
+   */
   | { readonly status: "unknown-session" }
-  /** A later command of the session was applied before. */
+  /** A later command of the same session has already been applied, so this command was ignored. */
   | { readonly status: "stale-sequence" };
 
 export type StoreHooks = {
-  /** Called after each command, with what it resulted in. */
+  /** Called after each command is applied, with its result. */
   readonly onApplied: (entry: Entry, result: CommandResult, command: Command) => void;
-  /** The state was replaced by a snapshot. */
+  /** Called after a snapshot has replaced the state. */
   readonly onRestored: () => void;
   readonly mark: (name: string) => void;
 };
@@ -39,7 +44,7 @@ export class KvStore implements StateMachine {
     return this.#values.get(key) ?? null;
   }
 
-  /** For observations. */
+  /** Returns the view of the state that the observation "kv.applied" includes. */
   summary(): NonNullable<KvAppliedRecord["store"]> {
     const { size: sessions, logTimeUs } = this.#sessions;
     return { values: () => new Map(this.#values), sessions, logTimeUs };
@@ -64,7 +69,7 @@ export class KvStore implements StateMachine {
       return { status: "unknown-session" };
     }
     const { sequence } = command;
-    // A retry is answered as the first attempt was, without a second effect (thesis, section 6.3).
+    // A retry gets the cached result of the first attempt, and has no second effect (Raft thesis, section 6.3).
     if (sequence === session.lastSequence) return this.#repeat(session.lastResult);
     if (sequence < session.lastSequence) return { status: "stale-sequence" };
     session.lastSequence = sequence;
@@ -96,7 +101,10 @@ export class KvStore implements StateMachine {
     }
   }
 
-  /** What replicas that agree agree on: the result, the time of the log, and the sizes of both tables. */
+  /**
+   * Hashes what all replicas must agree on after an entry: its result, the log time, and the numbers of sessions and
+   * keys.
+   */
   #hashOf(result: CommandResult): number {
     const status = result.status.length + (result.status === "applied" && result.isSwapped ? 100 : 0);
     const sizes = Math.imul(this.#sessions.size, 0x9e3779b1) ^ Math.imul(this.#values.size, 0x85ebca6b);

@@ -1,8 +1,8 @@
 /**
- * How clients and servers exchange messages: in datagrams, or over TCP if a proxy is between them. TCP is as unreliable
- * here: a message is lost if its connection is down or full, and the client's retries cover that.
+ * Transports between KV clients and servers: datagrams, or TCP if a proxy is between them. The TCP transport is
+ * unreliable too: a message is dropped if its connection is down or full, and the client's retries handle that.
  *
- * The first frame of a connection is the client's address, since the server sees only that of the proxy.
+ * The first frame on a connection is the client's address, since the server sees only the proxy's address.
  */
 import {
   type Address,
@@ -28,7 +28,9 @@ const KEEP_ALIVE = { idleUs: 5_000_000, intervalUs: 1_000_000, probesMax: 3 };
 
 export const datagrams: KvTransport = (host, options) => host.net.open(options);
 
-/** The server's end. A reply takes the connection of the client's latest request. */
+/**
+ * The server's side of the TCP transport. A reply is sent on the connection that carried the client's latest request.
+ */
 export const acceptStreams: KvTransport = (host, { port, codec, onMessage }) => {
   const routes = new Map<string, Link>();
   const listener = host.net.listen(port, (connection) => {
@@ -53,12 +55,14 @@ export const acceptStreams: KvTransport = (host, { port, codec, onMessage }) => 
   };
 };
 
-/** A connection of a client. Until it is open, only the latest request waits. */
+/**
+ * A client's TCP connection. `link` is null while it is being opened, and `waiting` then holds only the latest request.
+ */
 type Dial = { readonly to: string; waiting: Uint8Array; link: Link | null; close: () => void };
 
-/** The client's end. It has one connection at a time. */
+/** The client's side of the TCP transport. It keeps one connection at a time. */
 export const dialStreams: KvTransport = (host, { port, codec, onMessage }) => {
-  // Only reserves an address, by which servers tell this client from others on its host.
+  // This socket only reserves an address, by which servers distinguish this client from others on the same host.
   const identity = host.net.open({ port, codec, onMessage: () => {} });
   let current: Dial | null = null;
   const connect = (to: Address, waiting: Uint8Array): void => {
@@ -87,7 +91,8 @@ export const dialStreams: KvTransport = (host, { port, codec, onMessage }) => {
     address: identity.address,
     send: (to, message) => {
       const payload = codec.encode(message);
-      // A proxy chooses the backend once for each connection, so only a new one can reach a new leader.
+      // Reconnect whenever the client tries another server. A proxy chooses its backend once per connection, so only a
+      // new connection can reach a new leader.
       if (current === null || current.to !== clientName(to)) connect(to, payload);
       else if (current.link === null) current.waiting = payload;
       else current.link.send(payload);

@@ -1,18 +1,17 @@
 /**
- * Which clients wait for which entries of this server's log, as a leader proposed them.
+ * Tracks which clients wait for the entries that this server proposed as leader.
  *
- * An index alone says nothing: a leader that is deposed loses the end of its log, and when it leads again, other
- * commands stand there. So who waits is known by index, term and command together, and each of the two maps is the
- * inverse of the other.
+ * An index alone does not identify an entry: a deposed leader may lose the end of its log, and propose other commands
+ * at the same indexes when it leads again. A waiting client is therefore matched by index, term and command together.
  */
 import type { Address } from "../../sim/host.ts";
 
 export type Waiting = {
-  /** The identity of the command, the same for all attempts. */
+  /** A key that identifies the client's command. It is the same in all attempts. */
   readonly command: string;
-  /** The term in which it was proposed. */
+  /** The term in which this server proposed the command. */
   readonly term: number;
-  /** The latest attempt: whom the result is for. */
+  /** The address from which the latest attempt came. The result is sent there. */
   readonly from: Address;
   readonly request: number;
 };
@@ -20,7 +19,8 @@ export type Waiting = {
 const NONE: readonly Waiting[] = [];
 
 export class WaitingClients {
-  // Invariant: #indexes.get(command) === index exactly if #waiting.get(index).command === command.
+  // The waiting clients by log index. Invariant: `#indexes` is its inverse, and maps each waiting command to that
+  // index.
   readonly #waiting: Map<number, Waiting> = new Map();
   readonly #indexes: Map<string, number> = new Map();
 
@@ -29,9 +29,11 @@ export class WaitingClients {
   }
 
   /**
-   * A retry of what already waits in the log of this term is answered by that entry. A second entry would do no harm,
-   * but clients that retry faster than the log moves would fill it with repetitions and never be served again: an
-   * overload that feeds itself. False: nothing like it waits, and it has to be proposed.
+   * Attaches a retry to the entry that this server has already proposed for the same command in this term. Returns
+   * false if there is no such entry, and the caller must then propose the command.
+   *
+   * A duplicate entry would be safe, but clients that retry faster than the log commits would fill it with duplicates,
+   * and the overload would sustain itself.
    */
   join(attempt: Waiting): boolean {
     const index = this.#indexes.get(attempt.command);
@@ -44,8 +46,8 @@ export class WaitingClients {
   }
 
   /**
-   * Was proposed at `index`. Whatever waited there was cut off the log: returned, to be told. An older entry of the
-   * same command has nobody to answer any more.
+   * Records that a client waits for the entry at `index`. Returns the client that waited there before, if any: its
+   * entry was truncated, so it must be asked to retry. An older entry for the same command no longer gets a reply.
    */
   add(index: number, waiting: Waiting): readonly Waiting[] {
     const displaced = this.#remove(index);
@@ -57,7 +59,8 @@ export class WaitingClients {
   }
 
   /**
-   * The entry of `term` at `index` was applied: whom its result is for, and whose own entries can be applied no more.
+   * Called when the entry at `index` with `term` is applied. Returns the client that gets its result, if any, and the
+   * clients whose entries were replaced and will never be applied.
    */
   applied(index: number, term: number): { readonly answered: Waiting | null; readonly lost: readonly Waiting[] } {
     if (this.#waiting.size === 0) return { answered: null, lost: NONE };
@@ -67,7 +70,7 @@ export class WaitingClients {
     return { answered: null, lost: [...lost, waiting] };
   }
 
-  /** Nobody waits any more. */
+  /** Forgets all waiting clients without replying to them. */
   clear(): void {
     this.#waiting.clear();
     this.#indexes.clear();
@@ -82,7 +85,8 @@ export class WaitingClients {
   }
 
   /**
-   * An entry without a command, as a new leader appends it, took their places without a word. Usually there are none.
+   * Removes and returns the clients that still wait at or below an applied `index`. Entries without a command, such as
+   * a new leader's no-op, have replaced their entries, and the store does not report those. Usually there are none.
    */
   #removeBelow(index: number): readonly Waiting[] {
     let removed: Waiting[] | null = null;

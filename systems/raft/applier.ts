@@ -1,4 +1,6 @@
-/** Feeds a state machine with what is committed: in order, and one call at a time, however long each takes. */
+/**
+ * Applies committed entries to a state machine in order. It makes one call at a time, and waits for asynchronous calls.
+ */
 import type { Configuration } from "./configuration.ts";
 import type { RaftCore } from "./core.ts";
 import type { DurableMachine } from "./durable-machine.ts";
@@ -9,11 +11,12 @@ import type { StateMachine } from "./state-machine.ts";
 import { isDurable } from "./stored-state.ts";
 
 export class Applier {
-  // Invariant: the state machine has answered for all entries up to #index; #term and #hash are those of #index.
+  // The index of the last applied entry. Invariant: all calls up to it have completed, and `#term` and `#hash` belong
+  // to it.
   #index = 0;
   #term = 0;
   #hash = 0;
-  /** Of all entries that were applied in this boot. */
+  /** The total size of the entries that were applied since this node started. */
   #bytes = 0;
   readonly #stateMachine: StateMachine | DurableMachine;
   #inFlight: Promise<void> | null = null;
@@ -39,7 +42,10 @@ export class Applier {
     return this.#inFlight !== null;
   }
 
-  /** Applies what can be applied now. `onLate` is called when an entry that took time is done. */
+  /**
+   * Applies committed entries until none is left or a call returns a promise. `onLate` is called when that promise has
+   * resolved, so that the caller can continue.
+   */
   advance({ commit, log }: Pick<RaftCore, "commit" | "log">, onLate: () => void, isPaused?: () => boolean): void {
     while (this.#index < commit && this.#inFlight === null && !this.#isHeld && isPaused?.() !== true) {
       const entry = log.at(this.#index + 1);
@@ -63,7 +69,10 @@ export class Applier {
     this.#term = entry.term;
   }
 
-  /** Of the state after the entry in flight, if there is one. For a DurableMachine, a marker of the present index. */
+  /**
+   * Takes a snapshot of the state machine, after waiting for any `apply` in progress. For a DurableMachine, which
+   * stores its own state, it returns a marker: a snapshot with only the metadata.
+   */
   snapshot(core: Pick<RaftCore, "configurationAt">): Snapshot | Promise<Snapshot> {
     const snapshotOf = (state: readonly Uint8Array[]): Snapshot => {
       const data = encodeImage({ appliedHash: this.#hash, configuration: core.configurationAt(this.#index), state });
@@ -75,7 +84,10 @@ export class Applier {
     return state instanceof Promise ? this.#holdUntil(state.then(snapshotOf)) : snapshotOf(state);
   }
 
-  /** Resolves with who belonged to the group at the snapshot's index. A DurableMachine gets its state from `install`. */
+  /**
+   * Restores the state machine from a snapshot, and resolves with the configuration at the snapshot's index. For a
+   * DurableMachine, it calls `install` to load the state.
+   */
   async restore(snapshot: Snapshot, install?: () => Promise<void>): Promise<Configuration> {
     const { appliedHash, configuration, state } = decodeImage(snapshot.data);
     const machine = this.#stateMachine;

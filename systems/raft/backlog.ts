@@ -1,6 +1,7 @@
 /**
- * The entries that a leader compacts while it sends an image, in a scratch file. The follower needs them afterwards, and
- * in memory they would grow with the load. The file is never synced, and a boot removes it.
+ * A backlog is a temporary file with the entries that a leader compacts while it sends a large snapshot. The follower
+ * needs those entries afterwards, and keeping them in memory would use more memory the higher the load. The file is
+ * never synced, and is removed at boot.
  */
 import { DiskError, type File } from "../../sim/host.ts";
 import { DecodeError } from "../kit/decode-error.ts";
@@ -12,14 +13,14 @@ import type { AppendMessage } from "./message.ts";
 import type { RaftOptions } from "./options.ts";
 
 export const BACKLOG_PREFIX = "backlog-" as const;
-/** No image is larger, so beyond this a new one is cheaper. */
+/** Maximum size of a backlog file. No snapshot is larger, so beyond this size it is cheaper to send a new snapshot. */
 const BYTES_MAX = 0xffff_ffff;
 
-/** An encoded append message. */
+/** The location of one encoded append message in the file, and the index of its last entry. */
 type Block = { readonly lastIndex: number; readonly start: number; readonly size: number };
 
 export class Backlog {
-  /** It holds the entries after this one. */
+  /** The backlog holds the entries after this index. */
   readonly baseIndex: number;
   readonly #host: DiskHost;
   readonly #path: string;
@@ -36,7 +37,7 @@ export class Backlog {
     return this.#blocks.at(-1)?.lastIndex ?? this.baseIndex;
   }
 
-  /** Adds the committed entries up to `index`. False if they cannot be stored. */
+  /** Copies the committed entries up to `index` from the log to the file. Returns false if they cannot be stored. */
   async extend(log: RaftCore["log"], index: number, options: RaftOptions): Promise<boolean> {
     const isDone = await this.#using(true, async (file) => {
       while (this.lastIndex < index) {
@@ -55,9 +56,12 @@ export class Backlog {
     return isDone === true;
   }
 
-  /** A message, without sender, receiver and term, that has the entry after `index`. Null if it cannot be read. */
+  /**
+   * Reads the append message that contains the entry after `index`. Its sender, receiver and term are 0. Returns null
+   * if the file cannot be read.
+   */
   read(index: number): Promise<AppendMessage | null> {
-    const block = this.#blocks.find(({ lastIndex }) => lastIndex > index)!; // the caller has checked `lastIndex`
+    const block = this.#blocks.find(({ lastIndex }) => lastIndex > index)!; // The caller checks `lastIndex`.
     return this.#using(false, async (file) => {
       const bytes = await readBlock(this.#host, file, { path: this.#path, ...block });
       return raftCodec.decode(bytes).message as AppendMessage;

@@ -1,4 +1,7 @@
-/** What a node is started with, and how it comes by a disk that it can trust: its own, a repaired one, or a new one. */
+/**
+ * The parameters of a Raft node, and the opening of its storage at boot. The node uses its existing files, repairs them
+ * from a peer, or starts again with empty files as a new member.
+ */
 import { type Address, DiskError, type Host } from "../../sim/host.ts";
 import type { DiskHost } from "../kit/files.ts";
 import { configurationOf } from "./configuration.ts";
@@ -16,53 +19,84 @@ import { datagramTransport, type Member, type Transport } from "./transport.ts";
 
 export type RaftNodeInit = {
   readonly id: NodeId;
-  /** The group at its start; their addresses are for Raft alone. */
+  /** The initial members of the group, with the addresses of their Raft ports. */
   readonly members: readonly Member[];
-  /** Members come and go. Absent: the group stays as it was at its start. */
+  /**
+   * Supports membership changes, and lets a node that has lost its disk rejoin under a new id. If absent, the
+   * membership is fixed.
+   */
   readonly admission?: Admission;
   readonly options: RaftOptions;
   readonly stateMachine: StateMachine | DurableMachine;
-  /** A snapshot of the state machine that a new group begins with: the same for all of `members`. */
+  /** The initial state of a new group, as a snapshot of the state machine. It must be the same on all of `members`. */
   readonly firstState?: readonly Uint8Array[];
-  /** The index and term of `firstState`, for a state machine in memory. Default: 1. */
+  /**
+   * The log index and term at which `firstState` is placed. Applies only to a state machine in memory. Default: 1 for
+   * both.
+   */
   readonly firstPosition?: Pick<Snapshot, "index" | "term">;
-  /** Replaces `firstState` for a DurableMachine, if that is too large for memory. Only a new disk reads it. */
+  /**
+   * Streams the initial state of a DurableMachine, instead of `firstState`, if it is too large for memory. It is read
+   * only when the disk is formatted.
+   */
   readonly firstImage?: AsyncIterable<Uint8Array>;
-  /** Where the node keeps its files: an absolute path right below "/". */
+  /** The folder of the node's files: an absolute path directly below "/". */
   readonly directory: string;
-  /** Whether an empty disk is expected, for a caller that keeps its own record. Default: `host.boot.isClusterFirst`. */
+  /**
+   * True if the node is starting for the first time, so that an empty disk does not mean data loss. For callers that
+   * track this themselves. Default: `host.boot.isClusterFirst`.
+   */
   readonly isNew?: boolean;
-  /** Replaces the transport that the options name, and with it all addresses. */
+  /** Creates a custom transport. It replaces `options.transport`, and the members' addresses are then not used. */
   readonly transport?: (onMessage: (message: Message) => void) => Transport;
-  /** Awaited once the node's files are durable and before it starts, for a caller that keeps its own record. */
+  /**
+   * Called and awaited after the node's files are durable and before the node starts, so that the caller can record
+   * that they exist.
+   */
   readonly onOpened?: () => Promise<void>;
   /** Called with the reason if the node stays out of the group because it cannot trust its disk. */
   readonly onRefused?: (reason: string) => void;
-  /** Called after each input, from a synchronous handler. It may use the node's getters, but must give it no input. */
+  /**
+   * Called after the node has processed each input, from a synchronous handler. It may use the node's getters, but must
+   * not call its other methods.
+   */
   readonly onSettled?: () => void;
-  /** How many reads the closed nodes of this boot have begun. A late reply to one must not confirm a new read. */
+  /**
+   * The number of reads that earlier instances of this node have started since the host booted. New reads get higher
+   * numbers, so that a late reply cannot confirm the wrong read.
+   */
   readonly usedReads?: number;
-  /** Replaces the host for the node's files. Its `sleep` can end the wait for a full disk with AbandonedError. */
+  /**
+   * The host through which the node accesses its files, if different from its own. Its `sleep` may reject with
+   * AbandonedError to stop waiting for a full disk.
+   */
   readonly storageHost?: DiskHost;
 };
 
-/** The owner of a node has stopped it while it waited for free space. */
+/** Thrown if the node is stopped while it waits for free disk space. */
 export class AbandonedError extends DiskError {}
 
 export type Admission = {
   /**
-   * As whom this node begins again when its disk is empty or cannot be trusted: a member that there never was, since
-   * what the old one had promised is lost. It waits for a leader to tell it of the group.
-   * A function is called only then, and may wait for an operator.
+   * The member id under which the node rejoins if its disk is empty or cannot be trusted. It must never have been used,
+   * because the old member's votes and entries are lost. The node then waits for a leader to send it the configuration.
+   *
+   * If this is a function, it is called only when a new id is needed, and may wait for an operator.
    */
   readonly newId: NodeId | (() => Promise<NodeId>);
-  /** An id for each host that may have a member, to ask it for a repair. Default: the group at its start. */
+  /**
+   * One member id for each host that may run a member. A damaged node requests a repair from these. Default: the
+   * initial members.
+   */
   readonly hosts?: readonly NodeId[];
-  /** Where any member is, also one that came later. */
+  /** Returns the Raft address of any member, including members that were added later, or undefined if it is unknown. */
   readonly addressOf: (id: NodeId) => Address | undefined;
 };
 
-/** Rejects with UntrustedDiskError where there is no admission, and with DiskError. */
+/**
+ * Opens or formats the node's storage. Rejects with DiskError if the disk fails, and with UntrustedDiskError if the
+ * files cannot be trusted and `init.admission` is absent.
+ */
 export function openDisk(host: Host, init: RaftNodeInit): Promise<OpenedStorage> {
   const { stateMachine, members, firstState } = init;
   if (isDurable(stateMachine)) return openDurably(host, init, stateMachine);
@@ -70,7 +104,10 @@ export function openDisk(host: Host, init: RaftNodeInit): Promise<OpenedStorage>
   return openFiles(host, init, { own: first === undefined ? {} : { first } });
 }
 
-/** Afterwards the machine holds the state of the snapshot, which is a marker. */
+/**
+ * Opens the storage of a node with a DurableMachine. Afterwards the machine holds the snapshot's state, and the
+ * returned snapshot is only a marker with the metadata.
+ */
 async function openDurably(host: Host, init: RaftNodeInit, machine: DurableMachine): Promise<OpenedStorage> {
   const { members, firstImage = init.firstState } = init;
   const stored = markerAt(await machine.open());
@@ -85,7 +122,8 @@ async function openDurably(host: Host, init: RaftNodeInit, machine: DurableMachi
   const { snapshot, storage } = opened;
   if (snapshot === null && stored === null) await machine.clear();
   if (snapshot === null || snapshot.isMarker === true) return opened;
-  // The file is a repair, or was written for a state machine in memory. It stays until the machine has its state.
+  // A full snapshot file comes from a repair, or from an earlier state machine in memory. Import it into the machine,
+  // and replace the file only after that is durable.
   const { state, ...head } = decodeImage(snapshot.data);
   const marker = markerOf(snapshot, head);
   host.mark("raft.import-begun");
@@ -95,7 +133,10 @@ async function openDurably(host: Host, init: RaftNodeInit, machine: DurableMachi
   return { ...opened, snapshot: marker };
 }
 
-/** What the node's own files begin with, and those of a node that begins again. */
+/**
+ * Additional storage options: `own` for opening the node's existing files, and `again` for formatting new files when it
+ * rejoins as a new member.
+ */
 type Beginnings = { readonly own: Partial<StorageInit>; readonly again?: Partial<StorageInit> };
 
 async function openFiles(host: Host, init: RaftNodeInit, beginnings: Beginnings): Promise<OpenedStorage> {
@@ -122,7 +163,7 @@ async function openFiles(host: Host, init: RaftNodeInit, beginnings: Beginnings)
   }
 }
 
-/** Opens the node's port. Throws RangeError for a node without an address. */
+/** Opens the node's transport. Throws RangeError if the node's own address is unknown. */
 export function openTransport(host: Host, init: RaftNodeInit, onMessage: (message: Message) => void): Transport {
   const { id, members, options, admission, transport } = init;
   if (transport !== undefined) return transport(onMessage);

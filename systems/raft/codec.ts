@@ -1,6 +1,6 @@
 /**
- * The encoding of Raft messages: crc32 (4) of all that follows | version (1) | cluster (4) | kind (1) | from (2) |
- * to (2) | term (6) | fields of the kind.
+ * The binary encoding of Raft messages. With sizes in bytes, a message is the CRC-32 of the rest (4), the version (1),
+ * the cluster (4), the kind (1), from (2), to (2), the term (6), and the fields of that kind.
  */
 import type { Codec } from "../../sim/host.ts";
 import { crc32 } from "../kit/checksum.ts";
@@ -10,14 +10,14 @@ import { checked, FLAG, listOf, type Shape, struct, union } from "../kit/shape.t
 import type { Entry, Envelope, Message } from "./message.ts";
 
 const VERSION = 2;
-/** The checksum, the version and the cluster. */
+/** Size of the header that precedes each message: the checksum, the version and the cluster id. */
 const ENVELOPE_BYTES = 9;
 export const ENTRY_HEADER_BYTES = 20;
 const CONFIGURATION_FLAG = 0x8000_0000;
 
 /**
- * Index (6) | term (6) | crc32 of the command (4) | length (4) | command. The highest bit of the length is set if the
- * entry holds a configuration instead of a command.
+ * The encoding of a log entry, with sizes in bytes: index (6), term (6), CRC-32 of the command (4), length (4),
+ * command. The highest bit of the length is set if the entry holds a configuration instead of a command.
  */
 export const ENTRY: Shape<Entry> = {
   size: (entry) => ENTRY_HEADER_BYTES + entry.data.length,
@@ -65,7 +65,10 @@ const MESSAGE = union<Message>({
   "repair-chunk": CHUNK,
 });
 
-/** The entries of an append must follow `prevIndex` without a gap. */
+/**
+ * The encoding of a message with its cluster id. Decoding rejects an append whose entries do not follow `prevIndex`
+ * consecutively.
+ */
 const ENVELOPE = checked(struct<Envelope>({ cluster: U32, message: MESSAGE }), ({ message }, reader) => {
   if (message.kind !== "append") return;
   let previous = message.prevIndex;
@@ -77,6 +80,6 @@ const ENVELOPE = checked(struct<Envelope>({ cluster: U32, message: MESSAGE }), (
 
 export const raftCodec: Codec<Envelope> = {
   ...sealedCodec(withVersion(VERSION, ENVELOPE), ({ message }) => message.kind),
-  // The simulator asks for the size of every message, so this skips the shapes around it.
+  // Use a constant for the header's size, because the simulator calls this for every message.
   sizeOf: ({ message }) => ENVELOPE_BYTES + MESSAGE.size(message),
 };

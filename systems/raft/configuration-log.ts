@@ -1,19 +1,20 @@
 /**
- * Which configuration counts at a node: that of the latest configuration entry in its log, committed or not (thesis,
- * section 4.1). When the entry is cut off, the one before it counts again; when it is compacted away, it still counts.
+ * Tracks the configurations in a node's log. A node uses the latest configuration entry, whether or not it is committed
+ * (Raft thesis, section 4.1). If that entry is truncated, the previous configuration applies again. Compacting the
+ * entry does not change the configuration.
  */
 import { crc32 } from "../kit/checksum.ts";
 import { decode, encode } from "../kit/shape.ts";
 import { CONFIGURATION, type Configuration } from "./configuration.ts";
 import type { Entry } from "./message.ts";
 
-/** The entry that puts a configuration into the log. */
+/** Creates the log entry for a configuration. */
 export function configurationEntry(index: number, term: number, configuration: Configuration): Entry {
   const data = encode(CONFIGURATION, configuration);
   return { index, term, data, checksum: crc32(data), isConfiguration: true };
 }
 
-/** Throws DecodeError for an entry that configurationEntry did not make. */
+/** Decodes the configuration in a log entry. Throws DecodeError if the entry does not contain one. */
 export function configurationIn(entry: Entry): Configuration {
   return decode(CONFIGURATION, entry.data);
 }
@@ -21,10 +22,11 @@ export function configurationIn(entry: Entry): Configuration {
 type Known = { readonly index: number; readonly configuration: Configuration };
 
 export class ConfigurationLog {
-  // Invariant: never empty, indexes ascend. The first one is that of the log's base, or was there before the log.
+  // The configurations with their log indexes. Invariant: never empty, and sorted by index. The first is the
+  // configuration in effect at the log's base.
   #known: Known[];
 
-  /** `configuration` is the one at `index`, behind which the log begins. */
+  /** `index` is the log's base index, and `configuration` is the configuration in effect there. */
   constructor(index: number, configuration: Configuration) {
     this.#known = [{ index, configuration }];
   }
@@ -33,7 +35,9 @@ export class ConfigurationLog {
     return this.#last.configuration;
   }
 
-  /** The entry that it stands in; at or below the base of the log if it was compacted away. */
+  /**
+   * The log index of the current configuration's entry. It is at or below the log's base if that entry was compacted.
+   */
   get index(): number {
     return this.#last.index;
   }
@@ -42,32 +46,35 @@ export class ConfigurationLog {
     return this.#known[this.#known.length - 1]!;
   }
 
-  /** The one that counted when `index` was the end of the log; `index` is not below the base. */
+  /** Returns the configuration in effect at a log index, which must not be below the log's base. */
   at(index: number): Configuration {
     const later = this.#known.findIndex((known) => known.index > index);
     return this.#known[later === -1 ? this.#known.length - 1 : Math.max(0, later - 1)]!.configuration;
   }
 
-  /** True when another configuration counts from here on. */
+  /** Called for each entry that is appended to the log. Returns true if the entry changes the current configuration. */
   append(entry: Entry): boolean {
     if (entry.isConfiguration !== true) return false;
     this.#known.push({ index: entry.index, configuration: configurationIn(entry) });
     return true;
   }
 
-  /** The log lost `from` and everything behind it. True when another configuration counts from here on. */
+  /**
+   * Called when the entries from index `from` on are removed from the log. Returns true if that changes the current
+   * configuration.
+   */
   truncateFrom(from: number): boolean {
     const { length } = this.#known;
     while (this.#known.length > 1 && this.#last.index >= from) this.#known.pop();
     return this.#known.length !== length;
   }
 
-  /** The log forgot everything up to `index`. */
+  /** Called when the log is compacted up to `index`. Discards the configurations that were superseded by then. */
   compactTo(index: number): void {
     while (this.#known.length > 1 && this.#known[1]!.index <= index) this.#known.shift();
   }
 
-  /** The log was replaced by a snapshot at `index`. */
+  /** Called when a snapshot at `index`, with this configuration, replaces the whole log. */
   reset(index: number, configuration: Configuration): void {
     this.#known = [{ index, configuration }];
   }

@@ -1,34 +1,34 @@
 /**
- * Who belongs to a Raft group, and whose word counts: the one place where a quorum is counted. Elections, pre-votes,
- * commits, confirmed reads and the check for a quorum all ask `reachedByQuorum`; configuration.test.ts keeps it so.
+ * The membership of a Raft group, and the only place where quorums are computed. Elections, pre-votes, commits, read
+ * confirmations and CheckQuorum all use `reachedByQuorum`, which configuration.test.ts enforces.
  */
 import { U16 } from "../kit/fixed-shapes.ts";
 import { listOf, type Shape, struct } from "../kit/shape.ts";
 import type { NodeId } from "./message.ts";
 
 export type Configuration = {
-  /** Members whose majority decides, in ascending order. Empty: this node does not know of any group yet. */
+  /** The ids of the voting members, in ascending order. Empty if this node has not received a configuration yet. */
   readonly voters: readonly NodeId[];
   /**
-   * The voters before a change that is under way: until it ends, their majority has to agree as well (paper, section
-   * 6). Empty at any other time.
+   * During a joint change, the voters of the old configuration. Every decision then also needs a majority of these
+   * voters (Raft paper, section 6). Empty at any other time.
    */
   readonly outgoing: readonly NodeId[];
-  /** Members that get the log and count for nothing (thesis, section 4.2.1). */
+  /** Members that receive the log, but do not count towards any quorum (Raft thesis, section 4.2.1). */
   readonly learners: readonly NodeId[];
 };
 
-/** Of a node that was started without a group: it waits for a leader to tell it of one. */
+/** The empty configuration of a node that joins a group, until a leader sends it the real configuration. */
 export const NO_CONFIGURATION: Configuration = { voters: [], outgoing: [], learners: [] };
 
-/** A group of these voters, with no change under way. */
+/** Returns a configuration with these voters, no learners and no joint change. */
 export function configurationOf(voters: readonly NodeId[]): Configuration {
   return { voters: [...voters].sort((a, b) => a - b), outgoing: [], learners: [] };
 }
 
 /**
- * The largest number that a quorum has reached: an index held, a round answered, 1 for a vote. Never below 0; 0 without
- * voters.
+ * Returns the highest value that all members of some quorum have reached. `reachedBy` gives each member's value, such
+ * as its match index, its last heartbeat round, or 1 for a vote. Returns 0 if there are no voters.
  */
 export function reachedByQuorum({ voters, outgoing }: Configuration, reachedBy: (id: NodeId) => number): number {
   const reached = reachedByMajority(voters, reachedBy);
@@ -36,7 +36,8 @@ export function reachedByQuorum({ voters, outgoing }: Configuration, reachedBy: 
 }
 
 function reachedByMajority(voters: readonly NodeId[], reachedBy: (id: NodeId) => number): number {
-  // Descending, by insertion: for a handful of voters, at every reply, several times as fast as `sort`.
+  // Sort in descending order by insertion. This runs for every reply, and for a few voters it is several times as fast
+  // as `sort`.
   const values = new Array<number>(voters.length);
   for (let next = 0; next < values.length; next++) {
     const value = reachedBy(voters[next]!);
@@ -47,12 +48,15 @@ function reachedByMajority(voters: readonly NodeId[], reachedBy: (id: NodeId) =>
   return values[Math.floor(voters.length / 2)] ?? 0;
 }
 
-/** Do these members suffice to decide? */
+/**
+ * Returns true if the members for which `isIn` is true form a quorum. A joint configuration needs a majority of both
+ * sets of voters.
+ */
 export function isQuorum(configuration: Configuration, isIn: (id: NodeId) => boolean): boolean {
   return reachedByQuorum(configuration, (id) => (isIn(id) ? 1 : 0)) === 1;
 }
 
-/** Everybody who gets the log, in ascending order. */
+/** Returns the ids of all voters, outgoing voters and learners, in ascending order. */
 export function membersOf({ voters, outgoing, learners }: Configuration): readonly NodeId[] {
   if (outgoing.length + learners.length === 0) return voters;
   return [...new Set([...voters, ...outgoing, ...learners])].sort((a, b) => a - b);
@@ -62,14 +66,14 @@ export function isVoter({ voters, outgoing }: Configuration, id: NodeId): boolea
   return voters.includes(id) || outgoing.includes(id);
 }
 
-/** Is a change under way whose voters of before still have a say? */
+/** Returns true for a joint configuration, in which both the old and the new voters must agree. */
 export function isJoint({ outgoing }: Configuration): boolean {
   return outgoing.length > 0;
 }
 
 /**
- * What a change leads to at once: joint, unless a single voter comes or goes. New members are learners, `promote` names
- * learners.
+ * Returns the first configuration of a change. It is joint if more than one voter is promoted or removed. The ids in
+ * `add` become learners, and those in `promote` must be learners already.
  */
 export function changedConfiguration(
   { voters, learners }: Configuration,
@@ -85,7 +89,7 @@ export function changedConfiguration(
   };
 }
 
-/** What follows a joint configuration once it is committed. */
+/** Returns the configuration that follows a committed joint configuration: the same, without the outgoing voters. */
 export function finalConfiguration({ voters, learners }: Configuration): Configuration {
   return { voters, outgoing: [], learners };
 }

@@ -1,9 +1,10 @@
 /**
- * Raft messages on connections: each member opens one to every other and writes on it; what others say comes on those
- * that they opened. A frame is a length and a message with its checksum.
+ * Transports Raft messages over TCP. Each member opens a connection to every peer and only sends on it, and receives on
+ * the connections that its peers open. A frame is a length followed by a message with its checksum.
  *
- * A broken connection is opened again after a pause that grows up to RECONNECT_US_MAX. Messages for a peer that is not
- * connected, or whose send buffer is full, are dropped: Raft repeats what matters, and old news should not pile up.
+ * A broken connection is reopened with exponential backoff, up to `RECONNECT_US_MAX`. Messages for a peer that is not
+ * connected, or whose send buffer is full, are dropped: Raft resends what matters, and stale messages should not
+ * accumulate.
  */
 import type { Address, Connection, ConnectionHandlers } from "../../sim/host.ts";
 import { DecodeError } from "../kit/decode-error.ts";
@@ -17,7 +18,7 @@ const RECONNECT_US_MIN = 10_000;
 const RECONNECT_US_MAX = 320_000;
 const KEEP_ALIVE = { idleUs: 5_000_000, intervalUs: 1_000_000, probesMax: 5 };
 
-/** Throws NetError when the port is taken. */
+/** Opens the TCP transport of a Raft node. Throws NetError if the port is in use. */
 export function connectionTransport(init: TransportInit): Transport {
   const peers = new Map<NodeId, Peer>();
   const peerOf = (id: NodeId): Peer | undefined => {
@@ -32,15 +33,16 @@ export function connectionTransport(init: TransportInit): Transport {
   const incoming = new Set<Connection>();
   const listener = init.host.net.listen(init.port, (connection) => {
     incoming.add(connection);
-    // Nothing is written to these, so only probes reveal those that a peer has replaced.
+    // More incoming connections than peers suggest that a peer has reconnected. Nothing is written to incoming
+    // connections, so only keep-alive probes can detect the stale ones.
     if (incoming.size > peers.size) for (const each of incoming) each.setKeepAlive(KEEP_ALIVE);
     return receiveFrames(init, connection, () => {
       incoming.delete(connection);
     });
   });
   return {
-    // Somebody who is no member may have asked, and gets an answer: it may know of a change that this node has not
-    // heard of.
+    // Connect on demand, even to a node that is not in this node's configuration. Its request needs a reply, because it
+    // may know of a newer configuration.
     send: (message, via = message.to) => peerOf(via)?.send(message),
     isBlocked: (to) => peers.get(to)?.isBlocked === true,
     setPeers: (ids) => {
@@ -68,7 +70,7 @@ function receiveFrames(init: TransportInit, connection: Connection, onClosed: ()
         for (const payload of reader.push(bytes)) receive(init, raftCodec.decode(payload));
       } catch (error) {
         if (!(error instanceof DecodeError)) throw error;
-        // After damage it is unknown where the next frame begins.
+        // Reset the connection, because the start of the next frame is unknown after corrupt data.
         init.host.mark("raft.damaged-frame");
         connection.reset();
       }
@@ -78,7 +80,7 @@ function receiveFrames(init: TransportInit, connection: Connection, onClosed: ()
   };
 }
 
-/** Our way to one member: connected, connecting, or waiting to try again. */
+/** The outgoing connection to one peer. It is connected, connecting, or waiting to reconnect. */
 class Peer {
   readonly #init: TransportInit;
   readonly #address: Address;
@@ -139,7 +141,7 @@ class Peer {
     if (this.#isClosed) return;
     const pauseUs = this.#init.host.random.between(this.#pauseUs, 2 * this.#pauseUs);
     this.#pauseUs = Math.min(2 * this.#pauseUs, RECONNECT_US_MAX);
-    // Connecting settles a promise that nobody outside awaits: the callback itself leaves nothing behind.
+    // The timer can be synchronous, because `connect` queues no microtask: its promise settles in a later event.
     this.#init.host.timers.after(pauseUs, () => this.connect(), { sync: true });
   }
 

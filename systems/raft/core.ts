@@ -1,11 +1,12 @@
 /**
- * The consensus core of one node: messages, ticks and requests in; messages, entries to persist, commits and confirmed
- * reads out. It does no I/O and reads no clock: time is an argument, and what has to be durable before a message may
- * leave is held back until `saved` says so.
+ * The Raft protocol of one node, as a state machine without I/O or a clock. Its inputs are messages, ticks and
+ * requests, each with the current time. Its outputs are messages, state to persist, the commit index and confirmed
+ * reads. A message that depends on unsaved state is held back until the driver calls `saved`.
  *
- * The protocol is that of the Raft paper, with PreVote and CheckQuorum of the thesis (sections 9.6 and 6.2).
- * How a driver uses it: call an input; then take messages, unsaved state, the snapshot to install, the confirmed reads,
- * the log change; apply what is committed. One input at a time; nothing here calls back.
+ * The protocol follows the Raft paper, with PreVote and CheckQuorum from Ongaro's thesis (sections 9.6 and 6.2).
+ *
+ * The driver (node.ts) calls one input method at a time. It then collects the outputs with the `take…` methods, and
+ * applies the committed entries. The core's only callbacks are `onStep` and `randomBetween`.
  */
 import { crc32 } from "../kit/checksum.ts";
 import type { ChangeRefusal, MembershipChange } from "./changes.ts";
@@ -37,12 +38,18 @@ export type Role = "follower" | "pre-candidate" | "candidate" | "leader";
 
 export type HardState = { readonly term: number; readonly vote: NodeId; readonly commit: number };
 
-/** What has to reach the disk, in this order: entries replace the log from their first index on. */
+/**
+ * A batch of state to persist: the term, vote and commit index, and new entries. The entries replace the stored log
+ * from their first index on.
+ */
 export type UnsavedState = HardState & {
-  /** Number of the latest change that is in here. */
+  /**
+   * The sequence number of the latest state change in this batch. Messages that wait for that change are released when
+   * the batch is durable.
+   */
   readonly sequence: number;
   readonly entries: readonly Entry[];
-  /** Where the log ends with these entries. */
+  /** The last index of the log, including this batch's entries. */
   readonly lastIndex: number;
   readonly lastTerm: number;
 };
@@ -51,25 +58,28 @@ export type ReadState = { readonly context: number; readonly index: number };
 
 export type CoreInit = {
   readonly id: NodeId;
-  /** The one at the base of the log: from the snapshot, or what the group was started with. */
+  /** The configuration at the log's base: that of the snapshot, or the group's initial configuration. */
   readonly configuration: Configuration;
   readonly options: RaftOptions;
-  /** A uniform integer from min to max, both included. */
+  /** Returns a uniformly random integer from `min` to `max`, inclusive. */
   readonly randomBetween: (min: number, max: number) => number;
   readonly hardState: HardState;
-  /** Durable in whole. The core owns it from here on. */
+  /** The recovered log, all of which must be durable. Only the core may change it afterwards. */
   readonly log: RaftLog;
-  /** Whose index is the base of the log, or above it. */
+  /** The latest snapshot, or null if there is none. Its index is at least the log's base index. */
   readonly snapshot: Snapshot | null;
   readonly nowUs: number;
   /**
-   * Hears of each atomic step of the protocol, at once (step.ts). It must call nothing of the core but what can be
-   * seen.
+   * Called synchronously after each atomic protocol step (step.ts). The listener may read the core's state, but must
+   * not change it.
    */
   readonly onStep?: StepListener;
 };
 
-/** The protocol itself is broken: two leaders in one term, a committed entry to be overwritten. The node must stop. */
+/**
+ * Thrown if a safety invariant of Raft is violated, such as two leaders in one term or the truncation of a committed
+ * entry. The node must stop.
+ */
 export class RaftInvariantError extends Error {
   constructor(message: string) {
     super(message);
@@ -77,7 +87,7 @@ export class RaftInvariantError extends Error {
   }
 }
 
-/** Shared, because most inputs yield nothing of a kind. */
+/** Shared empty arrays, which avoid allocations because most inputs produce no reads or marks. */
 const NO_READS: readonly ReadState[] = [];
 const NO_CONTEXTS: readonly number[] = [];
 const NO_MARKS: readonly string[] = [];
@@ -85,39 +95,42 @@ const NO_MARKS: readonly string[] = [];
 export class RaftCore {
   readonly id: NodeId;
   readonly #configurations: ConfigurationLog;
-  /** All voters but this node; follows from the configuration. */
+  /** The voters of the current configuration other than this node, including outgoing voters. */
   #others: readonly NodeId[] = [];
   readonly #options: RaftOptions;
   readonly #randomBetween: (min: number, max: number) => number;
   readonly #log: RaftLog;
   readonly #leaderContext: Omit<LeaderContext, "term">;
 
-  // Invariant: #term never decreases; #vote is 0 or the only candidate of #term that this node ever granted.
+  // Invariant: `#term` never decreases. `#vote` is the only candidate that this node has voted for in `#term`, or 0.
   #term: number;
   #vote: NodeId;
   // Invariant: log.baseIndex <= #commit <= log.lastIndex; it never decreases.
   #commit: number;
   #role: Role = "follower";
   #leader: NodeId = 0;
-  /** Not null exactly while this node is the leader. */
+  /** The leader's state for the current term. It is null exactly when this node is not the leader. */
   #leadership: Leadership | null = null;
   #snapshot: Snapshot | null;
   #nowUs: number;
 
   #electionTimeoutUs = 0;
   #electionDeadlineUs = 0;
-  /** When this node last heard of a live leader of its term. */
+  /** The time at which this node last received a message from the leader of its term. */
   #leaderHeardUs = 0;
-  /** Until then this node helps nobody into office: a leader may count on it for its reads. */
+  /**
+   * With lease reads, grant no vote before this time, except in a leadership transfer. The leader's read lease relies
+   * on it.
+   */
   #boundUntilUs = 0;
-  /** Voters that granted the election under way. */
+  /** The nodes that have granted their vote or pre-vote in the current election. */
   readonly #grants: Set<NodeId> = new Set();
 
   #durableTerm: number;
   #durableVote: NodeId;
-  // Invariant: entries of the log up to here are durable, as they are now.
+  // Invariant: the log on disk is durable and equal to the log in memory up to this index.
   #durableIndex: number;
-  /** First index that was not handed out to be persisted. */
+  /** The first log index that `takeUnsaved` has not yet returned for persisting. */
   #unsavedFrom: number;
   readonly #outbox: Outbox;
   readonly #onStep: StepListener;
@@ -129,7 +142,10 @@ export class RaftCore {
   readonly #assembly = new SnapshotAssembly();
   #install: Snapshot | null = null;
   #isInstalling = false;
-  /** Since it last stood for election or heard a leader, one whose log is behind has asked for its vote. */
+  /**
+   * True if a candidate with a less up-to-date log has requested this node's vote since this node last campaigned or
+   * had a leader. A learner may then campaign.
+   */
   #hasRefusedLog = false;
 
   constructor(init: CoreInit) {
@@ -176,7 +192,8 @@ export class RaftCore {
       mark: (name) => this.#marks.push(name),
       step: this.#onStep,
     };
-    // What it has promised before this boot is not on the disk.
+    // A restarted node may have promised a leader not to vote just before it crashed. That promise is not stored, so
+    // renew it.
     if (this.#term > 0) this.#bind();
     this.#drawElectionTimeout();
     if (init.options.firstElectionUs !== undefined)
@@ -185,7 +202,7 @@ export class RaftCore {
       this.#electionDeadlineUs = this.#nowUs;
   }
 
-  // What can be seen
+  // Read-only state
 
   get term(): number {
     return this.#term;
@@ -196,7 +213,7 @@ export class RaftCore {
   get role(): Role {
     return this.#role;
   }
-  /** The leader of the present term as far as known, 0 if not. */
+  /** The id of the current term's leader, or 0 if it is unknown. */
   get leader(): NodeId {
     return this.#leader;
   }
@@ -212,46 +229,48 @@ export class RaftCore {
   get durableIndex(): number {
     return this.#durableIndex;
   }
-  /** To be read only: the core alone changes its log. */
+  /** A read-only view of the log. Only the core may change the log. */
   get log(): Pick<RaftLog, "baseIndex" | "baseTerm" | "lastIndex" | "lastTerm" | "termAt" | "at" | "slice"> {
     return this.#log;
   }
-  /** Who belongs to the group, as the log says; it counts from when it is appended. */
+  /** The latest configuration in the log. It takes effect when it is appended, even before it is committed. */
   get configuration(): Configuration {
     return this.#configurations.current;
   }
-  /** The configuration after the entry at `index`, which is not below the base of the log. */
+  /** Returns the configuration in effect at a log index, which must not be below the log's base. */
   configurationAt(index: number): Configuration {
     return this.#configurations.at(index);
   }
-  /** What this leader knows to be durable at those it sends its log to, in their order; null for others. */
+  /**
+   * On a leader, the index up to which each follower has durably stored the log, ordered by id. Null on other nodes.
+   */
   get matches(): readonly FollowerMatch[] | null {
     return this.#leadership?.matches() ?? null;
   }
-  /** The latest that is durable. */
+  /** The latest durable snapshot, or null if there is none. */
   get snapshot(): Snapshot | null {
     return this.#snapshot;
   }
   get isTransferring(): boolean {
     return this.#leadership?.isTransferring ?? false;
   }
-  /** What takeMessages would return. */
+  /** The messages that are ready to be sent. Unlike `takeMessages`, this does not remove them. */
   get messages(): readonly Message[] {
     return this.#outbox.ready;
   }
 
-  /** When `tick` has to be called at the latest, on the clock of nowUs. */
+  /** Returns the time at which `tick` must next be called, on the same clock as the inputs' `nowUs`. */
   nextDeadlineUs(): number {
     return this.#leadership === null ? this.#electionDeadlineUs : this.#leadership.nextDeadlineUs();
   }
 
-  // What a driver takes after each input
+  // Outputs, which the driver collects after each input
 
   takeMessages(): readonly Message[] {
     return this.#outbox.take();
   }
 
-  /** Reads confirmed: each may be served once its index has been applied. */
+  /** Returns and clears the confirmed reads. Each may be served once its index has been applied. */
   takeReadStates(): readonly ReadState[] {
     if (this.#readStates.length === 0) return NO_READS;
     const states = this.#readStates;
@@ -259,7 +278,7 @@ export class RaftCore {
     return states;
   }
 
-  /** Contexts of reads that will not be confirmed. */
+  /** Returns and clears the contexts (ids) of the reads that have failed and will not be confirmed. */
   takeReadFailures(): readonly number[] {
     if (this.#readFailures.length === 0) return NO_CONTEXTS;
     const failures = this.#readFailures;
@@ -274,14 +293,17 @@ export class RaftCore {
     return marks;
   }
 
-  /** The first index at which the log differs from what it was at the last call, or 0. */
+  /** Returns the lowest log index that has changed since the previous call, or 0 if the log is unchanged. */
   takeChangedFrom(): number {
     const from = this.#changedFrom;
     this.#changedFrom = 0;
     return from;
   }
 
-  /** The same for who listens to steps, counted by itself. */
+  /**
+   * Returns the lowest log index that has changed since the previous call, or 0. The step listener uses this,
+   * independently of `takeChangedFrom`.
+   */
   takeStepChangedFrom(): number {
     const from = this.#stepChangedFrom;
     this.#stepChangedFrom = 0;
@@ -293,7 +315,8 @@ export class RaftCore {
   }
 
   /**
-   * What has to be persisted next; null when nothing is. Batches are to be made durable in the order of these calls.
+   * Returns the next batch of state to persist, or null if there is none. The driver must make batches durable in this
+   * order, and pass each to `saved`.
    */
   takeUnsaved(): UnsavedState | null {
     if (!this.hasUnsaved) return null;
@@ -306,7 +329,10 @@ export class RaftCore {
     return { sequence, term, vote, commit, entries, lastIndex, lastTerm };
   }
 
-  /** A received snapshot, to be made durable and installed; then call snapshotInstalled. Null when there is none. */
+  /**
+   * Returns a completely received snapshot, or null if there is none. The driver must make it durable, restore the
+   * state machine from it, and then call `snapshotInstalled`.
+   */
   takeInstall(): Snapshot | null {
     const snapshot = this.#install;
     this.#install = null;
@@ -324,7 +350,7 @@ export class RaftCore {
       return;
     }
     if (nowUs < this.#electionDeadlineUs) return;
-    // While a snapshot is being installed the log is about to be replaced: this is not a time to stand for election.
+    // Do not campaign while a snapshot is being installed, because the log is about to be replaced.
     if (this.#isInstalling) {
       this.#drawElectionTimeout();
       return;
@@ -334,8 +360,8 @@ export class RaftCore {
 
   step(message: Message, nowUs: number): void {
     this.#nowUs = nowUs;
-    // Whoever asks may know of a change that this node has not heard of: its own configuration says who it asks, never
-    // whom it answers (thesis, section 4.1).
+    // Check only the receiver, and accept messages from any sender. A sender outside this node's configuration may know
+    // of a newer one (Raft thesis, section 4.1).
     if (message.to !== this.id) return;
     if (message.term > this.#term && !this.#isHypothetical(message)) {
       const isPromised = this.#hasLiveLeader() || this.#nowUs < this.#boundUntilUs;
@@ -345,8 +371,9 @@ export class RaftCore {
       }
       this.#becomeFollower(message.term, isFromLeader(message) ? message.from : 0);
     }
-    // The sender is in the term before the one that it asks for. Without CheckQuorum, a leader whose followers have all
-    // been replaced has no other way to learn of it, and would refuse the new members forever.
+    // A pre-vote asks for the sender's term plus one, so it reveals that term. Step down if it is higher. Without
+    // CheckQuorum, a leader whose followers have all been replaced has no other way to learn of it, and would refuse
+    // the new members forever.
     if (
       message.kind === "pre-vote" &&
       this.#role === "leader" &&
@@ -357,7 +384,10 @@ export class RaftCore {
     this.#dispatch(message);
   }
 
-  /** A pre-vote and its grant name a term that nobody has entered yet. */
+  /**
+   * Returns true for a pre-vote request or grant. Their term is only proposed, so it must not raise the receiver's
+   * term.
+   */
   #isHypothetical(message: Message): boolean {
     return message.kind === "pre-vote" || (message.kind === "pre-vote-reply" && message.isGranted);
   }
@@ -415,7 +445,10 @@ export class RaftCore {
     }
   }
 
-  /** Appends a command; returns its index, or 0 when this node does not lead, is handing the lead over, or is full. */
+  /**
+   * Appends a command, and returns its index. Returns 0 if this node does not lead, is transferring its leadership, or
+   * has too many uncommitted bytes.
+   */
   propose(data: Uint8Array, nowUs: number): number {
     this.#nowUs = nowUs;
     const leadership = this.#leadership;
@@ -433,8 +466,9 @@ export class RaftCore {
   }
 
   /**
-   * Hands a command to the leader, if this node follows one. It enters the log in the present term or never, and at most
-   * once: within the term the call may be repeated. `context` grows from command to command, also across boots.
+   * Forwards a command to the leader, if this node follows one. The command enters the log in the current term or
+   * never, and at most once, so the call may be repeated within the term. `context` identifies the command, and must
+   * increase with each command, even across restarts.
    */
   forward(data: Uint8Array, context: number): void {
     if (this.#leader === 0 || this.#leader === this.id) return;
@@ -449,7 +483,10 @@ export class RaftCore {
     this.#marks.push("raft.forwarded");
   }
 
-  /** Asks for an index to read at; the answer is a read state or a read failure. `context` is never used twice. */
+  /**
+   * Starts a linearizable read (ReadIndex). Its result appears in `takeReadStates` or `takeReadFailures`, unless a
+   * message is lost. `context` identifies the read, and must never be reused.
+   */
   readIndex(context: number, nowUs: number): void {
     this.#nowUs = nowUs;
     if (this.#leadership !== null) {
@@ -463,26 +500,32 @@ export class RaftCore {
     this.#send({ kind: "read-index", from: this.id, to: this.#leader, term: this.#term, context });
   }
 
-  /** False when this node does not lead, or cannot hand over to that one. */
+  /**
+   * Starts to transfer the leadership to the member `to`. Returns false if this node does not lead, `to` is not another
+   * voter, or a transfer is in progress.
+   */
   transferLeadership(to: NodeId, nowUs: number): boolean {
     this.#nowUs = nowUs;
     return this.#leadership?.transferTo(to, nowUs) ?? false;
   }
 
-  /** Null: it has begun, and counts already. It may still be lost with this leader: look at the configuration. */
+  /**
+   * Starts a membership change. Returns null if the new configuration was appended, and otherwise the reason for the
+   * refusal. The change takes effect at once, but may still be lost if the leader fails before it is committed.
+   */
   changeMembers(change: MembershipChange, nowUs: number): ChangeRefusal | null {
     this.#nowUs = nowUs;
     return this.#leadership === null ? "not-leader" : this.#leadership.changeMembers(change, nowUs);
   }
 
-  /** What takeUnsaved returned is durable. */
+  /** Called when a batch from `takeUnsaved` is durable. Releases the messages that waited for it. */
   saved(unsaved: UnsavedState, nowUs: number): void {
     this.#nowUs = nowUs;
     this.#durableTerm = unsaved.term;
     this.#durableVote = unsaved.vote;
     this.#onStep("sync", unsaved.lastIndex);
-    // The log may have been truncated in the meantime: equal terms at the end mean an equal prefix (paper, section
-    // 5.3).
+    // The log may have been truncated during the write. If the batch's last entry still has the same term, so has every
+    // entry before it (Raft paper, section 5.3).
     const isStillInLog = this.#log.termAt(unsaved.lastIndex) === unsaved.lastTerm;
     if (isStillInLog && unsaved.lastIndex > this.#durableIndex) this.#durableIndex = unsaved.lastIndex;
     this.#outbox.saved(unsaved.sequence, this.#term);
@@ -494,7 +537,10 @@ export class RaftCore {
     this.#resignIfRemoved();
   }
 
-  /** A snapshot that this node took is durable; the log may go as far as `upTo`. */
+  /**
+   * Called when a snapshot that this node took is durable. Compacts the log up to `upTo`, or less if a follower still
+   * needs the entries.
+   */
   snapshotTaken(snapshot: Snapshot, upTo: number): void {
     this.#snapshot = snapshot;
     const compactTo = this.#leadership?.compactableUpTo(upTo, this.#nowUs) ?? upTo;
@@ -503,7 +549,10 @@ export class RaftCore {
     this.#configurations.compactTo(compactTo);
   }
 
-  /** What takeInstall returned is durable, and the state machine restored from it. `configuration` is what it holds. */
+  /**
+   * Called when the snapshot from `takeInstall` is durable and the state machine is restored from it. `configuration`
+   * is the configuration in that snapshot.
+   */
   snapshotInstalled(snapshot: Snapshot, configuration: Configuration, nowUs: number): void {
     this.#nowUs = nowUs;
     this.#isInstalling = false;
@@ -539,7 +588,7 @@ export class RaftCore {
     else if (isResigning) this.#onStep("resign");
   }
 
-  /** A leader that is not in the group any more has managed its own removal to the end. */
+  /** Steps down if this leader has committed the configuration that removes it from the voters. */
   #resignIfRemoved(): void {
     if (this.#leadership?.isRemoved === true) this.#becomeFollower(this.#term, 0);
   }
@@ -566,11 +615,13 @@ export class RaftCore {
   }
 
   /**
-   * A voter may, also one that is being removed: until that is committed it may hold the only log that can win, while
-   * the others still need its vote (thesis, section 4.2.2). It does not count itself.
+   * Returns true if this node may start an election. Besides voters, two kinds of node may:
    *
-   * So may a learner that had to refuse its vote. Whoever asked holds a promotion that a later leader has cut off here:
-   * it cannot win without this node, and its longer log may keep all other voters from winning.
+   * - A voter whose removal is not committed. It may have the only log that can win, while the others still need its
+   *   vote (Raft thesis, section 4.2.2). It does not count its own vote.
+   * - A learner that has refused its vote to a less up-to-date log. That candidate has a promotion of this learner,
+   *   which a later leader has truncated here. It cannot win without this node, and its longer log may keep all other
+   *   voters from winning.
    */
   #mayCampaign(): boolean {
     const { current, index } = this.#configurations;
@@ -598,7 +649,8 @@ export class RaftCore {
     this.#outbox.changed();
     this.#drawElectionTimeout();
     this.#onStep(isPolled ? "polled-timeout" : "timeout");
-    // The own vote is counted, and asked for, once it is durable: see saved.
+    // Send the vote requests only once the new term and this node's own vote are durable. `saved` then counts that
+    // vote.
     for (const to of this.#others) this.#sendWhenDurable(this.#voteRequest("vote", to, this.#term, isTransfer));
   }
 
@@ -612,7 +664,8 @@ export class RaftCore {
     this.#leader = this.id;
     this.#leadership = new Leadership({ ...this.#leaderContext, term: this.#term }, this.#durableIndex, this.#nowUs);
     this.#onStep("become-leader");
-    // An entry of the own term, so that those of earlier terms can be committed with it (paper, section 8).
+    // Append a no-op, because entries of earlier terms can be committed only together with an entry of the leader's
+    // term (Raft paper, section 8).
     this.#appendToLog({ index: this.#log.lastIndex + 1, term: this.#term, data: new Uint8Array(0), checksum: 0 });
     this.#onStep("propose", this.#log.lastIndex);
     this.#leadership.replicate(this.#nowUs);
@@ -629,7 +682,8 @@ export class RaftCore {
   // Elections
 
   /**
-   * A leader that was heard within the shortest election timeout is alive; it leaves by itself if it lost its quorum.
+   * With CheckQuorum, returns true if this node leads, or has received a message from its leader within the shortest
+   * election timeout. It may then ignore candidates, because a leader without a quorum steps down by itself.
    */
   #hasLiveLeader(): boolean {
     if (!this.#options.hasCheckQuorum || this.#leader === 0) return false;
@@ -650,9 +704,11 @@ export class RaftCore {
       return;
     }
     const isVoteFree = this.#vote === message.from || (this.#vote === 0 && this.#leader === 0);
-    // The election restriction: a voter never helps a log that may lack a committed entry (paper, section 5.4.1).
+    // The election restriction: never vote for a candidate whose log may lack a committed entry (Raft paper, section
+    // 5.4.1).
     const isUpToDate = this.#log.isCoveredBy(message.lastTerm, message.lastIndex);
-    // A promise outlasts its term: any message may have brought this node into that of the candidate.
+    // The promise not to vote during the leader's read lease holds across terms, because any other message may already
+    // have moved this node to the candidate's term.
     const isBound = !message.isTransfer && this.#nowUs < this.#boundUntilUs;
     const isGranted = isVoteFree && isUpToDate && !isBound;
     if (isGranted) {
@@ -666,7 +722,8 @@ export class RaftCore {
   }
 
   /**
-   * A vote leaves this node only after it is durable (paper, figure 2): a restart must not grant it to somebody else.
+   * Replies to a vote request once the vote is durable (Raft paper, figure 2). Otherwise the node could restart and
+   * vote for another candidate in the same term.
    */
   #replyToVote(to: NodeId, isGranted: boolean): void {
     const reply: VoteReply = { kind: "vote-reply", from: this.id, to, term: this.#term, isGranted };
@@ -674,7 +731,7 @@ export class RaftCore {
   }
 
   #onVoteReply(reply: VoteReply): void {
-    // A grant of an earlier term was given to another candidacy of this node.
+    // Ignore a vote from an earlier term, which belongs to an earlier election of this node.
     if (reply.term !== this.#term) return;
     if (this.#role !== "candidate") return;
     if (reply.isGranted) this.#countGrant(reply.from);
@@ -690,7 +747,7 @@ export class RaftCore {
     if (this.#hasLiveLeader() && !message.isTransfer) return;
     const isUpToDate = this.#log.isCoveredBy(message.lastTerm, message.lastIndex);
     const isGranted = message.term > this.#term && isUpToDate && this.#role !== "leader";
-    // A refusal carries this node's own term, so that a candidate that is behind learns of it.
+    // A refusal carries this node's own term, so that a candidate with a lower term learns it.
     const term = isGranted ? message.term : this.#term;
     if (isGranted) this.#onStep("back", message.from, message.term, message.lastTerm, message.lastIndex);
     this.#send({ kind: "pre-vote-reply", from: this.id, to: message.from, term, isGranted });
@@ -715,9 +772,12 @@ export class RaftCore {
     this.#campaign(true);
   }
 
-  // Following
+  // Replication on followers
 
-  /** False when the sender is not a leader of the present term: it is told so, and steps down. */
+  /**
+   * Accepts the sender as the leader of the current term, and resets the election timer. If the message has an older
+   * term, it returns false and replies with the current term, so that the sender steps down.
+   */
   #acceptLeader(message: AppendMessage | HeartbeatMessage | SnapshotChunk): boolean {
     if (message.term < this.#term) {
       this.#reject(message.from, 0);
@@ -737,7 +797,8 @@ export class RaftCore {
   #onAppend(message: AppendMessage): void {
     if (!this.#acceptLeader(message) || this.#isInstalling) return;
     const verified = message.prevIndex + message.entries.length;
-    // What lies below the base was committed, hence is what the leader has.
+    // Reject the append unless the log has the preceding entry with the same term. Entries below the log's base need no
+    // check: they are committed, so they match the leader's.
     if (message.prevIndex >= this.#log.baseIndex && this.#log.termAt(message.prevIndex) !== message.prevTerm) {
       this.#reject(message.from, message.prevIndex, message.prevTerm);
       return;
@@ -745,13 +806,14 @@ export class RaftCore {
     for (const entry of message.entries) {
       if (entry.index <= this.#log.baseIndex) continue;
       const ownTerm = this.#log.termAt(entry.index);
-      // Only a real conflict truncates: this message may be older than what was acknowledged since (paper, figure 2,
-      // step 3).
+      // Truncate only at a conflicting entry. This message may be older than entries that the node has acknowledged
+      // since (Raft paper, figure 2, step 3 of AppendEntries).
       if (ownTerm === entry.term) continue;
       if (ownTerm !== UNKNOWN_TERM) this.#truncateFrom(entry.index);
       this.#appendToLog(entry);
     }
-    // Beyond what this message verified, the own log may hold leftovers of another term.
+    // Commit only the entries that this message has verified. Later entries in this node's log may be stale entries of
+    // another term.
     this.#commitTo(Math.min(message.commit, verified));
     this.#onStep("receive-append", message.term, message.prevIndex, message.prevTerm, verified, message.commit);
     this.#acknowledge(message.from, verified);
@@ -788,7 +850,10 @@ export class RaftCore {
     if (this.#stepChangedFrom === 0 || index < this.#stepChangedFrom) this.#stepChangedFrom = index;
   }
 
-  /** The log agrees with the leader's up to `index`; said only after that much of it is durable. */
+  /**
+   * Reports to the leader that this log matches the leader's up to `index`. The reply is sent only once those entries
+   * are durable.
+   */
   #acknowledge(to: NodeId, index: number): void {
     const reply: AppendReply = {
       kind: "append-reply",
@@ -820,7 +885,8 @@ export class RaftCore {
 
   #onHeartbeat(message: HeartbeatMessage): void {
     if (!this.#acceptLeader(message)) return;
-    // The leader never names more than this node has acknowledged to it.
+    // A heartbeat's commit index is safe to adopt without a log check, because the leader caps it at what this node has
+    // acknowledged.
     if (!this.#isInstalling) {
       this.#commitTo(Math.min(message.commit, this.#log.lastIndex));
       this.#onStep("receive-heartbeat", message.term, message.commit);
@@ -861,7 +927,7 @@ export class RaftCore {
     this.#send({ kind: "snapshot-reply", from: this.id, to: chunk.from, term: this.#term, snapshotIndex, nextOffset });
   }
 
-  // Reads of followers
+  // Reads on followers
 
   #onReadIndex(message: ReadIndexMessage): void {
     if (this.#leadership !== null) {
@@ -895,7 +961,10 @@ export class RaftCore {
     this.#outbox.sendWhenDurable(message);
   }
 
-  /** For what depends on the term alone, so that a slow disk does not silence a follower. */
+  /**
+   * Sends a message as soon as the current term is durable, without waiting for unsaved entries. A slow disk thus does
+   * not delay a follower's heartbeat replies.
+   */
   #sendWhenTermIsDurable(message: Message): void {
     if (this.#durableTerm === this.#term) this.#send(message);
     else this.#sendWhenDurable(message);

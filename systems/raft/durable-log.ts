@@ -1,8 +1,8 @@
 /**
- * The log that a disk holds durably, read from outside of the node: what a monitor compares with what the node says.
+ * Reads a node's durable log directly from its files, so that a monitor can compare it with what the node reports.
  *
- * It counts what a boot would keep whatever happens next: batches whose sync is itself on record (wal-format.ts), and
- * the latest snapshot. It reads nothing through the node, so that a node that deceives itself does not deceive its
+ * It includes only what recovery is certain to keep: the latest snapshot, and batches whose sync is itself recorded on
+ * disk (wal-format.ts). It does not use the node's state, so a node that is wrong about its disk cannot mislead the
  * monitor.
  */
 import { EXTENT_NAME, segmentOf } from "./recovery.ts";
@@ -12,16 +12,22 @@ import { type Batch, decodeBatch, decodeExtentFile, endOfBatch, type Extent } fr
 export type DurableFile = { readonly path: string; readonly bytes: Uint8Array };
 
 export type DurableLog = {
-  /** Everything up to here is in a durable snapshot; 0: there is none. */
+  /** The index of the latest durable snapshot, or 0 if there is none. */
   readonly snapshotIndex: number;
-  /** The entry at an index of the write-ahead log, or undefined. */
+  /**
+   * Returns the term and checksum of the durable entry at `index` in the write-ahead log, or undefined if there is
+   * none.
+   */
   at(index: number): { readonly term: number; readonly hash: number } | undefined;
 };
 
 type Segment = { readonly number: number; readonly file: DurableFile };
 type BatchEnd = { readonly batch: Batch; readonly end: number };
 
-/** `files` are all durable files below the node's directory, in the order of their names. Few are read. */
+/**
+ * Returns a view of the durable log. `files` are all durable files in the node's directory, sorted by name. Their
+ * contents are read only as needed.
+ */
 export function readDurableLog(files: readonly DurableFile[]): DurableLog {
   let snapshotIndex = 0;
   let extent: Extent | null = null;
@@ -36,7 +42,10 @@ export function readDurableLog(files: readonly DurableFile[]): DurableLog {
   return { snapshotIndex, at: (index) => entryAt(segments, extent, index) };
 }
 
-/** Reads backwards, from the newest segment on: the latest batch that begins at or before `index` has the last word. */
+/**
+ * Finds the entry at `index` by searching the batches from newest to oldest. The latest batch that starts at or before
+ * `index` decides, because it replaces older entries from its start on.
+ */
 function entryAt(segments: readonly Segment[], extent: Extent | null, index: number): ReturnType<DurableLog["at"]> {
   let isLast = true;
   for (const { number, file } of segments) {
@@ -44,7 +53,8 @@ function entryAt(segments: readonly Segment[], extent: Extent | null, index: num
     for (const offset of offsetsOf(number, bytes).reverse()) {
       const placed = decodeBatch(bytes, offset);
       if (placed === null) return undefined;
-      // A later batch is the record of an earlier one's sync; for the last one that is the extent file.
+      // Ignore the last batch unless the extent file records its sync. Every other batch is known to be synced, because
+      // a later batch follows it.
       const entries = isLast && !isOnRecord(placed, extent) ? [] : placed.batch.entries;
       isLast = false;
       const entry = entries.findLast((each) => each.index <= index);
@@ -54,7 +64,7 @@ function entryAt(segments: readonly Segment[], extent: Extent | null, index: num
   return undefined;
 }
 
-/** Of the batches of a segment, up to the first that is damaged. */
+/** Returns the offsets of the batches in a segment, up to the first damaged batch. */
 function offsetsOf(segment: number, bytes: Uint8Array): number[] {
   const offsets: number[] = [];
   for (let offset = 0; ; ) {

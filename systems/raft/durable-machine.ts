@@ -1,46 +1,71 @@
 /**
- * A state machine that keeps its state in a storage engine, so that Raft holds no snapshot in memory or in a file.
+ * A state machine that keeps its state in a storage engine, so that Raft needs no snapshot in memory or in a file.
  *
- * `apply` changes memory only. The engine holds exactly the state of the last `save` or `install`, with the `position`
- * that came with it: bytes that say its index, term, applied hash and configuration. Raft keeps the log after that
+ * `apply` changes only memory. The engine holds exactly the state of the last `save` or `install`, together with its
+ * `position`: bytes that encode the index, term, applied hash and configuration. Raft keeps the log after that
  * position, and applies it again after a restart.
  *
- * Raft makes one call of `open`, `clear`, `apply`, `save` or `install` at a time, except that `apply` continues while
- * a `save` is pending. Only `apply` is called from synchronous handlers. A DiskError ends the boot; for any other
- * failure of its engine, the machine must end the boot itself and leave the promise pending.
+ * Raft makes one call of `open`, `clear`, `apply`, `save` or `install` at a time, except that `apply` continues while a
+ * `save` is pending. Only `apply` is called from synchronous handlers. If a call rejects with DiskError, Raft exits the
+ * process. After any other failure of its engine, the machine must exit the process itself and leave the promise
+ * pending.
  */
 import type { StateMachine } from "./state-machine.ts";
 
 export type DurableMachine = Pick<StateMachine, "apply"> & {
-  /** The first call. Loads the stored state, and resolves with its position; null if there is none, or it is damaged. */
+  /**
+   * Loads the stored state, and resolves with the position that was saved with it. Resolves with null if there is no
+   * state, or if it is damaged. Raft calls this first.
+   */
   open(): Promise<Uint8Array | null>;
-  /** Durably removes the stored state and its position. Only called during a boot, for a new member. */
+  /** Durably removes the stored state and its position. Raft calls this only at boot, for a new member. */
   clear(): Promise<void>;
   /**
-   * Stores the changes of all entries so far together with the position: atomically, and durably when it resolves.
-   * It must take these changes before it first waits.
+   * Stores the changes of all entries applied so far, together with `position`. The write is atomic, and durable when
+   * the promise resolves. It must capture the changes before its first `await`, because `apply` continues meanwhile.
    */
   save(position: Uint8Array): Promise<void>;
-  /** False postpones the next `save`, which would block the log while it waits for free space. Default: true. */
+  /**
+   * Returns false if the disk is too full for a `save`. Raft then postpones the save, which would block the log while
+   * it waited for space. Default: true.
+   */
   hasRoom?(): boolean;
-  /** The stored state, without later changes. Never called while a `save` or an `install` is pending. */
+  /**
+   * Opens a stable view of the stored state, for sending to another node. Later changes do not affect it. Never called
+   * while a `save` or an `install` is pending.
+   */
   openImage(): StoredImage;
-  /** Begins to receive an image, next to the current state. The previous one has been installed or discarded. */
+  /**
+   * Starts to receive another node's state, which is stored separately from the current state. Any previously received
+   * state has been installed or discarded.
+   */
   receive(): IncomingImage;
 };
 
 export type StoredImage = {
-  /** Yields the same bytes at each call, in pieces that take a few milliseconds. Raft may leave the loop early. */
+  /**
+   * Yields the serialized state, in pieces that each take a few milliseconds to produce. Every call yields the same
+   * bytes. Raft may stop iterating early.
+   */
   read(): AsyncIterable<Uint8Array>;
-  /** Called once, when no `read` is in progress. */
+  /** Releases the view of the state. Called once, when no `read` is in progress. */
   close(): void;
 };
 
-/** One call at a time. `apply` and `save` continue until `install`. After a crash, the machine removes what is left. */
+/**
+ * A state that is being received from another node. Raft makes one call at a time, and keeps calling the machine's
+ * `apply` and `save` until `install`. After a crash, the machine must remove the partial data.
+ */
 export type IncomingImage = {
-  /** The next bytes, cut anywhere. Raft verifies their checksum before `install`. */
+  /**
+   * Stores the next bytes of the serialized state, which may be split at any point. Raft verifies the checksum of the
+   * whole before `install`.
+   */
   write(bytes: Uint8Array): Promise<void>;
-  /** Replaces the state, saved or not, and its position: atomically, and durably when it resolves. */
+  /**
+   * Replaces the machine's state, including unsaved changes, and its position. The change is atomic, and durable when
+   * the promise resolves.
+   */
   install(position: Uint8Array): Promise<void>;
   discard(): Promise<void>;
 };

@@ -1,19 +1,23 @@
 /**
- * Ids of members where they come and go: a disk has an id of its own, so that a host whose disk was lost comes back as
- * a member that there never was.
+ * Assigns member ids in groups with membership changes. An id belongs to one disk, so a host that has lost its disk
+ * rejoins under an id that has never been used.
  */
 import type { NodeId } from "./message.ts";
 
 type Place = { readonly id: NodeId };
 
 /**
- * Who a disk is that is new in this boot of the host at `place` (1, 2, …) of `count`. On the first boots ids are places.
+ * Returns the member id for a disk that is formatted in this boot. `place` is the host's position, from 1, among
+ * `count` hosts. In a host's first boot, the id equals its position.
  */
 export function newIdAt(place: number, count: number, incarnation: number): NodeId {
   return place + count * (incarnation - 1);
 }
 
-/** The host that a member runs on, of those whose ids are their places; undefined for 0, nobody. */
+/**
+ * Returns the host on which a member runs, given the hosts in the order of their positions. Returns undefined for the
+ * id 0, which means no member.
+ */
 export function hostOf<T extends Place>(hosts: readonly T[], id: NodeId): T | undefined {
   return id === 0 ? undefined : hosts[(id - 1) % hosts.length];
 }

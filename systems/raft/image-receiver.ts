@@ -1,6 +1,7 @@
 /**
- * Receives a snapshot for a DurableMachine, below the core. The chunks go to the machine, and each is acknowledged once it
- * is written. The core gets only the marker, as a snapshot of one chunk, and decides whether to install it.
+ * Receives a snapshot for a DurableMachine, bypassing the Raft core. Each chunk is written to the machine and then
+ * acknowledged. At the end, the core gets only a marker (the snapshot's metadata) as a snapshot of one chunk, and
+ * decides whether to install it.
  */
 import type { Host } from "../../sim/host.ts";
 import { concatenate } from "../kit/bytes.ts";
@@ -19,7 +20,7 @@ export type ReceiverInit = {
   readonly core: RaftCore;
   readonly machine: DurableMachine;
   readonly send: (message: Message) => void;
-  /** Gives the chunk to the core. True if the core will install it. */
+  /** Passes a snapshot chunk to the Raft core. Returns true if the core has decided to install the snapshot. */
   readonly deliver: (chunk: SnapshotChunk) => boolean;
 };
 
@@ -28,13 +29,15 @@ type Transfer = {
   readonly image: IncomingImage;
   received: number;
   checksum: number;
-  /** The first bytes, until they are enough for the marker. */
+  /** The first bytes of the snapshot, buffered until they are enough to decode its metadata. */
   head: Uint8Array;
   marker: Snapshot | null;
 };
 
 export class ImageReceiver {
-  /** The image of the marker that the core is installing. The node resets it afterwards. */
+  /**
+   * The completely received state that the core is installing, or null. The node resets this after the installation.
+   */
   complete: IncomingImage | null = null;
   readonly #init: ReceiverInit;
   #transfer: Transfer | null = null;
@@ -44,7 +47,10 @@ export class ImageReceiver {
     this.#init = init;
   }
 
-  /** False for a chunk that the core answers or ignores without reading its data. */
+  /**
+   * Handles a snapshot chunk. Returns false if the chunk should go to the core instead, which replies to it or ignores
+   * it without reading its data.
+   */
   take(chunk: SnapshotChunk): boolean {
     const { id, term, commit, log } = this.#init.core;
     const isCovered = chunk.snapshotIndex <= commit || log.termAt(chunk.snapshotIndex) === chunk.snapshotTerm;
@@ -53,13 +59,13 @@ export class ImageReceiver {
     return true;
   }
 
-  /** Discards a transfer that the log has overtaken. To be called now and then. */
+  /** Discards a partly received snapshot if the commit index has reached its index. Call this periodically. */
   review(): void {
     if (this.#transfer !== null && this.#transfer.first.snapshotIndex <= this.#init.core.commit)
       this.#work(() => this.#discard());
   }
 
-  /** Work that arrives during other work is dropped: the leader repeats it. */
+  /** Runs `work` in a later event, or drops it if other work is in progress. The leader resends a dropped chunk. */
   #work(work: () => Promise<void>): void {
     if (this.#isBusy) return;
     const { host } = this.#init;
@@ -89,7 +95,10 @@ export class ImageReceiver {
     this.complete = transfer.image;
   }
 
-  /** The transfer that a chunk belongs to, a new one for a first chunk, or null: begin again. */
+  /**
+   * Returns the transfer that a chunk belongs to, and starts a new transfer for a first chunk. Returns null if the
+   * sender must restart from offset 0.
+   */
   async #transferOf(chunk: SnapshotChunk): Promise<Transfer | null> {
     if (chunk.offset + chunk.data.length > chunk.totalBytes) return null;
     if (this.#transfer !== null && isSameTransfer(this.#transfer.first, chunk)) return this.#transfer;

@@ -1,7 +1,9 @@
 /**
- * Sends the state of a DurableMachine, below the core. The core offers its marker to a follower that lags, and repeats
- * that until the follower acknowledges its index. This sends the image in its place, in the messages of any snapshot, and
- * then the entries that were compacted meanwhile. The core's repetitions drive the retransmissions.
+ * Sends the stored state (image) of a DurableMachine to followers, bypassing the Raft core.
+ *
+ * The core's snapshot is only a marker with the metadata. The core keeps sending it to a lagging follower until the
+ * follower acknowledges its index. This file sends the whole image instead, in ordinary snapshot chunks, and then the
+ * entries that were compacted meanwhile (backlog.ts). The core's retransmissions trigger those of this file.
  */
 import type { Host } from "../../sim/host.ts";
 import { BACKLOG_PREFIX, Backlog } from "./backlog.ts";
@@ -11,9 +13,9 @@ import type { AppendReply, Message, NodeId, RepairRequest, SnapshotChunk, Snapsh
 import type { RaftOptions } from "./options.ts";
 import { OutgoingImage } from "./outgoing-image.ts";
 
-/** Election timeouts without a request, after which a transfer ends. */
+/** Number of election timeouts without a request after which a transfer is abandoned. */
 const IDLE_TIMEOUTS = 8;
-/** The term of a transfer that repairs a disk. */
+/** The value of `Transfer.term` for a transfer that repairs a peer's disk, and so belongs to no leader's term. */
 const REPAIR = 0;
 
 export type SenderInit = {
@@ -28,22 +30,31 @@ export type SenderInit = {
 type Transfer = {
   readonly to: NodeId;
   readonly term: number;
-  /** Null once the follower has acknowledged it, or if it needs only the backlog. */
+  /**
+   * The state that is being sent. Null once the follower has acknowledged it, or if the follower needs only compacted
+   * entries.
+   */
   image: OutgoingImage | null;
-  /** What the follower has acknowledged, and what the core waits for. */
+  /**
+   * The index that the follower has acknowledged. `wanted` is the snapshot index that the core waits for it to reach.
+   */
   match: number;
   wanted: number;
-  /** Of the last chunk or part of the backlog; null if none is unanswered. */
+  /** The time at which the last chunk or batch of entries was sent, or null if nothing awaits a reply. */
   sentUs: number | null;
   requestedUs: number;
 };
 
 export class ImageSender {
-  /** The machine's stored state may be ahead of the core's marker, so no transfer can begin. */
+  /**
+   * True while the machine saves or installs a state. Its stored state may then be ahead of the core's snapshot index,
+   * so no transfer may begin.
+   */
   isStoring: boolean = false;
   readonly #init: SenderInit;
   readonly #transfers: Map<NodeId, Transfer> = new Map();
-  // Invariant: unless `isStoring`, it ends at the core's marker.
+  // The file of compacted entries that current transfers need, or null. Invariant: unless `isStoring`, it ends at the
+  // core's snapshot index.
   #backlog: Backlog | null = null;
   #backlogCount = 0;
 
@@ -57,7 +68,8 @@ export class ImageSender {
     transfer.wanted = wanted;
     const { image, sentUs, requestedUs } = transfer;
     const { transport, heartbeatUs, electionTimeoutUsMin } = this.#init.options;
-    // A connection seldom loses a message, and copies would slow down a follower that is busy.
+    // Wait longer before resending over a connection. It seldom loses a message, and duplicates would slow down a busy
+    // follower.
     if (sentUs !== null && requestedUs - sentUs < (transport === "datagrams" ? heartbeatUs : electionTimeoutUsMin))
       return;
     if (image === null) this.#sendBacklog(transfer);
@@ -72,7 +84,8 @@ export class ImageSender {
   onSnapshotReply({ from, term, snapshotIndex, nextOffset }: SnapshotReply): void {
     const transfer = this.#transfers.get(from);
     if (transfer?.term !== term || transfer.image?.index !== snapshotIndex) return;
-    // A duplicated reply must not start a second chain of chunks; 0 is a follower that lost what it had.
+    // Ignore a duplicate or late reply, which would start a second stream of chunks. An offset of 0 means that the
+    // follower has lost its partial snapshot.
     const { offset } = transfer.image;
     if (nextOffset === offset || (nextOffset < offset && nextOffset !== 0)) return;
     this.#sendChunk(transfer, nextOffset);
@@ -87,7 +100,10 @@ export class ImageSender {
     if (index < transfer.wanted && this.#hasBacklogFor(transfer)) this.#sendBacklog(transfer);
   }
 
-  /** To be called before the core gets the marker at `index`, and compacts its log up to `compactTo`. */
+  /**
+   * Copies the entries up to `index` to the backlog file, for followers that still need them. Call this before the core
+   * gets the snapshot at `index` and compacts its log up to `compactTo`.
+   */
   async keepEntries(index: number, compactTo: number): Promise<void> {
     const { core, options } = this.#init;
     const { baseIndex } = core.log;
@@ -110,7 +126,10 @@ export class ImageSender {
     return this.#backlog !== null && this.#backlog.baseIndex <= match && match < this.#backlog.lastIndex;
   }
 
-  /** Null if a new one is needed and cannot begin now. */
+  /**
+   * Returns the existing transfer to a node if it is usable, and otherwise starts a new transfer. Returns null if none
+   * can start now.
+   */
   #transferTo(to: NodeId, term: number, isUsable: (known: Transfer) => boolean): Transfer | null {
     const { host, core, machine, options } = this.#init;
     const requestedUs = host.clock.monotonicUs();
@@ -124,7 +143,10 @@ export class ImageSender {
     return this.#begin({ to, term, image, match: 0 }, marker.index);
   }
 
-  /** A new backlog would hold the entries after `baseIndex`. */
+  /**
+   * Registers a new transfer. If it needs a backlog file and there is none, creates one for the entries after
+   * `baseIndex`.
+   */
   #begin(start: Pick<Transfer, "to" | "term" | "image" | "match">, baseIndex: number): Transfer {
     const { host, directory } = this.#init;
     const transfer = { ...start, wanted: 0, sentUs: null, requestedUs: host.clock.monotonicUs() };
@@ -169,7 +191,7 @@ export class ImageSender {
   #sendBacklog(transfer: Transfer): void {
     const { host, core, send } = this.#init;
     const { to, term, match } = transfer;
-    const backlog = this.#backlog!; // the caller has checked it
+    const backlog = this.#backlog!; // The caller checks that there is a backlog.
     transfer.requestedUs = host.clock.monotonicUs();
     transfer.sentUs = transfer.requestedUs;
     host.timers.after(0, async () => {

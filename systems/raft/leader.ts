@@ -1,10 +1,10 @@
 /**
- * One leadership: what a node does between winning an election and stepping down. It lives exactly as long as one term
- * of one leader, so nothing in it can leak into another term.
+ * The state and behaviour of a leader during one term. It is created when the node wins an election and discarded when
+ * the node steps down, so no state can leak into another term.
  *
- * Replication (paper, section 5.3; thesis, section 10.2), commit by counting (paper, section 5.4.2), reads by
- * confirmation rounds (thesis, section 6.4), transfer (thesis, section 3.10), the check for a quorum (thesis, section
- * 6.2), changes of membership (changes.ts).
+ * It implements replication (Raft paper, section 5.3; thesis, section 10.2), commits (paper, section 5.4.2), reads that
+ * a round of heartbeats confirms (thesis, section 6.4), leadership transfer (thesis, section 3.10), CheckQuorum
+ * (thesis, section 6.2) and membership changes (changes.ts).
  */
 import { type ChangeRefusal, type MembershipChange, planChange } from "./changes.ts";
 import {
@@ -34,10 +34,13 @@ import { ReadLease } from "./read-lease.ts";
 import { partOf } from "./snapshot-assembly.ts";
 import type { StepListener } from "./step.ts";
 
-/** The most that a log keeps beyond its usual length, for a follower that catches up. As many as etcd always keeps. */
+/**
+ * Default limit on the extra entries that a leader keeps uncompacted for a follower that is catching up. etcd always
+ * keeps this many.
+ */
 export const CATCH_UP_ENTRIES_MAX: number = 5_000;
 
-/** What a leadership needs of its node. */
+/** The parts of the Raft core that the leader's logic uses. */
 export type LeaderContext = {
   readonly id: NodeId;
   readonly term: number;
@@ -46,7 +49,7 @@ export type LeaderContext = {
   readonly log: RaftLog;
   commit(): number;
   commitTo(index: number): void;
-  /** Puts a configuration into the log, from where it counts at once. */
+  /** Appends a configuration entry to the log. The configuration takes effect at once. */
   appendConfiguration(configuration: Configuration): void;
   snapshot(): Snapshot | null;
   send(message: Message): void;
@@ -65,11 +68,12 @@ export type FollowerMatch = { readonly node: NodeId; readonly index: number };
 export class Leadership {
   readonly proposals: Proposals;
   readonly #context: LeaderContext;
-  /** All members but this node, in ascending order. */
+  /** The replication progress of every other member, including learners, in ascending order of id. */
   #followers: readonly Progress[];
-  /** This node's own log is durable up to here. */
+  /** The index up to which the leader's own log is durable. */
   #ownDurable: number;
-  // Invariant: #confirmedRound <= #round. A round is one broadcast of heartbeats.
+  // The number of the latest heartbeat round. A round is one broadcast of heartbeats. Invariant: `#confirmedRound <=
+  // #round`.
   #round = 0;
   #confirmedRound = 0;
   #pendingReads: PendingRead[] = [];
@@ -97,7 +101,10 @@ export class Leadership {
     this.#quorumCheckDueUs = nowUs + options.electionTimeoutUsMax;
   }
 
-  /** What is known of those that were followed before is kept. */
+  /**
+   * Returns the progress of each follower in the current configuration, reusing the entries of `before` for existing
+   * followers.
+   */
   #followersOf(nowUs: number, before: readonly Progress[]): readonly Progress[] {
     const { id: self, log, options, configurations } = this.#context;
     return membersOf(configurations.current)
@@ -109,14 +116,15 @@ export class Leadership {
       );
   }
 
-  /** Up to where each follower is known to hold this leader's log, in the order of their ids. */
+  /** Returns the index up to which each follower is known to have this leader's log, ordered by id. */
   matches(): FollowerMatch[] {
     return this.#followers.map(({ id: node, match: index }) => ({ node, index }));
   }
 
   /**
-   * How far the log may be compacted, up to `wanted`. A follower needs the entries after the snapshot that it gets: where
-   * sending one takes longer than the next needs to come due, it would otherwise get nothing but snapshots, forever.
+   * Returns the index up to which the log may be compacted, at most `wanted`. It keeps the entries that a follower
+   * needs after its snapshot. Otherwise, if sending a snapshot takes longer than the interval between snapshots, the
+   * follower would receive snapshots forever.
    */
   compactableUpTo(wanted: number, nowUs: number): number {
     const { catchUpEntriesMax = CATCH_UP_ENTRIES_MAX } = this.#context.options;
@@ -134,7 +142,7 @@ export class Leadership {
     return heardUs != null && nowUs - heardUs < this.#context.options.electionTimeoutUsMax;
   }
 
-  /** This node was removed from the group, and that is committed: its office is over. */
+  /** True once a configuration in which this leader is no voter is committed. The leader must then step down. */
   get isRemoved(): boolean {
     return this.#isRemoved;
   }
@@ -148,7 +156,10 @@ export class Leadership {
     return this.#transferTo === 0 ? due : Math.min(due, this.#transferDeadlineUs);
   }
 
-  /** Returns false when a quorum is out of hearing and the leader has to step down. */
+  /**
+   * Handles the timeouts that are due. Returns false if CheckQuorum finds that no quorum has responded, and the leader
+   * must then step down.
+   */
   tick(nowUs: number): boolean {
     const { options } = this.#context;
     if (this.#transferTo !== 0 && nowUs >= this.#transferDeadlineUs) {
@@ -164,7 +175,7 @@ export class Leadership {
     return true;
   }
 
-  /** Since it was asked the last time. */
+  /** Returns true if a quorum has responded since the previous call, and resets the followers' activity flags. */
   #isHeardByQuorum(): boolean {
     const { configurations, id: self } = this.#context;
     const isHeard = isQuorum(
@@ -195,7 +206,10 @@ export class Leadership {
     }
   }
 
-  /** Repeats the present round, which proves no more than its first heartbeat would. */
+  /**
+   * With `hasCommitNotices`, sends a new commit index to the followers at once. These heartbeats reuse the current
+   * round number. That is safe for reads, because they are sent after that round began.
+   */
   #announceCommit(): void {
     const { id: from, term, options } = this.#context;
     if (options.hasCommitNotices !== true) return;
@@ -207,7 +221,7 @@ export class Leadership {
     }
   }
 
-  /** Sends what each follower's window allows. */
+  /** Sends each follower as many missing entries as its flow control allows. */
   replicate(nowUs: number): void {
     for (const follower of this.#followers) this.#sendAppends(follower, nowUs);
   }
@@ -239,7 +253,10 @@ export class Leadership {
     if (follower.state === "replicate") follower.toldCommit = Math.min(commit, prevIndex + entries.length);
   }
 
-  /** False when there is no snapshot that reaches as far as the log begins. */
+  /**
+   * Starts to send the latest snapshot to a follower. Returns false if there is no snapshot that reaches the log's
+   * base.
+   */
   #startSnapshot(follower: Progress): boolean {
     const snapshot = this.#context.snapshot();
     if (snapshot === null || snapshot.index < this.#context.log.baseIndex) return false;
@@ -262,7 +279,7 @@ export class Leadership {
     follower.sent(follower.next - 1, nowUs);
   }
 
-  /** The reply is of this leader's term: the core has sorted out the others. */
+  /** Handles a follower's reply to an append. The core has already dropped replies from other terms. */
   onAppendReply(reply: AppendReply, nowUs: number): void {
     const follower = this.#followerOf(reply.from);
     if (follower === undefined) return;
@@ -283,10 +300,12 @@ export class Leadership {
   #onRejection(follower: Progress, reply: AppendReply, nowUs: number): void {
     const isStale = reply.index <= follower.match || follower.state === "snapshot";
     if (isStale) return;
-    // In probe state only the answer to the present probe counts: an older one would send the same batch again.
+    // In the probe state, accept only the rejection of the current probe. An older rejection would resend the same
+    // batch.
     if (follower.state === "probe" && reply.index !== follower.next - 1) return;
     const agreement = this.#context.log.lastAtMostTerm(reply.hintIndex, reply.hintTerm);
-    // A hint says where the logs may agree, never that they do: only `next` moves (CCF PR 5326).
+    // Move only `next`, never `match`: a rejection's hint says where the logs may agree, not that they do
+    // (microsoft/CCF PR 5326).
     follower.backTrack(Math.min(reply.index, agreement + 1));
     this.#context.step("receive-reject", reply.from);
     this.#context.mark("raft.back-track");
@@ -309,7 +328,8 @@ export class Leadership {
     if (follower === undefined) return;
     follower.heard(nowUs);
     if (follower.snapshot === null || follower.snapshot.index !== reply.snapshotIndex) return;
-    // A duplicated reply must not start a second chain of chunks; 0 is a follower that lost what it had.
+    // Ignore a duplicate or late reply, which would start a second stream of chunks. An offset of 0 means that the
+    // follower has lost its partial snapshot.
     if (reply.nextOffset <= follower.snapshotOffset && reply.nextOffset !== 0) return;
     follower.snapshotProgressed(reply.nextOffset, nowUs);
     this.#sendAppends(follower, nowUs);
@@ -319,7 +339,9 @@ export class Leadership {
     return this.#followers.find((follower) => follower.id === id);
   }
 
-  /** This node's own log is durable up to `index`: only now does it count towards a quorum. */
+  /**
+   * Called when the leader's own log is durable up to `index`. Only durable entries count as its copy towards a quorum.
+   */
   ownLogIsDurable(index: number, nowUs: number): void {
     this.#ownDurable = index;
     this.#advanceCommit(nowUs);
@@ -331,8 +353,8 @@ export class Leadership {
     if (this.#context.commit() === log.lastIndex) return;
     const index = reachedByQuorum(configurations.current, this.#holds);
     if (index <= this.#context.commit()) return;
-    // Only an entry of the own term is committed by counting; earlier ones follow with it (paper, section 5.4.2, figure
-    // 8).
+    // Commit by counting replicas only if the entry is from the leader's own term. Earlier entries are committed with
+    // it (Raft paper, section 5.4.2 and figure 8).
     if (log.termAt(index) !== term) return;
     this.#context.commitTo(index);
     this.#releaseDeferredReads(nowUs);
@@ -341,7 +363,10 @@ export class Leadership {
 
   // Membership
 
-  /** Null: the change is in the log. It is done once it is committed, by this leader or another. */
+  /**
+   * Starts a membership change. Returns null if it was appended to the log, and otherwise the reason for the refusal.
+   * This leader or a later one may commit it.
+   */
   changeMembers(change: MembershipChange, nowUs: number): ChangeRefusal | null {
     if (this.isTransferring) return "not-leader";
     const { id: self, term, log, options, configurations } = this.#context;
@@ -361,13 +386,17 @@ export class Leadership {
   #enterConfiguration(configuration: Configuration, nowUs: number): void {
     this.#context.appendConfiguration(configuration);
     this.#lease.groupChanged(this.#round);
-    // Those that leave get the entry too, if they can: who knows that it is out stands for no election.
+    // Send the entry before dropping the removed followers, so that they get it too. A node that knows of its removal
+    // stops campaigning.
     this.replicate(nowUs);
     this.#followers = this.#followersOf(nowUs, this.#followers);
     this.replicate(nowUs);
   }
 
-  /** Something was committed: perhaps the change that is under way. */
+  /**
+   * Called after each commit. If the current configuration is now committed, the leader leaves a joint configuration,
+   * or prepares to step down if it is no longer a voter.
+   */
   #continueChange(nowUs: number): void {
     const { id: self, configurations, log } = this.#context;
     const { current, index } = configurations;
@@ -380,7 +409,7 @@ export class Leadership {
     if (this.#isRemoved || isVoter(current, self)) return;
     this.#isRemoved = true;
     this.#context.mark(current.learners.includes(self) ? "raft.learner-resigned" : "raft.leader-removed");
-    // Whoever holds the whole log may follow at once, instead of after an election timeout.
+    // Ask a voter that has the whole log to campaign at once, so that the group need not wait for an election timeout.
     const heir = this.#followers.find(({ id, match }) => isVoter(current, id) && match === log.lastIndex);
     if (heir === undefined) return;
     this.#lease.end();
@@ -393,13 +422,17 @@ export class Leadership {
     this.requestRead({ from: message.from, context: message.context }, nowUs);
   }
 
-  /** Confirms that this node still leads, after the request came; then the commit index of now is safe to read at. */
+  /**
+   * Starts a linearizable read at the current commit index. That index is returned once the leader knows that it still
+   * led after the request arrived, from its lease or from a round of heartbeats.
+   */
   requestRead(read: DeferredRead, nowUs: number): void {
     if (this.#pendingReads.length + this.#deferredReads.length >= this.#context.options.readsMax) {
       this.#refuseRead(read);
       return;
     }
-    // A new leader knows what is committed only once an entry of its own term is (paper, section 8).
+    // A new leader's commit index may be stale until it has committed an entry of its own term, so the read must wait
+    // (Raft paper, section 8).
     if (this.#context.log.termAt(this.#context.commit()) !== this.#context.term) {
       this.#deferRead(read);
       return;
@@ -409,11 +442,13 @@ export class Leadership {
       this.#answerRead("lease-read", read, this.#context.commit());
       return;
     }
-    // The round has to begin after the request: one that is already out may have been answered before.
+    // The read needs a heartbeat round that starts after the request. Followers may have replied to the current round
+    // before the request arrived.
     const { from, context } = read;
     this.#pendingReads.push({ from, context, index: this.#context.commit(), round: this.#round + 1 });
     this.#context.step("begin-read", from, context);
-    // A group of one is its own quorum: no reply will ever come to confirm the rounds of its heartbeats.
+    // Confirm without waiting for a reply, in case the leader is a quorum by itself. No follower's reply would then
+    // trigger the confirmation.
     this.#confirmReads(nowUs);
     const isRoundOut = this.#confirmedRound < this.#round;
     if (!isRoundOut) this.#broadcastHeartbeat(nowUs);
@@ -468,7 +503,10 @@ export class Leadership {
     this.#context.send({ kind: "read-index-reply", from: id, to, term, context, isConfirmed: false, index: 0 });
   }
 
-  /** The leadership is over: its own unanswered reads fail; those of others time out there. */
+  /**
+   * Called when the leader steps down. Fails its own pending reads. Reads that followers requested time out on those
+   * followers.
+   */
   end(): void {
     for (const read of this.#pendingReads) if (read.from === this.#context.id) this.#context.readFailed(read.context);
     for (const read of this.#deferredReads) if (read.from === this.#context.id) this.#context.readFailed(read.context);
@@ -476,9 +514,12 @@ export class Leadership {
     this.#deferredReads = [];
   }
 
-  // Transfer
+  // Leadership transfer
 
-  /** False when `to` is not a voter that follows, or another transfer is going on. Proposals are refused until it ends. */
+  /**
+   * Starts to transfer the leadership. Returns false if `to` is not another voter, or if a transfer is in progress.
+   * Proposals are refused until the transfer ends.
+   */
   transferTo(to: NodeId, nowUs: number): boolean {
     const { current } = this.#context.configurations;
     if (this.#transferTo !== 0 || this.#followerOf(to) === undefined || !isVoter(current, to)) return false;
@@ -489,7 +530,10 @@ export class Leadership {
     return true;
   }
 
-  /** The target may stand for election at once, as soon as it holds the whole log. */
+  /**
+   * Sends timeout-now to the target of a leadership transfer once it has the whole log, so that it campaigns
+   * immediately.
+   */
   #continueTransfer(): void {
     if (this.#transferTo === 0 || this.#wasTransferSent) return;
     const target = this.#followerOf(this.#transferTo);

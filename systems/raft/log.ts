@@ -1,15 +1,22 @@
 /**
- * The log in memory: a window of entries that follows a base (what the last compaction or snapshot covers).
+ * The Raft log in memory: the entries after a base, which is the last entry that was compacted or replaced by a
+ * snapshot.
  *
- * Knows nothing of terms' meaning, of commits or of disks; the core decides what may be truncated.
+ * It has no notion of commits or durability. The core decides what may be truncated.
  */
 import type { Entry } from "./message.ts";
 import type { RaftOptions } from "./options.ts";
 
-/** The term of an index that the log does not hold. Real terms are 0 (before the first entry) or more. */
+/**
+ * The value that `termAt` returns for an index outside the log. Real terms are at least 0, which is the term before the
+ * first entry.
+ */
 export const UNKNOWN_TERM: number = -1;
 
-/** For one append message: at most batchEntriesMax entries and batchBytesMax bytes, but one entry where there is one. */
+/**
+ * Returns the entries after `prevIndex` for one append message, within `batchEntriesMax` and `batchBytesMax`. The first
+ * entry is included even if it exceeds the size limit.
+ */
 export function batchAfter(
   log: Pick<RaftLog, "at" | "slice">,
   { prevIndex, lastIndex }: { readonly prevIndex: number; readonly lastIndex: number },
@@ -38,7 +45,7 @@ export class RaftLog {
     for (const entry of entries) this.append(entry);
   }
 
-  /** The last index that was compacted away; 0 at the beginning. */
+  /** The index of the last compacted entry, or 0 if nothing has been compacted. */
   get baseIndex(): number {
     return this.#baseIndex;
   }
@@ -56,14 +63,16 @@ export class RaftLog {
     return length === 0 ? this.#baseTerm : this.#entries[length - 1]!.term;
   }
 
-  /** UNKNOWN_TERM below the base and above the end. */
+  /**
+   * Returns the term of the entry at `index`, or `UNKNOWN_TERM` if the index is below the base or above the last entry.
+   */
   termAt(index: number): number {
     const offset = index - this.#baseIndex - 1;
     if (offset === -1) return this.#baseTerm;
     return offset < 0 || offset >= this.#entries.length ? UNKNOWN_TERM : this.#entries[offset]!.term;
   }
 
-  /** The entry at an index within the window; throws RangeError outside. */
+  /** Returns the entry at `index`. Throws RangeError if it is compacted or beyond the end of the log. */
   at(index: number): Entry {
     const entry = this.#entries[index - this.#baseIndex - 1];
     if (entry === undefined) {
@@ -72,7 +81,7 @@ export class RaftLog {
     return entry;
   }
 
-  /** Entries from `from` to `to`, both included and within the window. */
+  /** Returns the entries from index `from` to index `to`, inclusive. They must not be compacted. */
   slice(from: number, to: number): readonly Entry[] {
     return this.#entries.slice(from - this.#baseIndex - 1, to - this.#baseIndex);
   }
@@ -84,12 +93,15 @@ export class RaftLog {
     this.#entries.push(entry);
   }
 
-  /** Removes `from` and everything after it. */
+  /** Removes the entry at index `from` and all later entries. */
   truncateFrom(from: number): void {
     this.#entries.length = from - this.#baseIndex - 1;
   }
 
-  /** Forgets everything up to `index`, which has to be within the window. */
+  /**
+   * Discards the entries up to and including `index`, which becomes the new base. Throws RangeError if it is outside
+   * the log.
+   */
   compactTo(index: number): void {
     const term = this.termAt(index);
     if (term === UNKNOWN_TERM)
@@ -99,25 +111,29 @@ export class RaftLog {
     this.#baseTerm = term;
   }
 
-  /** Replaces the whole log by what a snapshot covers. */
+  /** Discards all entries, and sets the base to the index and term of an installed snapshot. */
   reset(base: { readonly index: number; readonly term: number }): void {
     this.#entries = [];
     this.#baseIndex = base.index;
     this.#baseTerm = base.term;
   }
 
-  /** The election restriction (paper, section 5.4.1): is a log that ends there at least as up to date as this one? */
+  /**
+   * Returns true if a log that ends with `lastTerm` and `lastIndex` is at least as up to date as this log. This is the
+   * election restriction (Raft paper, section 5.4.1).
+   */
   isCoveredBy(lastTerm: number, lastIndex: number): boolean {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.lastIndex);
   }
 
   /**
-   * The largest index, not above `index`, whose term is at most `term`: where two logs could agree at best. Skips a
-   * whole conflicting term at once (paper, end of section 5.3). An index below the base says that the log cannot tell.
+   * Returns the largest index, not above `index`, whose term is at most `term`. That is the last index at which this
+   * log may agree with another, so a whole conflicting term is skipped at once (Raft paper, end of section 5.3). A
+   * result below the base means that the entries needed to decide are compacted.
    */
   lastAtMostTerm(index: number, term: number): number {
     let at = Math.min(index, this.lastIndex);
-    // Ends below the base at the latest, where the term is unknown.
+    // The loop stops just below the base at the latest, where `termAt` returns -1.
     while (this.termAt(at) > term) at -= 1;
     return at;
   }

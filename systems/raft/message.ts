@@ -1,24 +1,30 @@
 /**
- * What Raft nodes say to each other, and the entries of their logs.
+ * The messages between Raft nodes, and the types of log entries and snapshots.
  *
- * Source of the protocol: Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (the paper), and
- * Ongaro's thesis "Consensus: Bridging Theory and Practice" (sections 3.10 transfer, 6.4 reads, 9.6 PreVote, 10.2
- * pipelining). Records are immutable once made: a simulation may hand them over by reference, and logs share entries.
+ * The protocol is from Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (the Raft paper),
+ * and from Ongaro's thesis "Consensus: Bridging Theory and Practice" (sections 3.10 on leadership transfer, 6.4 on
+ * reads, 9.6 on PreVote and 10.2 on pipelining). All these values are immutable, because a simulation may pass them by
+ * reference, and logs share entries.
  */
 import type { Chunks } from "./chunks.ts";
 
-/** A member of the cluster, 1, 2, …; 0 means none. */
+/** The id of a member of a Raft group. Ids start at 1, and 0 means no member. */
 export type NodeId = number;
 
 export type Entry = {
-  /** 1 for the first entry of the cluster's life. */
+  /** The entry's position in the log. The first entry that a cluster ever appends has index 1. */
   readonly index: number;
   readonly term: number;
   /** The command; empty for the no-op that a new leader appends. */
   readonly data: Uint8Array;
-  /** `data` is not a command, but who belongs to the group from here on (configuration-log.ts). */
+  /**
+   * Set if `data` is an encoded configuration (the group's new membership) instead of a command. See
+   * configuration-log.ts.
+   */
   readonly isConfiguration?: true;
-  /** CRC-32 of data, computed once where the entry is made and verified wherever it is decoded. */
+  /**
+   * The CRC-32 of `data`. It is computed once when the entry is created, and verified whenever the entry is decoded.
+   */
   readonly checksum: number;
 };
 
@@ -27,32 +33,43 @@ export type Snapshot = {
   readonly index: number;
   readonly term: number;
   readonly data: Chunks;
-  /** CRC-32 of data. */
+  /** The CRC-32 of `data`. */
   readonly checksum: number;
-  /** On this node's disk it has replaced the whole log, also entries behind its index. */
+  /**
+   * Set if the snapshot was received from a leader. On this node's disk it then replaces the whole log, including
+   * entries after its index.
+   */
   readonly isInstalled?: true;
-  /** Its data end before the state, which a DurableMachine stores (stored-state.ts). */
+  /**
+   * Set if `data` has only the snapshot's metadata, because a DurableMachine stores the state itself (stored-state.ts).
+   */
   readonly isMarker?: true;
 };
 
 type Common = {
   readonly from: NodeId;
   readonly to: NodeId;
-  /** The sender's term; for a pre-vote and its grant, the term that the candidate would take. */
+  /** The sender's term. In a pre-vote request and its grant, it is the term in which the candidate would campaign. */
   readonly term: number;
 };
 
-/** RequestVote (paper, section 5.2), and its dry run (thesis, section 9.6). */
+/**
+ * RequestVote (Raft paper, section 5.2), or a pre-vote, which asks whether that request would succeed (thesis, section
+ * 9.6).
+ */
 export type VoteMessage = Common & {
   readonly kind: "vote" | "pre-vote";
   readonly lastIndex: number;
   readonly lastTerm: number;
-  /** The election was asked for by the leader itself: voters do not wait out their lease (thesis, section 3.10). */
+  /**
+   * True if the leader has requested this election for a leadership transfer. Voters then vote even if they have a live
+   * leader (Raft thesis, section 3.10).
+   */
   readonly isTransfer: boolean;
 };
 export type VoteReply = Common & { readonly kind: "vote-reply" | "pre-vote-reply"; readonly isGranted: boolean };
 
-/** AppendEntries (paper, section 5.3). */
+/** The AppendEntries request, with which a leader replicates entries (Raft paper, section 5.3). */
 export type AppendMessage = Common & {
   readonly kind: "append";
   readonly prevIndex: number;
@@ -63,24 +80,36 @@ export type AppendMessage = Common & {
 export type AppendReply = Common & {
   readonly kind: "append-reply";
   readonly isSuccess: boolean;
-  /** Success: the follower durably holds the leader's log up to here. Rejection: the prevIndex that did not match. */
+  /**
+   * On success, the index up to which the follower durably holds the leader's log. On rejection, the `prevIndex` that
+   * did not match.
+   */
   readonly index: number;
-  /** Rejection: where the follower could agree at best, as an index and the term that it holds there. */
+  /**
+   * On rejection, the highest index at which the follower's log may match the leader's. `hintTerm` is the follower's
+   * term at that index.
+   */
   readonly hintIndex: number;
   readonly hintTerm: number;
 };
 
-/** Keeps the leadership and confirms reads; carries no entries, so that it overtakes a full pipeline. */
+/**
+ * A leader's heartbeat, which resets election timers and confirms reads. It carries no entries, so flow control does
+ * not delay it.
+ */
 export type HeartbeatMessage = Common & {
   readonly kind: "heartbeat";
-  /** Never above what this follower has acknowledged. */
+  /** The leader's commit index, capped at the index that this follower has acknowledged. */
   readonly commit: number;
-  /** Number of the leader's confirmation round (thesis, section 6.4). */
+  /**
+   * The number of this heartbeat round. The reply echoes it, and a quorum of replies confirms reads (Raft thesis,
+   * section 6.4).
+   */
   readonly round: number;
 };
 export type HeartbeatReply = Common & { readonly kind: "heartbeat-reply"; readonly round: number };
 
-/** InstallSnapshot (paper, section 7), a chunk at a time. */
+/** One chunk of an InstallSnapshot request (Raft paper, section 7). */
 export type SnapshotChunk = SnapshotPart & { readonly kind: "snapshot-chunk" };
 export type SnapshotPart = Common & {
   readonly snapshotIndex: number;
@@ -93,13 +122,16 @@ export type SnapshotPart = Common & {
 export type SnapshotReply = Common & {
   readonly kind: "snapshot-reply";
   readonly snapshotIndex: number;
-  /** Where the next chunk has to begin. */
+  /** The byte offset in the snapshot at which the follower expects the next chunk. */
   readonly nextOffset: number;
 };
 
 export type TimeoutNow = Common & { readonly kind: "timeout-now" };
 
-/** A follower asks for an index at which it may read; `context` is new for every attempt. */
+/**
+ * A follower's request for a read index: the index that it must apply before it serves a read. `context` is a unique id
+ * of the attempt.
+ */
 export type ReadIndexMessage = Common & { readonly kind: "read-index"; readonly context: number };
 export type ReadIndexReply = Common & {
   readonly kind: "read-index-reply";
@@ -108,10 +140,16 @@ export type ReadIndexReply = Common & {
   readonly index: number;
 };
 
-/** A follower hands a command to the leader of `term`. `context` is new for every command, and the same in its copies. */
+/**
+ * A follower forwards a command to the leader of `term`. `context` is a unique id of the command, by which the leader
+ * ignores duplicates.
+ */
 export type ForwardMessage = Common & { readonly kind: "forward"; readonly context: number; readonly data: Uint8Array };
 
-/** A node with a damaged log asks whoever is at an address for a snapshot that reaches `index` (repair.ts). */
+/**
+ * A node with a damaged log requests a snapshot with an index of at least `index`, from byte `offset` on. Any member at
+ * the destination address may reply (repair.ts).
+ */
 export type RepairRequest = Common & {
   readonly kind: "repair-request";
   readonly index: number;
@@ -119,7 +157,10 @@ export type RepairRequest = Common & {
 };
 export type RepairChunk = SnapshotPart & { readonly kind: "repair-chunk" };
 
-/** A message on the wire: members of another group, who may stand at the same address, are not heard. */
+/**
+ * A Raft message with the id of its cluster. Receivers drop messages of other clusters, which may use the same
+ * addresses.
+ */
 export type Envelope = { readonly cluster: number; readonly message: Message };
 
 export type Message =

@@ -1,15 +1,17 @@
 /**
- * A Raft node on a Host: drives the core with messages, time and the disk, and a state machine with what is committed.
+ * Runs a Raft node on a Host. It connects the core (core.ts) to the network, timers and disk, and applies committed
+ * entries to a state machine.
  *
- * Handlers of messages and timers are synchronous. One loop does all writing: it takes what the core wants persisted,
- * makes it durable, records that it is, and only then lets go the messages that rest on it. A disk that fails stops the
- * node (the next boot recovers); a disk that cannot be trusted keeps it out of the group forever.
+ * The handlers of messages and timers are synchronous. One loop does all writing: it takes the core's unsaved state,
+ * syncs it, records that sync on disk, and only then releases the messages that depend on it. A disk error stops the
+ * node, and the next boot recovers. A disk that cannot be trusted keeps the node out of the group, unless it is
+ * repaired or rejoins as a new member (boot.ts).
  *
- * With a DurableMachine, the core's snapshots are markers (stored-state.ts), and the state travels below the core
- * (image-sender.ts, image-receiver.ts).
+ * With a DurableMachine, the core's snapshots are only markers with the metadata (stored-state.ts), and the state is
+ * transferred outside the core (image-sender.ts, image-receiver.ts).
  *
- * Observations: for monitors those of checkers/raft/record.ts and "raft.refused" {host, reason}; for validation against
- * the specification "raft.step" (see step.ts) and "raft.repaired" {host}.
+ * The node publishes the observations of checkers/raft/record.ts and "raft.refused" {host, reason} for monitors.
+ * Validation against the specification uses "raft.step" (step.ts) and "raft.repaired" {host}.
  */
 import type {
   RaftAckRecord,
@@ -42,8 +44,9 @@ import { isDurable, positionOf } from "./stored-state.ts";
 import type { Transport } from "./transport.ts";
 
 /**
- * Boots a node. Null: its disk is empty or cannot be trusted, though this is not the cluster's first boot, and there is
- * no admission; it neither votes nor acknowledges anything, and opens no port. Ends the incarnation when the disk fails.
+ * Starts a Raft node, and exits the process if the disk fails. Returns null if the node must stay out of the group: its
+ * disk cannot be trusted, or is empty after the cluster's first boot, and `init.admission` is absent. Such a node opens
+ * no port, so it neither votes nor acknowledges entries.
  */
 export async function startRaftNode(host: Host, init: RaftNodeInit): Promise<RaftNode | null> {
   checkRaftOptions(init.options);
@@ -71,12 +74,18 @@ export function reportRefusal(host: Host, reason: string): void {
   host.observe("raft.refused", () => ({ host: host.name, reason }));
 }
 
-/** Of the entries since the previous snapshot, the share that a large log keeps for followers that lag. */
+/**
+ * When the log's size in bytes triggers a snapshot, the fraction of the entries since the previous snapshot that is
+ * kept for lagging followers.
+ */
 const KEPT_SHARE = 0.5;
-/** After a snapshot that did not fit on the disk, or could not be encoded. */
+/** Time to wait before another attempt after a snapshot did not fit on the disk or could not be encoded. */
 const SNAPSHOT_PAUSE_US = 10_000_000;
 
-/** `configuration` is that of the snapshot, from which the state machine is restored; null without one. */
+/**
+ * The state that a node has recovered at boot. `configuration` is that of the restored snapshot, or null if there was
+ * no snapshot.
+ */
 type Booted = OpenedStorage & { readonly applier: Applier; readonly configuration: Configuration | null };
 
 type Durable = { readonly machine: DurableMachine; readonly sender: ImageSender; readonly receiver: ImageReceiver };
@@ -86,11 +95,14 @@ export class RaftNode {
   readonly #core: RaftCore;
   readonly #storage: Storage;
   readonly #transport: Transport;
-  // Invariant: its index <= commit.
+  // Invariant: the applied index is at most the core's commit index.
   readonly #applier: Applier;
   readonly #donor = new Donor();
   readonly #durable: Durable | null;
-  /** A DurableMachine applies nothing while a snapshot is due, which bounds its unsaved changes. */
+  /**
+   * Returns true while applying entries must pause. A DurableMachine pauses while a snapshot is due, which bounds its
+   * unsaved changes. Undefined for other state machines.
+   */
   readonly #isPaused: (() => boolean) | undefined;
   readonly #options: RaftOptions;
   readonly #reads: Reads;
@@ -105,29 +117,32 @@ export class RaftNode {
   readonly #tellStep: StepListener = (name, a = 0, b = 0, c = 0, d = 0, e = 0) =>
     this.#steps.publish(stepRecord(this.#core, this.#host.name, name, [a, b, c, d, e]));
   readonly #resume = (): void => this.#guard(() => ({ kind: "wake" }));
-  /** Messages in the core that a turn has reported: the state machine may make a request before they are sent. */
+  /**
+   * The number of unsent messages that a "raft.turn" record has already reported. It avoids reporting them twice if the
+   * state machine calls the node before they are sent.
+   */
   #reportedCount = 0;
   #snapshotIndex: number;
-  /** Of the latest snapshot, durable or not yet. */
+  /** The index of the latest snapshot, which may not be durable yet. */
   #takenIndex: number;
-  /** The owner wants a snapshot that reaches this index. */
+  /** The applied index at the last call of `requestSnapshot`. A snapshot is due until one reaches this index. */
   #requestedIndex = 0;
-  /** The applier's count at the latest snapshot. */
+  /** The total size of the applied entries (`Applier.bytes`) when the latest snapshot was taken. */
   #snapshotBytes = 0;
-  /** No snapshot is taken before this time; 0 unless the last one was postponed. */
+  /** No snapshot is taken before this time. It is 0 until a snapshot has to be postponed. */
   #snapshotFromUs = 0;
-  /** A received snapshot on its way to the disk. */
+  /** The received snapshot that is being written and installed, or null. */
   #install: Snapshot | null = null;
-  /** The configuration that the transport knows of. */
+  /** The configuration whose members were last passed to the transport. */
   #group: Configuration | null = null;
   #isFlushing = false;
   #isStopped = false;
   #isClosed = false;
-  /** The latest run of the loop that writes. */
+  /** The promise of the latest call of `#flush`, which `close` waits for. */
   #flushed: Promise<void> | null = null;
   #timer: Timer | null = null;
   #timerDueUs = 0;
-  /** What the last observation said, so that only changes are told. */
+  /** The values in the last "raft.state" record, so that a new record is published only after a change. */
   readonly #told = {
     term: -1,
     vote: -1,
@@ -141,7 +156,7 @@ export class RaftNode {
     durableVote: -1,
   };
 
-  /** Use startRaftNode. */
+  /** Do not call this directly. `startRaftNode` opens the storage and creates the node. */
   constructor(host: Host, init: RaftNodeInit, opened: Booted) {
     const { members, stateMachine: machine } = init;
     const given = isDurable(machine) ? { catchUpEntriesMax: 0, ...init.options } : init.options;
@@ -204,15 +219,15 @@ export class RaftNode {
   get isLeader(): boolean {
     return this.#core.role === "leader";
   }
-  /** It leads, and takes no commands because it is handing the leadership over. */
+  /** True if this node leads, but refuses commands because it is transferring its leadership. */
   get isTransferring(): boolean {
     return this.#core.isTransferring;
   }
-  /** 0 when unknown. */
+  /** The id of the current leader, or 0 if it is unknown. */
   get leader(): NodeId {
     return this.#core.leader;
   }
-  /** A forwarded command would be dropped now. */
+  /** True if the connection to the leader is down or full, so that a forwarded command would be dropped. */
   get isLeaderBlocked(): boolean {
     return this.#transport.isBlocked?.(this.#core.leader) === true;
   }
@@ -222,39 +237,45 @@ export class RaftNode {
   get applied(): number {
     return this.#applier.index;
   }
-  /** Of the last entry that was applied: none of an earlier term will follow. */
+  /** The term of the last applied entry. No entry of an earlier term will be applied after it. */
   get appliedTerm(): number {
     return this.#applier.term;
   }
-  /** Who belonged to the group at the last entry that was applied. */
+  /** The configuration in effect at the last applied entry. */
   get appliedConfiguration(): Configuration {
     return this.#core.configurationAt(this.#applier.index);
   }
-  /** Where its log ends, which decides the votes that it can get. */
+  /** The term and index of the last log entry, which determine whether peers may vote for this node. */
   get lastEntry(): { readonly term: number; readonly index: number } {
     return { term: this.#core.log.lastTerm, index: this.#core.log.lastIndex };
   }
-  /** Of the last entry in the log, committed or not. */
+  /** The term of the last log entry, whether or not it is committed. */
   get lastTerm(): number {
     return this.#core.log.lastTerm;
   }
   get commit(): number {
     return this.#core.commit;
   }
-  /** The state machine may already hold a received snapshot, of which the other getters say nothing yet. */
+  /**
+   * True while a received snapshot is being installed. The state machine may then already have its state, although the
+   * other getters do not reflect it yet.
+   */
   get isInstalling(): boolean {
     return this.#install !== null;
   }
-  /** See RaftCore.matches. */
+  /** On a leader, the index up to which each follower has durably stored the log. Null on other nodes. */
   get matches(): RaftCore["matches"] {
     return this.#core.matches;
   }
-  /** Of the latest durable snapshot. */
+  /** The index of the latest durable snapshot, or 0 if there is none. */
   get snapshotIndex(): number {
     return this.#snapshotIndex;
   }
 
-  /** Takes a snapshot of at least what is applied now, soon. Not to be called from `apply`. */
+  /**
+   * Schedules a snapshot that includes at least the entries applied so far. Do not call this from the state machine's
+   * `apply`.
+   */
   requestSnapshot(): void {
     this.#guard(() => {
       this.#requestedIndex = this.#applier.index;
@@ -263,8 +284,8 @@ export class RaftNode {
   }
 
   /**
-   * Appends a command; its index, or 0 when this node takes none now or the command exceeds `commandBytesMax`. It may
-   * still be lost: watch what is applied there.
+   * Appends a command, and returns its index. Returns 0 if this node accepts no commands now, or if the command exceeds
+   * `commandBytesMax`. The entry may still be lost, so the caller must check which entry is applied at that index.
    */
   propose(command: Uint8Array): number {
     if (command.length > commandBytesMax(this.#options)) return 0;
@@ -276,7 +297,9 @@ export class RaftNode {
     return index;
   }
 
-  /** See RaftCore.forward. */
+  /**
+   * Forwards a command to the leader, as `RaftCore.forward` describes. Drops a command that exceeds `commandBytesMax`.
+   */
   forward(command: Uint8Array, context: number): void {
     if (command.length > commandBytesMax(this.#options)) return;
     this.#guard(() => {
@@ -285,15 +308,15 @@ export class RaftNode {
     });
   }
 
-  /** From now on this node takes no input, and says nothing. */
+  /** Stops the node: it ignores all further inputs, and sends no more messages. */
   stop(): void {
     this.#isStopped = true;
     this.#durable?.sender.endAll();
   }
 
   /**
-   * Stops, frees the port, and closes the files after the write that is under way. To the next start, that is a crash.
-   * Only for a state machine in memory.
+   * Stops the node, frees its port, and closes its files after any write in progress. The next start recovers as after
+   * a crash. Supported only for a state machine in memory.
    */
   async close(): Promise<void> {
     this.stop();
@@ -305,7 +328,8 @@ export class RaftNode {
   }
 
   /**
-   * Calls back with true once the state machine may be read linearizably, with false when the caller has to ask again.
+   * Starts a linearizable read. Calls `done` with true once the state machine is up to date for that read, or with
+   * false if the caller must retry.
    */
   read(done: (isConfirmed: boolean) => void): void {
     const nowUs = this.#host.clock.monotonicUs();
@@ -321,7 +345,10 @@ export class RaftNode {
     });
   }
 
-  /** Hands the leadership to another member; false when this node does not lead, or a transfer is going on. */
+  /**
+   * Starts to transfer the leadership to the member `to`. Returns false if this node does not lead, `to` is not another
+   * voter, or a transfer is in progress.
+   */
   transferLeadership(to: NodeId): boolean {
     let isStarted = false;
     this.#guard(() => {
@@ -331,12 +358,15 @@ export class RaftNode {
     return isStarted;
   }
 
-  /** Who belongs to the group, as this node's log says. */
+  /** The latest configuration in this node's log, which may be uncommitted. */
   get configuration(): Configuration {
     return this.#core.configuration;
   }
 
-  /** Null: the change has begun, and is done once the configuration of a leader says so. */
+  /**
+   * Starts a membership change. Returns null if it has begun, and otherwise the reason for the refusal. The caller must
+   * watch the leader's configuration to see whether it completes.
+   */
   changeMembers(change: MembershipChange): ChangeRefusal | null {
     let refusal: ChangeRefusal | null = "not-leader";
     this.#guard(() => {
@@ -346,7 +376,10 @@ export class RaftNode {
     return refusal;
   }
 
-  /** As #guard, without a closure for every message. */
+  /**
+   * Passes a received message to the core, and processes the outputs. It repeats the logic of `#guard` to avoid
+   * allocating a closure for every message.
+   */
   #receive(message: Message): void {
     if (this.#isStopped || (this.#durable !== null && isForTransfer(this.#durable, message))) return;
     try {
@@ -361,7 +394,10 @@ export class RaftNode {
     }
   }
 
-  /** Runs one input of the core and deals with what comes out. `input` returns its own description. */
+  /**
+   * Runs one input of the core, and processes its outputs. `input` calls the core, and returns a description of that
+   * input for monitors. A violated Raft invariant exits the process.
+   */
   #guard(input: () => RaftInput, change: RaftLogChange | null = null): void {
     if (this.#isStopped) return;
     try {
@@ -392,7 +428,8 @@ export class RaftNode {
     for (const context of core.takeReadFailures()) this.#reads.fail(context);
     if (!this.#reads.isEmpty) this.#reads.serve(this.#applier.index, this.#host.clock.monotonicUs());
     this.#arm();
-    // The loop begins with a call of the disk that is still pending when it returns: the handler stays synchronous.
+    // Starting the write loop keeps this handler synchronous, because the loop first awaits an operation that completes
+    // in a later event.
     if (!this.#isFlushing && this.#hasWork()) this.#flushed = this.#flush().then(undefined, this.#onFlushFailed);
     this.#onSettled?.();
   }
@@ -413,7 +450,10 @@ export class RaftNode {
     else if (message.kind !== "snapshot-reply") this.#transport.send(message);
   }
 
-  /** Apart from #send, which would otherwise make a context for this closure at every message. */
+  /**
+   * Publishes "raft.handed-over". It is separate from `#send`, where its closure would cost an allocation for every
+   * message.
+   */
   #observeHandOver(term: number): void {
     this.#host.observe("raft.handed-over", () => ({ term }));
   }
@@ -464,9 +504,12 @@ export class RaftNode {
     this.#states.publish(observationOf(core, context, change ?? (from === 0 ? null : suffixChange(core, from))));
   }
 
-  // Time
+  // Timers
 
-  /** One timer for the earliest deadline; a deadline that moved away is found out when it fires. */
+  /**
+   * Sets the node's single timer to the core's next deadline. If the deadline has moved later, the old timer is kept,
+   * and is set again when it fires.
+   */
   #arm(): void {
     const dueUs = this.#core.nextDeadlineUs();
     if (this.#timer !== null && this.#timerDueUs <= dueUs) return;
@@ -486,7 +529,7 @@ export class RaftNode {
     });
   }
 
-  // The disk
+  // Writing to disk
 
   #hasWork(): boolean {
     return this.#core.hasUnsaved || this.#install !== null || this.#isSnapshotDue();
@@ -508,7 +551,8 @@ export class RaftNode {
       (isDue || this.#applier.index - this.#takenIndex >= this.#options.snapshotThresholdEntries) &&
       this.#install === null &&
       (this.#snapshotFromUs === 0 || this.#host.clock.monotonicUs() >= this.#snapshotFromUs) &&
-      // A member that was added reads who belongs to the group in the log; before that its snapshot would say: nobody.
+      // A new member takes no snapshot until it has applied a configuration entry, because the snapshot's configuration
+      // would be empty.
       membersOf(this.#core.configurationAt(this.#applier.index)).length > 0
     );
   }
@@ -529,14 +573,17 @@ export class RaftNode {
 
   async #flush(): Promise<void> {
     this.#isFlushing = true;
-    /** Synced, but not yet recorded to be: nothing of it may be acknowledged. */
+    /**
+     * The last batch, if it is synced but that sync is not yet recorded on disk. It must not be acknowledged until
+     * then.
+     */
     let unconfirmed: UnsavedState | null = null;
     while (!this.#isClosed) {
       if (this.#isSnapshotDue()) await this.#takeSnapshot();
       const unsaved = this.#core.takeUnsaved();
       if (unsaved !== null) {
         await this.#storage.save(unsaved);
-        // A durable batch records that everything before it is synced.
+        // This batch is now durable, which also records that the previous batch was synced.
         if (unconfirmed !== null) this.#saved(unconfirmed);
         unconfirmed = unsaved;
       } else if (unconfirmed !== null) {
@@ -563,19 +610,23 @@ export class RaftNode {
   async #takeSnapshot(): Promise<void> {
     const durable = this.#durable;
     if (durable !== null) {
-      // The machine is not called from a synchronous handler.
+      // Continue in a later event, because a DurableMachine must not be called from a synchronous handler.
       await this.#host.timers.sleep(0);
       if (!this.#isSnapshotDue()) return;
     }
     const taken = this.#trySnapshot();
-    // The flush must not go on in the microtasks of a synchronous handler.
+    // Resume from a timer. Returning at once would continue the write loop in a microtask, which a synchronous handler
+    // must not queue.
     if (taken === null) return await this.#host.timers.sleep(0);
-    // Only a promise is awaited: this may be the beginning of a synchronous handler's flush.
+    // Await only an actual promise. This code may still run inside a synchronous handler, which must not queue a
+    // microtask.
     const snapshot = taken instanceof Promise ? await taken.finally(this.#resume) : taken;
     const { index } = snapshot;
-    // The entry that was in flight may not be in this node's durable log yet.
+    // The snapshot may include an entry whose `apply` was still in progress, and which is not yet in this node's
+    // durable log. Discard it in that case.
     if (index > this.#core.durableIndex) return;
-    // Waiting for free space would block the log, and take the space that it has left.
+    // Postpone a snapshot that does not fit on the disk. Waiting for space would block the log's writes, and use up the
+    // space that the log still has.
     const fits =
       durable === null
         ? hasRoom(this.#host.disk, snapshot.data.length + RESERVE_BYTES / 4)
@@ -601,7 +652,10 @@ export class RaftNode {
     });
   }
 
-  /** Null if it is postponed. A crash instead would repeat on every member, and at every boot. */
+  /**
+   * Takes a snapshot, or postpones it and returns null if the state cannot be serialized. Throwing would crash every
+   * member, again at every boot.
+   */
   #trySnapshot(): Snapshot | Promise<Snapshot> | null {
     try {
       return this.#applier.snapshot(this.#core);
@@ -615,7 +669,10 @@ export class RaftNode {
     }
   }
 
-  /** The log behind a snapshot at `index` is kept after this entry. */
+  /**
+   * Returns the index up to which to compact the log after a snapshot at `index`. Later entries are kept for lagging
+   * followers.
+   */
   #compactionPoint(index: number): number {
     const { snapshotKeepEntries, snapshotKeepBytes } = this.#options;
     const { log } = this.#core;
@@ -641,13 +698,13 @@ export class RaftNode {
     await sender.keepEntries(marker.index, compactTo);
   }
 
-  /** Resolves with the marker's configuration. */
+  /** Installs a received state into the DurableMachine, and resolves with the snapshot's configuration. */
   async #installImage({ sender, receiver }: Durable, snapshot: Snapshot): Promise<Configuration> {
     const marker: Snapshot = { ...snapshot, isInstalled: true, isMarker: true };
     sender.isStoring = true;
     sender.endAll();
     await this.#host.timers.sleep(0);
-    // The core installs only what the receiver has delivered.
+    // `complete` is set, because the core installs only a snapshot that the receiver has delivered.
     const image = receiver.complete!;
     return await this.#applier.restore(marker, async () => {
       if (this.#isStopped) return await new Promise(() => undefined);
@@ -677,7 +734,10 @@ export class RaftNode {
   }
 }
 
-/** Shows a message to the transfers of images. True if the core must not see it. */
+/**
+ * Passes a message to the sender or receiver of a DurableMachine's state. Returns true if they have consumed it, so
+ * that the core must not see it.
+ */
 function isForTransfer({ sender, receiver }: Durable, message: Message): boolean {
   if (message.kind === "snapshot-chunk") return receiver.take(message);
   if (message.kind === "append-reply") sender.onAppendReply(message);

@@ -1,6 +1,6 @@
 /**
- * What a node observes at each atomic step, under the kind "raft.state", and when it acknowledges, under "raft.ack":
- * constant work for each change.
+ * Builds the records that a Raft node publishes for monitors, such as "raft.state" after each step and "raft.ack" for
+ * each acknowledgement. The work is constant for each change.
  */
 import type {
   RaftAckRecord,
@@ -13,14 +13,14 @@ import type { RaftCore } from "./core.ts";
 import type { AppendReply, Entry } from "./message.ts";
 
 /**
- * An acknowledgement as it leaves: the sender promises to hold the log of the leader `to` of `term` durably up to
- * `index`.
+ * Returns the "raft.ack" record of an outgoing acknowledgement. The sender claims to have durably stored the leader's
+ * log up to `index`.
  */
 export function ackOf({ from, to, term, index }: AppendReply, host: string): RaftAckRecord {
   return { host, node: from, to, term, index };
 }
 
-/** What the core itself does not know. */
+/** The fields of a "raft.state" record that the node supplies, because the core does not have them. */
 export type ObservationContext = {
   readonly host: string;
   readonly incarnation: number;
@@ -55,7 +55,7 @@ export function observationOf(
   };
 }
 
-/** The state after an input, for "raft.turn". */
+/** Returns the core's state after an input, for the record "raft.turn". */
 export function viewOf(core: RaftCore): RaftView {
   const { log, configuration } = core;
   return {
@@ -77,12 +77,12 @@ export function viewOf(core: RaftCore): RaftView {
   };
 }
 
-/** The log from `from` on was replaced by what it holds now. */
+/** Describes a log change that replaced or appended the entries from index `from` on. */
 export function suffixChange(core: RaftCore, from: number): RaftLogChange {
   return { kind: "suffix", from, entries: loggedEntries(core, from) };
 }
 
-/** The log as a whole is new: a boot read it, or a snapshot replaced it. */
+/** Describes a replacement of the whole log, by recovery at boot or by an installed snapshot. */
 export function wholeChange(core: RaftCore, kind: "boot" | "install"): RaftLogChange {
   const { baseIndex, baseTerm } = core.log;
   return { kind, baseIndex, baseTerm, entries: loggedEntries(core, baseIndex + 1) };
@@ -98,7 +98,10 @@ export function loggedEntries(core: RaftCore, from: number): readonly RaftEntryR
   return entries;
 }
 
-/** Continues the hash of all that was applied by one more entry and what it resulted in; 32 bits, unsigned. */
+/**
+ * Mixes one more applied entry and the hash of its result into the running hash of all applied entries. Returns an
+ * unsigned 32-bit integer.
+ */
 export function nextAppliedHash(hash: number, entry: Entry, resultHash: number): number {
   let mixed = Math.imul(hash ^ entry.checksum, 0x85ebca6b) ^ entry.term;
   mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35) ^ resultHash;

@@ -8,68 +8,103 @@ export type RaftOptions = {
   /** Identifies the group in every message. Messages of other groups are ignored. An integer below 2^32. */
   readonly cluster: number;
   /**
-   * The shortest time that a follower waits for its leader before it campaigns. It is also the lease of CheckQuorum.
+   * The minimum time that a follower waits for a message from its leader before it campaigns. With `hasCheckQuorum`, a
+   * follower also ignores candidates for this long after such a message.
    */
   readonly electionTimeoutUsMin: number;
-  /** The longest such time. Each timeout is drawn between the two. */
+  /** The maximum election timeout. Each timeout is drawn at random between `electionTimeoutUsMin` and this value. */
   readonly electionTimeoutUsMax: number;
   /** The time between a leader's heartbeats. It must be well below `electionTimeoutUsMin`. */
   readonly heartbeatUs: number;
   /**
-   * Ask before raising the term (thesis, section 9.6). Without it the group is safe but less live: a node that can send
-   * and not receive raises the term at every timeout, and may keep the others from electing a leader for as long as
-   * that lasts.
+   * Enables PreVote: a node checks that it could win an election before it raises its term (Raft thesis, section 9.6).
+   * Without it, the group is still safe, but a node that can send and not receive raises its term at every timeout,
+   * which may keep the others from electing a leader.
    */
   readonly hasPreVote: boolean;
-  /** A leader that hears no quorum for electionTimeoutUsMax steps down; voters with a live leader ignore candidates. */
+  /**
+   * Enables CheckQuorum: a leader steps down if no quorum responds for `electionTimeoutUsMax`, and voters with a live
+   * leader ignore candidates.
+   */
   readonly hasCheckQuorum: boolean;
   /**
-   * A leader serves reads locally, for as long as no voter that has replied to it can vote for another candidate. This
-   * is safe only while clocks keep within `clockDriftPpmMax`. It needs `hasCheckQuorum`.
+   * If true, a leader serves reads locally while it has a lease, during which a quorum has promised not to vote for
+   * another candidate. This is safe only while clock drift stays within `clockDriftPpmMax`. It requires
+   * `hasCheckQuorum`.
    */
   readonly hasLeaseReads: boolean;
-  /** By how much a monotonic clock may be fast or slow, parts per million. A larger bound of the host replaces it. */
+  /**
+   * The maximum drift of a monotonic clock, in parts per million, for lease reads. If the host declares a larger drift,
+   * that value is used.
+   */
   readonly clockDriftPpmMax: number;
-  /** Append messages that may be under way to one follower. */
+  /** Maximum number of unacknowledged append messages to one follower. */
   readonly inflightMax: number;
-  /** Entries in one append message. */
+  /** Maximum number of entries in one append message. */
   readonly batchEntriesMax: number;
-  /** Bytes of commands in one append message; a single larger entry travels alone. */
+  /** Maximum total size of the commands in one append message. A single larger entry is sent alone. */
   readonly batchBytesMax: number;
-  /** Bytes of its own commands that a leader may hold uncommitted; it refuses more. */
+  /**
+   * Maximum total size of the commands that a leader has accepted in its term and not yet committed. It refuses further
+   * commands.
+   */
   readonly uncommittedBytesMax: number;
-  /** Reads that may wait at one node, and for confirmation at a leader; more are refused. */
+  /**
+   * Maximum number of pending reads on one node, and of reads that wait for confirmation on a leader. Further reads are
+   * refused.
+   */
   readonly readsMax: number;
-  /** A node that finds its log or snapshot damaged fetches what is lost from the others (repair.ts). */
+  /** If true, a node that finds its log or snapshot damaged repairs it with a snapshot from a peer (repair.ts). */
   readonly hasRepair: boolean;
-  /** A snapshot is taken once this many entries were applied since the last one. */
+  /** A snapshot is taken once this many entries have been applied since the previous snapshot. */
   readonly snapshotThresholdEntries: number;
-  /** Entries kept in memory behind a snapshot, for followers that lag a little. */
+  /**
+   * Number of entries that are kept in memory although a snapshot covers them, so that a follower that lags slightly
+   * needs no snapshot.
+   */
   readonly snapshotKeepEntries: number;
-  /** A snapshot is also taken after this many bytes of commands, and keeps at most half of them. */
+  /**
+   * If set, a snapshot is also taken once this many bytes of commands have been applied since the previous snapshot. At
+   * most half of those entries then stay in memory.
+   */
   readonly snapshotThresholdBytes?: number;
-  /** The entries that are kept behind a snapshot hold at most this many bytes, instead of that half. */
+  /**
+   * Maximum total size of the entries that stay in memory after a snapshot covers them. It replaces the limit of one
+   * half that `snapshotThresholdBytes` implies.
+   */
   readonly snapshotKeepBytes?: number;
   /**
-   * A leader keeps up to this many further entries in memory for a follower that receives a snapshot. Default: 5,000, and 0
-   * for a state machine on disk, whose leader keeps them in a file.
+   * Maximum number of extra entries that a leader keeps in memory for a follower that is receiving a snapshot. Default:
+   * 5,000, or 0 for a state machine on disk, whose leader keeps those entries in a file.
    */
   readonly catchUpEntriesMax?: number;
-  /** Such a leader also starts that file for a follower that merely lags, and so spares it a snapshot. Default false. */
+  /**
+   * If true, a leader with a state machine on disk also saves compacted entries in a file for a follower that merely
+   * lags, so that it needs no snapshot. Default: false.
+   */
   readonly hasEagerBacklog?: boolean;
-  /** `snapshotThresholdBytes` grows to the size of the latest snapshot, so a large state is written rarely. */
+  /**
+   * If true, `snapshotThresholdBytes` is raised to the size of the latest snapshot, so that a large state is written
+   * less often.
+   */
   readonly hasGrowingSnapshotThreshold?: boolean;
-  /** A group's only voter stands for election as soon as it boots. Default false. */
+  /**
+   * If true, the only voter of a group campaigns as soon as it starts, without waiting for an election timeout.
+   * Default: false.
+   */
   readonly hasInstantElection?: boolean;
-  /** The first election timeout of this boot, for the one founder that should lead a new group. Default: drawn. */
+  /**
+   * The first election timeout after the node starts. Set a short one on the member that should lead a new group.
+   * Default: a random election timeout.
+   */
   readonly firstElectionUs?: number;
-  /** A leader notifies followers of a commit at once, instead of with its next append or heartbeat. */
+  /** If true, a leader notifies followers of a commit at once, instead of with its next append or heartbeat. */
   readonly hasCommitNotices?: boolean;
-  /** A segment of the write-ahead log is closed once it is this long. */
+  /** Size in bytes at which a segment file of the write-ahead log is closed and the next is started. */
   readonly segmentBytes: number;
-  /** Bytes of a snapshot in one message. */
+  /** Maximum number of snapshot bytes in one message. */
   readonly chunkBytes: number;
-  /** How the members exchange messages. */
+  /** Whether members exchange messages in datagrams (UDP) or over connections (TCP). */
   readonly transport: "datagrams" | "connections";
 };
 
@@ -95,22 +130,28 @@ export const RAFT_DEFAULTS: RaftOptions = {
   transport: "datagrams",
 };
 
-/** The options that `RAFT_DEFAULTS` lacks. */
+/** The names of the optional Raft options, which are not keys of `RAFT_DEFAULTS`, separated by whitespace. */
 export const OPTIONAL_NAMES = `snapshotThresholdBytes snapshotKeepBytes catchUpEntriesMax hasEagerBacklog
   hasGrowingSnapshotThreshold hasInstantElection firstElectionUs hasCommitNotices`;
 
 const MILLION = 1_000_000;
-/** More than the headers of a message with one entry. */
+/** An upper bound on the size of the headers in a message with one entry. */
 const HEADER_BYTES_MAX = 128;
-/** The share of a message that the headers of its entries may take. */
+/** Maximum fraction of an append message that the headers of its entries may occupy. */
 const HEADERS_SHARE = 0.5;
 
-/** The largest command that fits in one message. A larger one in the log could never be replicated. */
+/**
+ * Returns the size of the largest command that fits in one message. A larger command in the log could never be
+ * replicated.
+ */
 export function commandBytesMax({ transport }: Pick<RaftOptions, "transport">): number {
   return (transport === "datagrams" ? DATAGRAM_BYTES_MAX : STREAM_FRAME_BYTES_MAX) - HEADER_BYTES_MAX;
 }
 
-/** Lowers the limits of batches and chunks to what one message holds. A larger message would never arrive. */
+/**
+ * Returns the options with the limits of batches and chunks lowered to what one message can hold. A larger message
+ * would never arrive.
+ */
 export function fittedToTransport(options: RaftOptions): RaftOptions {
   const bytesMax = commandBytesMax(options);
   const headersMax = Math.floor((bytesMax * HEADERS_SHARE) / ENTRY_HEADER_BYTES);
@@ -120,14 +161,15 @@ export function fittedToTransport(options: RaftOptions): RaftOptions {
 }
 
 /**
- * How long a leader may count on those that have answered a heartbeat, from when it was sent, on its own clock: they wait
- * for electionTimeoutUsMin on theirs, which may be fast, while this one is slow.
+ * Returns the length of a read lease on the leader's clock, counted from when it sent a heartbeat. Followers wait
+ * `electionTimeoutUsMin` before they vote, and the lease is shorter because their clocks may be fast while the leader's
+ * is slow.
  */
 export function readLeaseUs({ electionTimeoutUsMin, clockDriftPpmMax: drift }: RaftOptions): number {
   return Math.floor((electionTimeoutUsMin * (MILLION - drift)) / (MILLION + drift));
 }
 
-/** Throws RangeError naming the first setting that no correct cluster could run with. */
+/** Validates Raft options. Throws a RangeError that names the first invalid option. */
 export function checkRaftOptions(options: RaftOptions): void {
   const positive = [
     "cluster",
@@ -180,7 +222,10 @@ export function checkRaftOptions(options: RaftOptions): void {
   }
 }
 
-/** A lease must allow for the drift that the host declares. */
+/**
+ * Returns the options with `clockDriftPpmMax` raised to the drift that the host's clock declares, if that is larger. A
+ * read lease must allow for it.
+ */
 export function withDriftOf({ driftPpmMax }: { readonly driftPpmMax: number }, options: RaftOptions): RaftOptions {
   return driftPpmMax > options.clockDriftPpmMax ? { ...options, clockDriftPpmMax: driftPpmMax } : options;
 }

@@ -1,9 +1,9 @@
 /**
- * Messages on their way out, and the rule of durability: what a message promises has to be on the disk before it
- * leaves.
+ * The queue of a Raft node's outgoing messages. It enforces the rule that state which a message promises, such as a
+ * vote or an acknowledged entry, must be durable before the message is sent.
  *
- * Each change of the node's persistent state gets a number; a message that rests on the state waits until every change
- * made before it is durable.
+ * Each change of the persistent state gets a sequence number. A message that depends on that state waits until every
+ * earlier change is durable.
  */
 import type { Message } from "./message.ts";
 
@@ -12,7 +12,8 @@ const NO_MESSAGES: readonly Message[] = [];
 type Held = { readonly sequence: number; readonly message: Message };
 
 export class Outbox {
-  // Invariant: #durable <= #taken <= #latest.
+  // The sequence numbers of the latest change, the latest change taken for writing, and the latest durable change.
+  // Invariant: `#durable <= #taken <= #latest`.
   #latest = 0;
   #taken = 0;
   #durable = 0;
@@ -20,12 +21,12 @@ export class Outbox {
   #messages: Message[] | null = null;
   readonly #onSend: (message: Message) => void;
 
-  /** `onSend` hears of a message when nothing holds it back any more. */
+  /** `onSend` is called for each message when it becomes ready to be sent. */
   constructor(onSend: (message: Message) => void) {
     this.#onSend = onSend;
   }
 
-  /** The persistent state changed. */
+  /** Records a change of the persistent state: the term, the vote or the log. */
   changed(): void {
     this.#latest += 1;
   }
@@ -34,18 +35,23 @@ export class Outbox {
     return this.#latest !== this.#taken;
   }
 
-  /** All changes so far are being made durable; returns their number, for `saved`. */
+  /**
+   * Marks all changes so far as being written. Returns the latest sequence number, to be passed to `saved` afterwards.
+   */
   takeUnsaved(): number {
     this.#taken = this.#latest;
     return this.#taken;
   }
 
-  /** Changes up to `sequence` are durable: what waited for them goes out, unless it is of an earlier term. */
+  /**
+   * Called when the changes up to `sequence` are durable. Releases the messages that waited for them, and drops those
+   * that are not of the current `term`.
+   */
   saved(sequence: number, term: number): void {
     this.#durable = sequence;
     while (this.#held.length > 0 && this.#held[0]!.sequence <= sequence) {
       const held = this.#held.shift()!;
-      // What was said in an earlier term interests nobody any more.
+      // Drop a message of an earlier term, which is obsolete.
       if (held.message.term === term) this.send(held.message);
     }
   }
@@ -62,7 +68,7 @@ export class Outbox {
     else this.#held.push({ sequence: this.#latest, message });
   }
 
-  /** What `take` would return. */
+  /** The messages that are ready to be sent. Unlike `take`, this does not remove them. */
   get ready(): readonly Message[] {
     return this.#messages ?? NO_MESSAGES;
   }

@@ -1,4 +1,7 @@
-/** Reads the image of a DurableMachine as the chunks of a snapshot, holding one chunk at a time. */
+/**
+ * Reads the stored state (image) of a DurableMachine as the chunks of a snapshot, with only one chunk in memory at a
+ * time.
+ */
 import type { Timers } from "../../sim/host.ts";
 import { crc32 } from "../kit/checksum.ts";
 import { blocksOf } from "./chunks.ts";
@@ -16,13 +19,16 @@ type OutgoingInit = {
 
 export class OutgoingImage {
   readonly index: number;
-  /** Of the chunk that was requested last. */
+  /** The byte offset of the most recent request for a chunk. */
   offset: number = 0;
   readonly #init: OutgoingInit;
-  /** Every chunk states these, so they take a pass of their own. */
+  /**
+   * The size and checksum of the whole snapshot, or null until they are computed. Every chunk carries both, so
+   * computing them takes an extra pass over the state.
+   */
   #whole: { readonly totalBytes: number; readonly snapshotChecksum: number } | null = null;
   #chunks: AsyncGenerator<Uint8Array> | null = null;
-  /** The last one of #chunks. */
+  /** The chunk that `#chunks` yielded last, with its byte offset. */
   #chunk: { readonly offset: number; readonly data: Uint8Array } | null = null;
   #onRead: ((part: Part) => void) | null = null;
   #isClosed = false;
@@ -32,12 +38,15 @@ export class OutgoingImage {
     this.#init = init;
   }
 
-  /** Whether the requested offset is the end of the image. */
+  /** True if the requested offset is at the end of the snapshot, so that no chunk is left to send. */
   get isSent(): boolean {
     return this.#whole !== null && this.offset >= this.#whole.totalBytes;
   }
 
-  /** Calls back in a later event, unless the offset is the end or a later request replaces this one. */
+  /**
+   * Reads the chunk that contains `offset`, and passes it to `onRead` in a later event. `onRead` is not called if the
+   * offset is at the end, or if a later request replaces this request.
+   */
   request(offset: number, onRead: (part: Part) => void): void {
     if (this.#onRead === null) this.#init.timers.after(0, () => this.#read());
     this.offset = offset;
@@ -53,7 +62,7 @@ export class OutgoingImage {
     this.#whole ??= await this.#measure();
     while (!this.#isClosed && !this.isSent && !this.#hasChunk()) await this.#advance();
     if (this.#isClosed) return await this.#release();
-    const onRead = this.#onRead!; // set by `request`
+    const onRead = this.#onRead!; // `request` has set it.
     this.#onRead = null;
     const { index: snapshotIndex, term: snapshotTerm } = this.#init.marker;
     if (!this.isSent) onRead({ snapshotIndex, snapshotTerm, ...this.#whole, ...this.#chunk! });

@@ -1,9 +1,9 @@
 /**
- * What a leader knows of one follower, and the window of messages under way to it.
+ * A leader's view of one follower's log, and the flow control of the messages to that follower. It has three states:
  *
- * probe      one message at a time, to find where the logs agree
- * replicate  messages are sent ahead of their replies, up to inflightMax (thesis, section 10.2.1)
- * snapshot   the log no longer reaches back far enough; chunks of a snapshot go out one by one
+ * - probe: one append at a time, to find the index at which the logs agree.
+ * - replicate: appends are pipelined, with up to `inflightMax` in flight (Raft thesis, section 10.2.1).
+ * - snapshot: the entries that the follower needs are compacted, so a snapshot is sent, one chunk at a time.
  */
 import type { NodeId, Snapshot } from "./message.ts";
 
@@ -11,27 +11,33 @@ export type ProgressState = "probe" | "replicate" | "snapshot";
 
 export class Progress {
   readonly id: NodeId;
-  // Invariant: match < next. The follower durably holds the leader's log up to match; it never decreases in a term.
+  // The follower has durably stored the leader's log up to `match`, and `next` is the next index to send. Invariant:
+  // `match < next`, and `match` never decreases.
   match = 0;
   next: number;
   state: ProgressState = "probe";
-  /** Heard from since the last check for a quorum. */
+  /** True if the follower has responded since the leader last checked its quorum. */
   isRecentlyActive = true;
-  /** When this leader last heard from it; null: never. */
+  /** The time of the follower's last response to this leader, or null if it has never responded. */
   heardUs: number | null = null;
-  /** The highest confirmation round that this follower answered. */
+  /** The highest heartbeat round that this follower has replied to. */
   ackedRound = 0;
-  /** The highest commit index that it was sent and could use. */
+  /** The last commit index that was sent to the follower, capped at the entries that it has or was sent. */
   toldCommit = 0;
-  /** The snapshot under way, its chunk in question, and whether that chunk was sent and not yet answered. */
+  /**
+   * The snapshot that is being sent to the follower, or null. `snapshotOffset` is the byte offset of the current chunk.
+   */
   snapshot: Snapshot | null = null;
   snapshotOffset = 0;
-  /** From the first chunk of a snapshot until it holds all that the leader's newest one covers. */
+  /**
+   * True from the start of a snapshot transfer until the follower has reached the index of the leader's newest
+   * snapshot.
+   */
   isCatchingUp = false;
   #isProbeOut = false;
-  /** Monotonic time of the last sign of progress; what has been under way for long after it is taken as lost. */
+  /** The time of the last progress. Messages that are still unacknowledged long after it are considered lost. */
   #progressUs: number;
-  /** Last index of each message under way, in order. */
+  /** The last log index of each unacknowledged append, in the order of sending. */
   readonly #inflight: number[] = [];
   readonly #inflightMax: number;
 
@@ -47,17 +53,20 @@ export class Progress {
     this.heardUs = nowUs;
   }
 
-  /** Nothing more can be sent before a reply, or before a retry frees the window. */
+  /** Returns true if flow control allows no further message until a reply arrives or `retry` is called. */
   isPaused(): boolean {
     return this.state === "replicate" ? this.#inflight.length >= this.#inflightMax : this.#isProbeOut;
   }
 
-  /** Its log agrees with the leader's, and lacks at most this many entries of it. */
+  /** Returns true if the follower is in the replicate state, and at most `entries` entries behind `lastIndex`. */
   isWithin(entries: number, lastIndex: number): boolean {
     return this.state === "replicate" && this.match + entries >= lastIndex;
   }
 
-  /** A message with entries up to lastIndex went out (or an empty probe, lastIndex = next - 1). */
+  /**
+   * Records that an append with the entries up to `lastIndex`, or a snapshot chunk, was sent. Without entries,
+   * `lastIndex` is `next - 1`.
+   */
   sent(lastIndex: number, nowUs: number): void {
     if (this.state !== "replicate") {
       this.#isProbeOut = true;
@@ -70,7 +79,7 @@ export class Progress {
     this.next = lastIndex + 1;
   }
 
-  /** The follower holds everything up to `index`. Returns true when that is news. */
+  /** Records that the follower has acknowledged the log up to `index`. Returns true if that advances `match`. */
   acknowledge(index: number, nowUs: number): boolean {
     const isNews = index > this.match;
     if (isNews) this.match = index;
@@ -85,7 +94,7 @@ export class Progress {
     return isNews;
   }
 
-  /** Starts over from `next`, one message at a time. */
+  /** Enters the probe state, and continues from the index `next`, but never from an acknowledged index. */
   backTrack(next: number): void {
     this.next = Math.max(next, this.match + 1);
     this.#enter("probe");
@@ -98,25 +107,29 @@ export class Progress {
     this.snapshotOffset = 0;
   }
 
-  /** The follower wants the chunk at `offset` next. */
+  /** Records that the follower has requested the snapshot chunk at `offset`. */
   snapshotProgressed(offset: number, nowUs: number): void {
     this.snapshotOffset = offset;
-    // After the last chunk the follower's acknowledgement of the installed snapshot is what is awaited.
+    // After the last chunk, stay paused until the follower acknowledges the installed snapshot.
     this.#isProbeOut = this.snapshot !== null && offset >= this.snapshot.data.length;
     this.#progressUs = nowUs;
   }
 
-  /** True when messages were sent and nothing moved for `patienceUs`: they, or their replies, were lost. */
+  /**
+   * Returns true if messages are outstanding and there was no progress for `patienceUs`. The messages or their replies
+   * are then presumed lost.
+   */
   isStalled(nowUs: number, patienceUs: number): boolean {
     const hasSent = this.state === "replicate" ? this.#inflight.length > 0 : this.#isProbeOut;
     return hasSent && nowUs - this.#progressUs >= patienceUs;
   }
 
-  /** Forgets what is under way, so that it is sent again. */
+  /** Treats the outstanding messages as lost, so that they are sent again. */
   retry(): void {
     if (this.state === "replicate") this.backTrack(this.match + 1);
     this.#isProbeOut = false;
-    // The whole snapshot went out, but its acknowledgement is missing: the first chunk asks for it again.
+    // The whole snapshot was sent, but not acknowledged. Resend the first chunk, which makes a follower that has the
+    // snapshot acknowledge it again.
     if (this.snapshot !== null && this.snapshotOffset >= this.snapshot.data.length) this.snapshotOffset = 0;
   }
 

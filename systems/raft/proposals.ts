@@ -1,19 +1,22 @@
 /**
- * Which commands one leadership lets into its log: not more than a bound while they are uncommitted, and one that a
- * follower forwards only once, however often the network or the follower repeats it.
+ * Decides which commands a leader accepts during its term. It limits the total size of uncommitted commands, and
+ * accepts a forwarded command only once, however often the network or the follower repeats it.
  */
 import type { Entry, ForwardMessage, NodeId } from "./message.ts";
 
-/** Forwarded commands of one follower that are remembered one by one. Older ones count as taken. */
+/**
+ * Number of forwarded commands per follower whose ids are remembered for deduplication. Older ids are all treated as
+ * duplicates.
+ */
 const CONTEXTS_MAX = 4_096;
 
 type Forwarded = { readonly contexts: Set<number>; floor: number };
 
 export class Proposals {
   readonly #bytesMax: number;
-  /** In the order of the log. */
+  /** The accepted entries that were uncommitted at the last call of `admit`, in log order. */
   readonly #uncommitted: Entry[] = [];
-  // Invariant: the sum of the commands of #uncommitted.
+  // Invariant: the total size of the commands in `#uncommitted`.
   #bytes = 0;
   readonly #forwarded: Map<NodeId, Forwarded> = new Map();
 
@@ -21,7 +24,10 @@ export class Proposals {
     this.#bytesMax = uncommittedBytesMax;
   }
 
-  /** True: the entry counts as appended. One that is larger than the bound is admitted alone. */
+  /**
+   * Returns true if the entry fits within the limit on uncommitted bytes, and counts it. The caller must then append
+   * it. An entry that exceeds the limit is accepted if no other is uncommitted.
+   */
   admit(entry: Entry, commit: number): boolean {
     const uncommitted = this.#uncommitted;
     while (uncommitted.length > 0 && uncommitted[0]!.index <= commit) this.#bytes -= uncommitted.shift()!.data.length;

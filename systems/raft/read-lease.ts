@@ -1,13 +1,14 @@
 /**
- * The lease by which a leader reads without asking (thesis, section 6.4.1): a quorum that has answered a heartbeat helps no
- * other node into office for a while. It counts from when the heartbeat was sent.
+ * The lease under which a leader serves reads without contacting its followers (Raft thesis, section 6.4.1). A follower
+ * that has replied to a heartbeat votes for no other candidate for an election timeout. Once a quorum has replied, the
+ * lease counts from the time at which that heartbeat was sent.
  */
 import { type RaftOptions, readLeaseUs } from "./options.ts";
 
 export class ReadLease {
-  /** 0: there are no lease reads. */
+  /** The duration of a lease, or 0 if lease reads are disabled. */
   readonly #lengthUs: number;
-  /** When each round that is not confirmed yet was sent. */
+  /** The send time of each heartbeat round that a quorum has not yet replied to. */
   readonly #sentUs: Map<number, number> = new Map();
   #firstRound = 1;
   #untilUs = 0;
@@ -21,20 +22,29 @@ export class ReadLease {
     if (this.#lengthUs > 0) this.#sentUs.set(round, nowUs);
   }
 
-  /** A quorum has answered this round, and with it all before. */
+  /**
+   * Called when a quorum has replied to this heartbeat round, which also confirms all earlier rounds. Extends the
+   * lease.
+   */
   roundConfirmed(round: number): void {
     const sentUs = this.#sentUs.get(round);
     for (const known of [...this.#sentUs.keys()]) if (known <= round) this.#sentUs.delete(known);
     if (sentUs !== undefined && round >= this.#firstRound) this.#untilUs = sentUs + this.#lengthUs;
   }
 
-  /** The group is another one after this round: those who answered before may not be a quorum of it. */
+  /**
+   * Called when the configuration changes after heartbeat round `round`. Suspends the lease until a later round is
+   * confirmed, because earlier replies may not be a quorum of the new configuration.
+   */
   groupChanged(round: number): void {
     this.#firstRound = round + 1;
     this.#untilUs = 0;
   }
 
-  /** Somebody was asked to take over at once, whatever others have promised. */
+  /**
+   * Ends the lease for the rest of the term. Called when the leader asks another node to take over, because voters then
+   * ignore their promises.
+   */
   end(): void {
     this.#isOver = true;
   }

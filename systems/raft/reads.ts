@@ -1,8 +1,9 @@
 /**
- * Reads under way at one node: each waits for its confirmation, then for its index to be applied.
+ * The pending linearizable reads of one node. Each waits for the leader to confirm a read index, and then for that
+ * index to be applied.
  *
- * A context is used for one attempt only: a retried read asks for a new index, because an answer to the first attempt
- * may have been decided by a leader that has since been replaced (etcd issue 20418).
+ * Each attempt has its own id (context). A retried read requests a new index, because the reply to the first attempt
+ * may come from a leader that has since been replaced (etcd issue 20418).
  */
 import type { RaftOptions } from "./options.ts";
 import type { StepListener } from "./step.ts";
@@ -10,11 +11,14 @@ import type { StepListener } from "./step.ts";
 type WaitingRead = {
   readonly done: (isConfirmed: boolean) => void;
   readonly deadlineUs: number;
-  /** -1 until the leadership is confirmed. */
+  /** The index that must be applied before the read is served, or -1 until the leader has confirmed it. */
   index: number;
 };
 
-/** Contexts of one boot. They differ from those of all others: an answer on its way outlives the node that asked. */
+/**
+ * Size of the range of read ids (contexts) that each boot gets. Boots use different ranges, because a reply can arrive
+ * after a restart.
+ */
 const CONTEXTS_MAX = 0x1000_0000;
 
 export class Reads {
@@ -22,10 +26,13 @@ export class Reads {
   readonly #readsMax: number;
   readonly #step: StepListener;
   #nextContext: number;
-  // In the order of their deadlines, since all have the same timeout.
+  // The pending reads by context. They are in order of deadline, since all have the same timeout.
   readonly #waiting: Map<number, WaitingRead> = new Map();
 
-  /** `incarnation` numbers the boots of this node. Earlier nodes of the same boot have taken `used` contexts. */
+  /**
+   * `incarnation` is the host's boot number. `used` is the number of read contexts that earlier instances of the node
+   * have used in this boot.
+   */
   constructor(options: RaftOptions, incarnation: number, step: StepListener, used: number = 0) {
     this.#timeoutUs = 2 * options.electionTimeoutUsMax;
     this.#readsMax = options.readsMax;
@@ -37,7 +44,10 @@ export class Reads {
     return this.#waiting.size === 0;
   }
 
-  /** The context for a new attempt; 0 when there are too many. `done` is called once. */
+  /**
+   * Registers a read, and returns its new context (id). `done` is then called exactly once. Returns 0, without
+   * registering it, if `readsMax` reads are pending.
+   */
   add(nowUs: number, done: (isConfirmed: boolean) => void): number {
     if (this.#waiting.size >= this.#readsMax) return 0;
     const context = this.#nextContext++;
@@ -47,7 +57,7 @@ export class Reads {
 
   confirm(context: number, index: number): void {
     const read = this.#waiting.get(context);
-    // A second answer to the same context says nothing new.
+    // Ignore a duplicate confirmation of the same read.
     if (read !== undefined && read.index === -1) read.index = index;
   }
 
@@ -59,7 +69,7 @@ export class Reads {
     read.done(false);
   }
 
-  /** Serves what may be read now, and gives up what waited too long. */
+  /** Completes the reads whose index has been applied, and fails the reads that have timed out. */
   serve(applied: number, nowUs: number): void {
     for (const [context, read] of this.#waiting) {
       if (read.index !== -1 && read.index <= applied) {

@@ -1,9 +1,10 @@
 /**
- * What a boot may believe of what it finds on its disk.
+ * Recovers a node's state from its files at boot, and decides whether those files can be trusted.
  *
- * The rule: everything that was ever acknowledged is found, intact, or the node refuses to take part. A damaged tail is
- * dropped only where nothing can have been acknowledged (see wal-format.ts); a log and an extent file that are damaged
- * both at once are no single crash's work, since only one of them is written at a time: that is in doubt, and refused.
+ * Either everything that the node has ever acknowledged is found intact, or the node refuses to participate. A damaged
+ * end of the log is dropped only if it cannot have been acknowledged (see wal-format.ts). If both the log and the
+ * extent file are damaged, the disk is refused: only one of them is written at a time, so a single crash cannot explain
+ * that.
  */
 import { concatenate } from "../kit/bytes.ts";
 import { DecodeError } from "../kit/decode-error.ts";
@@ -14,7 +15,10 @@ import type { Entry, Snapshot } from "./message.ts";
 import { decodeSnapshot, SNAPSHOT_BLOCK_BYTES, snapshotIndexOf } from "./snapshot-file.ts";
 import { type Batch, BLOCK_BYTES, decodeBatch, decodeExtentFile, type Extent } from "./wal-format.ts";
 
-/** The disk cannot be trusted: a reason in one sentence. Not a DiskError, after which another boot may do better. */
+/**
+ * Thrown if a node's files are damaged or missing, so that it may have lost acknowledged state. Unlike after a
+ * DiskError, restarting does not help.
+ */
 export class UntrustedDiskError extends Error {
   constructor(message: string) {
     super(message);
@@ -25,23 +29,26 @@ export class UntrustedDiskError extends Error {
 export type RecoveredState = {
   readonly hardState: HardState;
   readonly snapshot: Snapshot | null;
-  /** They continue the snapshot. */
+  /** The log entries after the snapshot. */
   readonly entries: readonly Entry[];
-  /** The highest numbers in use. */
+  /** The highest segment number in use. `lastBatch` is the highest batch number. */
   readonly lastSegment: number;
   readonly lastBatch: number;
 };
 
-/** A segment, and where the log ended before it: all entries of older segments are at or below that index. */
+/**
+ * A segment file of the write-ahead log. `lastIndexBefore` is the log's last index when the segment was started, so
+ * older segments have no valid entry above it.
+ */
 export type Segment = { readonly number: number; readonly lastIndexBefore: number };
 
-/** The files that hold a recovered state, for a boot that continues them. */
+/** A recovered state together with the files that hold it, so that the node can continue to write to them. */
 export type RecoveredLog = RecoveredState & {
-  /** Those that are needed, oldest first; at least one. */
+  /** The segments that are still needed, oldest first. There is at least one. */
   readonly segments: readonly Segment[];
-  /** The intact batches of the last of them. */
+  /** The bytes of the intact batches in the last segment. */
   readonly tail: Uint8Array;
-  /** The extent covers that whole file, so it is known to be synced. */
+  /** True if the extent file records the whole last segment as synced. */
   readonly isTailSynced: boolean;
 };
 
@@ -60,14 +67,15 @@ type Scan = {
   readonly segment: number;
   readonly bytes: Uint8Array;
   readonly batches: readonly Batch[];
-  /** Where the intact batches end. */
+  /** The offset in the segment at which the intact batches end. */
   readonly end: number;
   readonly isDamaged: boolean;
 };
 
 /**
- * Reads everything. `stored` is the marker that a DurableMachine holds, if one was asked. Throws UntrustedDiskError, or
- * DiskError when the disk does not answer.
+ * Reads the snapshot and the write-ahead log, and writes nothing. `stored` is the metadata of the state that a
+ * DurableMachine holds: null if it has none, and undefined without such a machine. Throws UntrustedDiskError for
+ * damaged files, and DiskError if the disk fails.
  */
 export async function recover(
   host: DiskHost,
@@ -85,14 +93,14 @@ export async function recover(
   if (extent === null) throw new UntrustedDiskError("The extent file is lost or damaged in both slots.");
   const scans = await readSegments({ host, directory, names, snapshot, extent, isExtentIntact: isIntact });
   const state = replay(scans, snapshot, highestSegment(names));
-  // `readSegments` returns at least one segment, and none without a batch.
+  // `readSegments` returns at least one segment, and each has at least one batch.
   const segments = scans.map(({ segment, batches }) => ({
     number: segment,
     lastIndexBefore: batches[0]!.lastIndexBefore,
   }));
   const { segment, bytes, end } = scans.at(-1)!;
   const isTailSynced = extent.segment === segment && extent.bytes === end && bytes.length === end;
-  // An interrupted write can leave a whole batch without its padding.
+  // An interrupted write can leave a complete batch without its padding, so add the missing zeros.
   const tail = end <= bytes.length ? bytes.subarray(0, end) : concatenate([bytes, new Uint8Array(end - bytes.length)]);
   return { ...state, segments, tail, isTailSynced };
 }
@@ -107,14 +115,14 @@ async function readLatestSnapshot(
   names: readonly string[],
 ): Promise<Snapshot | null> {
   let latest: string | null = null;
-  // Names come in order, and sort as their indexes do.
+  // `names` is sorted, and snapshot names sort by index, so the last match is the newest.
   for (const name of names) if (snapshotIndexOf(name) !== null) latest = name;
   if (latest === null) return null;
   const blocks = await readBlocks(host, `${directory}/${latest}`, SNAPSHOT_BLOCK_BYTES);
   try {
     return decodeSnapshot(new Chunks(blocks));
   } catch (error) {
-    // It was synced before it got its name: this is not a torn write.
+    // A snapshot is synced before it is renamed into place, so this is corruption and not a torn write.
     if (error instanceof DecodeError) throw new UntrustedDiskError(`${latest} is damaged: ${error.message}`);
     throw error;
   }
@@ -129,7 +137,10 @@ type SegmentsInput = {
   readonly isExtentIntact: boolean;
 };
 
-/** The segments that are needed, oldest first: from the newest back to one that holds, or follows, everything. */
+/**
+ * Reads the segments that recovery needs, and returns them oldest first. It goes back from the newest until one starts
+ * with a checkpoint or at an index that the snapshot covers.
+ */
 async function readSegments(input: SegmentsInput): Promise<readonly Scan[]> {
   const { host, directory, names, snapshot, extent } = input;
   const segments = names.map(segmentOf).filter((segment) => segment !== null);
@@ -143,7 +154,7 @@ async function readSegments(input: SegmentsInput): Promise<readonly Scan[]> {
     const scan = scanSegment(segment, bytes ?? new Uint8Array(0));
     const isNewest = at === segments.length - 1;
     checkDamage(scan, isNewest, input);
-    // A new segment whose first batch never became durable: nothing in it was acknowledged.
+    // Skip a new segment whose first batch never became durable. Nothing in it was acknowledged.
     if (isNewest && scan.batches.length === 0 && segment > extent.segment && at > 0) {
       host.mark("raft.torn-segment-dropped");
       continue;
@@ -172,7 +183,10 @@ function scanSegment(segment: number, bytes: Uint8Array): Scan {
   return { segment, bytes, batches, end, isDamaged };
 }
 
-/** A batch is written only after the one before it was synced: one intact batch behind the damage proves that. */
+/**
+ * Throws UntrustedDiskError if an intact batch follows the damage at offset `end`. A batch is written only after its
+ * predecessor is synced, so the damage then cannot be a torn write.
+ */
 function refuseIfSynced(segment: number, bytes: Uint8Array, end: number): void {
   for (let offset = end + BLOCK_BYTES; offset < bytes.length; offset += BLOCK_BYTES) {
     const later = decodeBatch(bytes, offset);
@@ -198,7 +212,7 @@ function checkDamage(scan: Scan, isNewest: boolean, input: SegmentsInput): void 
   host.mark("raft.torn-tail-dropped");
 }
 
-/** Puts the state together again, as the batches built it. */
+/** Rebuilds the term, vote, commit index and log by replaying the batches in order on top of the snapshot. */
 export function replay(
   scans: readonly Pick<Scan, "batches">[],
   snapshot: Snapshot | null,
@@ -207,7 +221,8 @@ export function replay(
   let entries: Entry[] = [];
   let baseIndex = 0;
   let last: Batch | null = null;
-  // Where a segment begins right behind the snapshot, no entry is left whose term could show that the log contradicts it.
+  // An installed snapshot replaces all entries that were written before it. Detect those by the batch's base index,
+  // because if a segment starts right after the snapshot, no entry is left whose term would reveal a conflict.
   const isReplaced = (batch: Batch): boolean => snapshot?.isInstalled === true && batch.baseIndex < snapshot.index;
   for (const scan of scans) {
     for (const batch of scan.batches) {
@@ -244,7 +259,8 @@ export function replay(
 }
 
 /**
- * A snapshot at `index`: the log goes on behind it if it agrees there, and is replaced by it if not (paper, section 7).
+ * Applies a snapshot at `index` to a log. The later entries are kept if the log has the same term at that index, and
+ * are discarded otherwise (Raft paper, section 7).
  */
 function rebase(
   entries: Entry[],
@@ -261,7 +277,7 @@ function rebase(
 function replaceSuffix(entries: Entry[], baseIndex: number, added: readonly Entry[]): Entry[] {
   let next = entries;
   for (const entry of added) {
-    // A snapshot that was taken since covers it; what stood behind it was replaced all the same.
+    // A later snapshot covers this entry, but writing it still truncated all the entries after it.
     if (entry.index <= baseIndex) {
       next = [];
       continue;

@@ -1,8 +1,10 @@
 /**
- * How a node with a damaged disk gets a snapshot from the others (salvage.ts says which one it needs).
+ * Lets a node with a damaged disk fetch a snapshot from its peers. salvage.ts determines the index that the snapshot
+ * must reach.
  *
- * Until it has one, it takes no part: it neither votes nor acknowledges. Any member may answer, since a snapshot holds
- * only what is committed. Where the damaged entries were not committed yet, the node waits until the group is past them.
+ * Until it has the snapshot, the node neither votes nor acknowledges entries. Any member may send it, since a snapshot
+ * contains only committed entries. If the damaged entries were not committed yet, the node waits until the group's
+ * commit index has passed them.
  */
 import type { Host } from "../../sim/host.ts";
 import type { RaftCore } from "./core.ts";
@@ -15,22 +17,25 @@ import type { Transport } from "./transport.ts";
 export type RepairInit = {
   readonly owner: NodeId;
   readonly indexMin: number;
-  /** Asked in turn; at least one. */
+  /** The peers to request the snapshot from, in rotation. There must be at least one. */
   readonly peers: readonly NodeId[];
   readonly options: RaftOptions;
   readonly connect: (onMessage: (message: Message) => void) => Transport;
 };
 
-/** Requests in a row that a peer may leave unanswered before the next peer is asked. */
+/** Number of consecutive requests without a reply after which the next peer is tried. */
 const SILENCES_MAX = 4;
 
-/** Asks until somebody has sent a whole snapshot that reaches `indexMin`. */
+/**
+ * Requests a snapshot with an index of at least `indexMin` from the peers, and retries until one has sent it
+ * completely.
+ */
 export async function fetchSnapshot(host: Host, init: RepairInit): Promise<Donation> {
   const { owner, indexMin, peers, options } = init;
   const assembly = new SnapshotAssembly();
   const progress = { peer: 0, offset: 0, silences: 0, donation: null as Donation | null };
   const ask = (): void => {
-    const to = peers[progress.peer % peers.length]!; // below the length
+    const to = peers[progress.peer % peers.length]!; // The index is in range.
     transport.send({ kind: "repair-request", from: owner, to, term: 0, index: indexMin, offset: progress.offset });
   };
   const transport = init.connect((message) => {
@@ -55,14 +60,20 @@ export async function fetchSnapshot(host: Host, init: RepairInit): Promise<Donat
   return progress.donation;
 }
 
-/** The side of a sound member. */
+/** Serves snapshots to peers that are repairing a damaged disk. */
 export class Donor {
-  /** A snapshot that reaches this index was asked for; the node takes one as soon as it can. */
+  /**
+   * The index of a snapshot that a peer has requested and that did not exist yet. The node takes such a snapshot as
+   * soon as it can.
+   */
   wantedIndex: number = 0;
-  /** Newer snapshots may come faster than one is sent, so each transfer keeps its own. */
+  /**
+   * The snapshot that is being sent to each peer. A transfer keeps its snapshot, because newer snapshots may be taken
+   * faster than one can be sent.
+   */
   readonly #sending: Map<NodeId, Snapshot> = new Map();
 
-  /** Null: there is no such snapshot yet. */
+  /** Returns the requested chunk of a snapshot, or null if this node has no recent enough snapshot yet. */
   answer({ from: to, index, offset }: RepairRequest, core: RaftCore, chunkBytes: number): RepairChunk | null {
     const snapshot = this.#sending.get(to) ?? core.snapshot;
     this.#sending.delete(to);

@@ -1,28 +1,38 @@
 /**
- * How a replica stores commands and states: as JSON, refusing the values that JSON would silently change.
+ * Encodes a replica's commands and state as JSON, and rejects values that JSON would silently change.
  *
- * A member that restores a snapshot must apply later commands as the others do. So a snapshot also keeps what JSON
- * loses of a state that `apply` has built: an object that is in two places, an object without a prototype, `undefined`
- * and -0. Format 1 is plain JSON. Format 2, for a state with such values, has three lines: "2", the repairs, the JSON.
+ * A member that restores a snapshot must apply later commands exactly as the other members do. A snapshot therefore
+ * also preserves what JSON loses of a state that `apply` has built: an object that is referenced twice, an object
+ * without a prototype, `undefined` and -0. Format 1 is plain JSON. Format 2, for a state with such values, has three
+ * lines: "2", a list of corrections, and the JSON.
  */
 import { type Replacer, strictJson } from "../kit/strict-json.ts";
 
 /** Converts the state to and from the bytes of a snapshot. */
 export type StateCodec<State> = { encode(state: State): Uint8Array; decode(bytes: Uint8Array): State };
 
-/** `at` and `first` count the values of the JSON text in order. */
+/**
+ * A correction to apply after parsing JSON. `at` numbers a value in the order of the JSON text. That value either gets
+ * the given kind, or becomes a reference to the earlier value `first`.
+ */
 type Repair = readonly [at: number, kind: "no-prototype" | "undefined" | "-0"] | readonly [at: number, first: number];
 type Holder = { [key: string]: unknown };
 
 const FORMAT_2 = "2\n";
 const WHAT = "Commands and states";
 
-/** Throws TypeError for a value that would not survive, such as a Map, a Date or NaN. */
+/**
+ * Serializes a value as JSON. Throws TypeError for a value that would not survive a round trip, such as a Map, a Date
+ * or NaN.
+ */
 export function toJson(value: unknown): string {
   return strictJson(value, WHAT, (_, converted) => converted);
 }
 
-/** False if JSON leaves out a part, as after `list[-1] = x`. All members lose that of a command, but not of a state. */
+/**
+ * Returns false if JSON would omit part of a value, as after `list[-1] = x`. That is harmless in a command, since all
+ * members get the same JSON, but a state would differ after a restore.
+ */
 function isWhole(given: unknown, converted: unknown): boolean {
   if (typeof given !== "object" || given === null) return true;
   if (given !== converted || Object.keys(Object.getPrototypeOf(given) ?? {}).length > 0) return false;

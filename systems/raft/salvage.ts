@@ -1,10 +1,11 @@
 /**
- * What is left of a disk whose log or snapshot is damaged, and how a snapshot of another member completes it.
+ * Finds what is usable on a disk whose log or snapshot is damaged, and completes it with a snapshot from another
+ * member.
  *
- * A damaged entry is never taken for a missing one (Alagappan et al., "Protocol-Aware Recovery for Consensus-Based
- * Storage", 2018): it may have been acknowledged, so the log is not cut there. The intact batches at the end say the
- * node's term and vote, and how long its log was before them. A snapshot that reaches that far replaces all the rest.
- * If the last synced batch is damaged, a vote may be lost, and nobody else knows it: then nothing is salvaged.
+ * A damaged entry is never treated as missing (Alagappan et al., "Protocol-Aware Recovery for Consensus-Based Storage",
+ * 2018): it may have been acknowledged, so the log is not truncated there. The intact batches at the end give the
+ * node's term and vote, and the log's last index before them. A snapshot that reaches that index replaces everything
+ * earlier. If the last synced batch is damaged, nothing can be salvaged, because a vote may be lost that no peer knows.
  */
 import { type DiskHost, readFile } from "../kit/files.ts";
 import type { Snapshot } from "./message.ts";
@@ -13,17 +14,20 @@ import { snapshotIndexOf } from "./snapshot-file.ts";
 import { type Batch, BLOCK_BYTES, decodeBatch, decodeExtentFile } from "./wal-format.ts";
 
 export type Salvage = {
-  /** A snapshot has to reach this index. */
+  /** The minimum index of a snapshot that can repair this disk. */
   readonly indexMin: number;
-  /** The last batches that were written, without a gap; at least one. */
+  /** The consecutive intact batches at the end of the log. There is at least one. */
   readonly batches: readonly Batch[];
   readonly segment: number;
 };
 
-/** A snapshot of another member, and the term that this member was in. */
+/** A snapshot that another member has sent for a repair, and that member's term at the time. */
 export type Donation = { readonly snapshot: Snapshot; readonly term: number };
 
-/** Null when the end of the log is in doubt. Rejects with DiskError. */
+/**
+ * Reads the intact end of a damaged log. Returns null if the end itself may be lost, so that no repair is safe. Rejects
+ * with DiskError.
+ */
 export async function salvage(host: DiskHost, directory: string, names: readonly string[]): Promise<Salvage | null> {
   const read = async (name: string): Promise<Uint8Array> =>
     (await readFile(host, `${directory}/${name}`)) ?? new Uint8Array(0);
@@ -34,13 +38,14 @@ export async function salvage(host: DiskHost, directory: string, names: readonly
   const [first] = batches;
   if (first === undefined || extent === null || extent.segment > segment) return null;
   if (extent.segment === segment && extent.bytes > bytes.length) return null;
-  // The term of an entry that is kept shows whether the log continues the snapshot.
+  // If entries are kept, require a snapshot that covers the first of them, so that its term shows whether the log
+  // agrees with the snapshot.
   const isContinued = batches.some(({ entries }) => entries.some(({ index }) => index > first.lastIndexBefore));
   const snapshots = [batches.at(-1)!.baseIndex, ...names.map((name) => snapshotIndexOf(name) ?? 0)];
   return { indexMin: Math.max(first.lastIndexBefore + (isContinued ? 1 : 0), ...snapshots), batches, segment };
 }
 
-/** Those behind the last damage. */
+/** Returns the intact batches that follow the last damaged block of a segment. */
 function lastBatches(segment: number, bytes: Uint8Array): readonly Batch[] {
   let batches: Batch[] = [];
   for (let offset = 0; offset < bytes.length; ) {
@@ -53,7 +58,10 @@ function lastBatches(segment: number, bytes: Uint8Array): readonly Batch[] {
   return batches;
 }
 
-/** The state of a node that has heard of the donor's term and installed its snapshot. */
+/**
+ * Returns the repaired state: the salvaged batches on top of the peer's snapshot. It adopts the peer's term if that is
+ * higher.
+ */
 export function complete({ batches, segment }: Salvage, { snapshot, term }: Donation): RecoveredState {
   const state = replay([{ batches }], snapshot, segment);
   return term > state.hardState.term ? { ...state, hardState: { ...state.hardState, term, vote: 0 } } : state;

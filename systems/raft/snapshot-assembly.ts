@@ -1,21 +1,21 @@
-/** Puts the chunks of a snapshot together, in order, one transfer at a time. */
+/** Reassembles a snapshot from its chunks. It accepts them only in order, and handles one transfer at a time. */
 import { Chunks } from "./chunks.ts";
 import type { Snapshot, SnapshotPart } from "./message.ts";
 
-/** A larger snapshot is refused, unless it is for a DurableMachine (image-receiver.ts). */
+/** Maximum size of a received snapshot (256 MiB). The limit does not apply to a DurableMachine (image-receiver.ts). */
 export const SNAPSHOT_BYTES_MAX: number = 268_435_456;
 
 type Transfer = { readonly first: SnapshotPart; readonly parts: Uint8Array[]; received: number };
 
 export type AssemblyStep = {
-  /** Where the next chunk has to begin; the length of the whole once it is complete. */
+  /** The byte offset of the chunk that is expected next, or the snapshot's size once it is complete. */
   readonly nextOffset: number;
   readonly complete: Snapshot | null;
-  /** All bytes came, but they are not what the leader announced. */
+  /** True if all bytes have arrived, but do not match the announced checksum. */
   readonly isDamaged: boolean;
 };
 
-/** What a message says that carries the bytes of a snapshot from `offset` on. */
+/** Returns the fields of a message that carries the chunk of a snapshot at `offset`. */
 export function partOf(
   { index, term, checksum, data }: Snapshot,
   { offset, chunkBytes }: { readonly offset: number; readonly chunkBytes: number },
@@ -49,7 +49,10 @@ export class SnapshotAssembly {
     return { nextOffset: first.totalBytes, complete, isDamaged: false };
   }
 
-  /** The transfer that a chunk belongs to, a new one for a first chunk, or null: begin again. */
+  /**
+   * Returns the transfer that a chunk belongs to, and starts a new transfer for a first chunk. Returns null if the
+   * sender must restart from offset 0.
+   */
   #transferOf(chunk: SnapshotPart): Transfer | null {
     const isInside = chunk.offset + chunk.data.length <= chunk.totalBytes && chunk.totalBytes <= SNAPSHOT_BYTES_MAX;
     if (!isInside) return null;

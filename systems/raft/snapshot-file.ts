@@ -1,6 +1,6 @@
 /**
- * A snapshot as a file: crc32 (4) of all that follows | magic (4) | index (6) | term (6) | crc32 of the data (4) |
- * length (4) | data.
+ * The file format of a snapshot. With sizes in bytes, it is the CRC-32 of the rest (4), a magic number (4), the index
+ * (6), the term (6), the CRC-32 of the data (4), the data's length (4), and the data.
  */
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { CHECKSUM_BYTES, crc32 } from "../kit/checksum.ts";
@@ -8,22 +8,24 @@ import { DecodeError } from "../kit/decode-error.ts";
 import { Chunks } from "./chunks.ts";
 import type { Snapshot } from "./message.ts";
 
-/** The flags are added to it. */
+/**
+ * The magic number of a snapshot file. The stored value is this plus the flags `INSTALLED` and `MARKER`, if they apply.
+ */
 const MAGIC = 0x5eed5a17;
 const INSTALLED = 1;
 const MARKER = 2;
 const HEADER_BYTES = 28;
 const NAME_DIGITS = 15;
 
-/** Of one read or write of the file. */
+/** Maximum size of one read or write of a snapshot file. */
 export const SNAPSHOT_BLOCK_BYTES: number = 262_144;
 
-/** Names sort as their indexes do. */
+/** Returns the file name of the snapshot at `index`. The index is padded with zeros, so that names sort by index. */
 export function snapshotName(index: number): string {
   return `snapshot-${String(index).padStart(NAME_DIGITS, "0")}`;
 }
 
-/** The index in a name; null when it is not a snapshot's name. */
+/** Returns the index in a snapshot's file name, or null for any other name. */
 export function snapshotIndexOf(name: string): number | null {
   return /^snapshot-\d{15}$/.test(name) ? Number(name.slice("snapshot-".length)) : null;
 }
@@ -41,7 +43,7 @@ export function encodeSnapshot(snapshot: Snapshot): Chunks {
   return new Chunks([seal.finish(), header, ...snapshot.data.parts]);
 }
 
-/** Throws DecodeError when any byte of the file is not what was written. */
+/** Decodes a snapshot file. Throws DecodeError if the file is damaged. */
 export function decodeSnapshot(file: Chunks): Snapshot {
   const reader: ByteReader = new ByteReader(file.read(0, HEADER_BYTES));
   if (reader.u32("the checksum") !== file.slice(CHECKSUM_BYTES).checksum())

@@ -1,12 +1,16 @@
 /**
- * What a snapshot holds: the hash of everything applied (4 bytes), so that it continues after an install; who belonged
- * to the group at its index; then the state.
+ * The layout of a snapshot's data: the hash of all applied entries (4 bytes), the configuration at the snapshot's
+ * index, and the state machine's bytes. The hash is included so that a node can continue it after installing the
+ * snapshot.
  */
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { Chunks } from "./chunks.ts";
 import { CONFIGURATION, type Configuration } from "./configuration.ts";
 
-/** Room for the hash and a group of 500 members. */
+/**
+ * Maximum size of the metadata before the state in a snapshot. It fits the applied hash and a configuration of 500
+ * members.
+ */
 export const HEAD_BYTES_MAX = 2_048;
 
 export type Image = {
@@ -22,7 +26,10 @@ export function encodeImage({ appliedHash, configuration, state }: Image): Chunk
   return new Chunks([writer.finish(), ...state]);
 }
 
-/** Throws DecodeError when there are too few bytes. */
+/**
+ * Splits a snapshot's data into the applied hash, the configuration and the state. Throws DecodeError if the data is
+ * too short.
+ */
 export function decodeImage(data: Chunks): Image {
   const reader = new ByteReader(data.read(0, HEAD_BYTES_MAX));
   const appliedHash = reader.u32();

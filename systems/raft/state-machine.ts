@@ -1,22 +1,29 @@
 /**
- * What a Raft group replicates. Deterministic: equal commands in equal order give equal states, results and snapshots.
+ * The state machine that a Raft group replicates. It must be deterministic: the same commands in the same order give
+ * the same states, results and snapshots.
  *
- * Each call answers at once or with a promise; the next call comes after that answer. Calls come from synchronous
- * handlers, so a promise has to be settled by a later event, such as a timer or the disk.
+ * Each method returns its result directly or as a promise, and Raft makes the next call only after that result. Calls
+ * come from synchronous handlers, so a promise must be settled by a later event, such as a timer or a disk operation.
  */
 import type { Entry } from "./message.ts";
 
 export type StateMachine = {
   /**
-   * Applies a committed command; never called for no-ops. Returns a 32-bit hash of the outcome, which
-   * monitors compare between nodes.
+   * Applies a committed command. It is never called for no-ops or configuration entries. Returns a 32-bit hash of the
+   * result, which monitors compare between nodes.
    */
   apply(entry: Entry): number | Promise<number>;
-  /** The whole state, in chunks. It may throw UnstorableStateError. */
+  /** Serializes the whole state, as a list of chunks. It may throw UnstorableStateError to postpone the snapshot. */
   snapshot(): readonly Uint8Array[] | Promise<readonly Uint8Array[]>;
-  /** Replaces the state by the bytes of a snapshot, which may be cut at other places. Throws for other bytes. */
+  /**
+   * Replaces the state with that of a snapshot. The chunks may be split differently than `snapshot` returned them.
+   * Throws if the bytes are invalid.
+   */
   restore(chunks: readonly Uint8Array[]): void | Promise<void>;
 };
 
-/** The present state has no encoding. The node keeps its log, and tries again later. */
+/**
+ * Thrown by a state machine if its current state cannot be serialized. The node keeps its log, and retries the snapshot
+ * later.
+ */
 export class UnstorableStateError extends Error {}

@@ -1,9 +1,11 @@
 /**
- * The atomic steps of the protocol, as a core tells them: finer than inputs, one for each action of the specification
- * (tla/specs/raft), at the moment it happens. A listener sees the core as that step left it.
+ * Defines the atomic protocol steps that the Raft core reports. Each step corresponds to one action of the
+ * specification (tla/specs/raft), and one input may cause several. A listener is called at the moment of the step, and
+ * sees the core's state right after it.
  *
- * A step is a name and up to five numbers, so that telling one that nobody hears costs a call. Messages are steps when
- * they leave the outbox, not when they are made: what they promise has to be durable by then.
+ * A step is a name and up to five numbers, so that reporting it costs only a call if there is no subscriber. Sending a
+ * message is a step when the message leaves the outbox, not when it is created, because the state that it promises must
+ * be durable by then.
  */
 import type { RaftEntryRecord, RaftStepRecord } from "../../checkers/raft/record.ts";
 import type { Configuration } from "./configuration.ts";
@@ -12,7 +14,7 @@ import type { FollowerMatch } from "./leader.ts";
 import type { Message } from "./message.ts";
 import { loggedEntries } from "./observation.ts";
 
-/** The numbers that come with each name, in order. */
+/** The names of the numeric arguments of each protocol step, in order. */
 export const STEP_ARGUMENTS = {
   boot: ["baseIndex", "baseTerm"],
   timeout: [],
@@ -58,23 +60,28 @@ export type StepName = keyof typeof STEP_ARGUMENTS;
 
 export type StepListener = (name: StepName, a?: number, b?: number, c?: number, d?: number, e?: number) => void;
 
-/** What a listener may keep of a step, under the kind "raft.step". */
+/** The record of the observation "raft.step": a protocol step and the node's state after it. A listener may keep it. */
 export type RaftStep = RaftStepRecord & {
-  /** Says what `args` are: STEP_ARGUMENTS. */
+  /** The name of the step. `STEP_ARGUMENTS` lists the meaning of its `args`. */
   readonly name: StepName;
   readonly vote: number;
   readonly role: Role;
   readonly commit: number;
   readonly lastIndex: number;
-  /** The log from `from` on is what it was not at the last step; null: as it was. */
+  /**
+   * The log entries from index `from` on, if they have changed since the previous step. Null if the log is unchanged.
+   */
   readonly log: { readonly from: number; readonly entries: readonly RaftEntryRecord[] } | null;
-  /** What a leader knows of those it sends its log to, in their order; null for others. */
+  /** On a leader, the match index of each follower, ordered by id. Null on other nodes. */
   readonly match: readonly FollowerMatch[] | null;
-  /** Whom the node takes for the group. */
+  /** The latest configuration in the node's log. */
   readonly configuration: Configuration;
 };
 
-/** To be made only where somebody listens: it takes note of what was told. */
+/**
+ * Creates the "raft.step" record of a step. Call it only in order to publish the record, because it consumes the core's
+ * note of which log entries have changed.
+ */
 export function stepRecord(core: RaftCore, host: string, name: StepName, numbers: readonly number[]): RaftStep {
   const changedFrom = core.takeStepChangedFrom();
   const from = name === "boot" ? core.log.baseIndex + 1 : changedFrom;
@@ -94,7 +101,10 @@ export function stepRecord(core: RaftCore, host: string, name: StepName, numbers
   };
 }
 
-/** The step that the departure of a message is, where it is one: refusals and requests promise nothing. */
+/**
+ * Reports the protocol step that corresponds to sending this message. Some messages, such as refusals and read
+ * requests, promise nothing and have no step.
+ */
 export function stepOfMessage(message: Message, step: StepListener): void {
   switch (message.kind) {
     case "vote":

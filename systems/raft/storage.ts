@@ -1,14 +1,15 @@
 /**
- * The durable part of a node: a write-ahead log in segments, the extent file, and the latest snapshot.
+ * The durable storage of a Raft node: a write-ahead log in segments, the latest snapshot, and the extent file, which
+ * records how far the log is synced.
  *
- * Calls are made one at a time, each awaited before the next: a crash then interrupts one write at most, which is
- * what recovery relies on. A call that rejects leaves the storage unusable: the node has to stop, and boot again.
+ * Each call must be awaited before the next. A crash then interrupts at most one write, which recovery relies on. A
+ * call that rejects leaves the storage unusable, and the node must restart.
  *
- * A read that fails with EIO is repeated, and a full disk is waited for (kit/files.ts): a leader that waits loses the
- * lead, since it cannot append. Any other error, and above all a failed sync, rejects.
+ * Reads are retried after EIO, and writes wait while the disk is full (kit/files.ts). A leader that waits cannot
+ * append, and so loses its leadership. Any other error rejects, in particular a failed sync.
  *
- * Directory: `identity` (written once, last of all, when the cluster is formed), `extent`, `wal-<number>`,
- * `snapshot-<index>`, and for a while `backlog-<number>` (backlog.ts).
+ * The directory contains `identity` (written once, as the last step of formatting), `extent`, `wal-<number>`,
+ * `snapshot-<index>`, and temporarily `backlog-<number>` (backlog.ts).
  */
 import type { File } from "../../sim/host.ts";
 import { ByteWriter } from "../kit/bytes.ts";
@@ -50,29 +51,41 @@ import {
 
 export type StorageInit = {
   readonly host: DiskHost;
-  /** An absolute path right below "/". */
+  /** The folder of the node's files: an absolute path directly below "/". */
   readonly directory: string;
-  /** Whose disk this is; a new one gets this id. */
+  /** The member id that the disk must have. An empty disk is formatted with this id. */
   readonly nodeId: NodeId;
-  /** A disk that belongs to another node is taken as it is: it says who this node is. Default false. */
+  /** If true, a disk with another member id is accepted, and the node takes that id. Default: false. */
   readonly isNamedByDisk?: boolean;
   readonly segmentBytes: number;
-  /** Only then may an empty disk be formatted: on any later boot it means that data were lost. */
+  /**
+   * True on the cluster's first boot, the only time that an empty disk may be formatted. Later, an empty disk means
+   * that data was lost.
+   */
   readonly isClusterFirst: boolean;
-  /** What a new disk begins with, instead of an empty log. */
+  /** The snapshot with which a newly formatted disk starts. By default, it starts with an empty log. */
   readonly first?: Snapshot;
-  /** The marker that a DurableMachine holds. */
+  /**
+   * The metadata (marker) of the state that a DurableMachine has stored, or null if it has none. Absent for other state
+   * machines.
+   */
   readonly stored?: Snapshot | null;
-  /** Replaces `first` for a DurableMachine: prepares its state for a new disk, and resolves with the marker. */
+  /**
+   * Used instead of `first` for a DurableMachine. It initializes the machine's state when the disk is formatted, and
+   * resolves with the metadata of that state, or undefined if it is empty.
+   */
   readonly format?: () => Promise<Snapshot | undefined>;
   /** Called when the log or the snapshot is found damaged, before any repair. */
   readonly onDamage?: (reason: string) => void;
-  /** Fetches a snapshot that reaches `indexMin` from another member. Absent: a damaged disk is refused. */
+  /**
+   * Fetches a snapshot with an index of at least `indexMin` from another member, to repair damaged files. If absent, a
+   * damaged disk is refused.
+   */
   readonly repair?: (wanted: { readonly owner: NodeId; readonly indexMin: number }) => Promise<Donation>;
 };
 
 export type OpenedStorage = {
-  /** Whose disk it is. */
+  /** The member id that is stored on the disk. */
   readonly nodeId: NodeId;
   readonly storage: Storage;
   readonly hardState: HardState;
@@ -91,9 +104,9 @@ const FIRST: RecoveredState = {
 };
 
 /**
- * Reads the disk, and writes again what is not known to be synced: what was read may have been dirty pages of an
- * incarnation whose sync failed. Throws UntrustedDiskError when the node must not take part, DiskError when the disk
- * fails.
+ * Recovers or formats a node's storage. It rewrites the data that is not known to be synced, because a read may have
+ * returned dirty pages from an earlier process whose sync failed. Throws UntrustedDiskError if the node must not
+ * participate, and DiskError if the disk fails.
  */
 export async function openStorage(init: StorageInit): Promise<OpenedStorage> {
   const { host, directory, nodeId } = init;
@@ -120,13 +133,19 @@ export async function openStorage(init: StorageInit): Promise<OpenedStorage> {
   return { nodeId: owner, storage, hardState, snapshot, entries };
 }
 
-/** Whose folder this is; null if it has no identity. Throws as openStorage does. */
+/**
+ * Returns the member id that is stored in the folder, or null if there is none. Throws UntrustedDiskError if it is
+ * damaged, and DiskError if the disk fails.
+ */
 export async function readOwner(host: DiskHost, directory: string): Promise<NodeId | null> {
   const identity = await readFile(host, `${directory}/${IDENTITY_NAME}`);
   return identity && ownerOf(identity);
 }
 
-/** Reads what a boot would, and writes nothing. Throws as openStorage does. */
+/**
+ * Recovers the state as a boot would, but writes nothing. Throws UntrustedDiskError if the files cannot be trusted, and
+ * DiskError if the disk fails.
+ */
 export async function verifyStorage(
   host: DiskHost,
   directory: string,
@@ -139,7 +158,10 @@ export async function verifyStorage(
   return await recover(host, directory, await host.disk.list(directory), stored);
 }
 
-/** False for a new or a repaired state, which no files hold yet. */
+/**
+ * Returns true if the state was read from existing files. Returns false for a new or repaired state, which must still
+ * be written.
+ */
 function isLog(state: RecoveredState): state is RecoveredLog {
   return "segments" in state;
 }
@@ -159,13 +181,17 @@ async function recoverOrRepair(init: StorageInit, owner: NodeId, names: readonly
     const left = await salvage(host, directory, names);
     if (left === null) throw error;
     const repaired = complete(left, await repair({ owner, indexMin: left.indexMin }));
-    // The log comes first: without its snapshot it is repaired again, whereas the old log might pass for whole with it.
+    // Write the new log before the snapshot. After a crash in between, the missing snapshot triggers another repair. In
+    // the other order, the old log could appear intact together with the new snapshot.
     await writeCheckpoint(init, repaired);
     return repaired;
   }
 }
 
-/** Begins the next segment with a batch that holds the whole log; resolves with its length. */
+/**
+ * Starts the next segment with a checkpoint, which is a batch that contains the whole log. Resolves with its size in
+ * bytes.
+ */
 async function writeCheckpoint({ host, directory }: StorageInit, recovered: RecoveredState): Promise<number> {
   const { snapshot, entries, hardState, lastSegment, lastBatch } = recovered;
   const { index = 0, term = 0 } = snapshot ?? {};
@@ -189,7 +215,10 @@ function writeSnapshot({ host, directory }: StorageInit, snapshot: Snapshot): Pr
   return replaceFile(host, { folder: directory, name: snapshotName(snapshot.index) }, blocks);
 }
 
-/** Forgets everything, the identity first: after a crash in between the folder is still one of nobody. */
+/**
+ * Removes all files of a node. The identity is removed first, so that a partly erased folder belongs to no member after
+ * a crash.
+ */
 export async function discardStorage(host: DiskHost, directory: string): Promise<void> {
   const names = await listFolder(host.disk, directory);
   if (names === null) return;
@@ -219,14 +248,15 @@ function ownerOf(bytes: Uint8Array): NodeId {
 
 export class Storage {
   readonly #init: StorageInit;
-  /** Oldest first; the last one is being written. */
+  /** The segments of the log, oldest first. New batches are appended to the last. */
   readonly #segments: Segment[];
-  /** Most batches fill one block, and one is written at a time. */
+  /** A reusable buffer for encoding a batch. Most batches fit in one block, and only one is written at a time. */
   readonly #block: Uint8Array = new Uint8Array(BLOCK_BYTES);
   readonly #slotBytes: Uint8Array = new Uint8Array(SLOT_BYTES);
   #file: File;
   #extentFile: File;
-  // Invariant: the current segment is synced up to #offset whenever no call is under way.
+  // The size of the current segment. Invariant: the segment is synced up to this offset whenever no call is in
+  // progress.
   #offset: number;
   #slot = 0;
   #batchNumber: number;
@@ -244,7 +274,7 @@ export class Storage {
     this.#base = state.base;
   }
 
-  /** Writes a snapshot and a first segment that hold everything, then forgets the files before. */
+  /** Writes a new or repaired state as a snapshot and a fresh segment, and then removes the older files. */
   static async begin(init: StorageInit, recovered: RecoveredState, oldNames: readonly string[]): Promise<Storage> {
     const { host, directory } = init;
     const { snapshot } = recovered;
@@ -259,16 +289,18 @@ export class Storage {
   }
 
   /**
-   * Continues the files of an earlier boot, which needs space for one segment at most. Only the last one can be in doubt:
-   * a snapshot is synced before it gets its name, and a segment before the next begins.
+   * Continues with the files of an earlier boot. Only the last segment may have unsynced data and need rewriting, so
+   * this needs free space for at most one segment. A snapshot is synced before it is renamed, and a segment before the
+   * next is started.
    */
   static async resume(init: StorageInit, recovered: RecoveredLog, names: readonly string[]): Promise<Storage> {
     const { host, directory } = init;
     const { snapshot, segments, tail, isTailSynced, lastBatch } = recovered;
     const segment = segments.at(-1)!.number;
-    // The machine's position is ahead of the files after a crash between the two.
+    // Write the snapshot file if it is missing. A DurableMachine saves its state before that file is written, and the
+    // node may have crashed in between.
     if (snapshot !== null && !names.includes(snapshotName(snapshot.index))) await writeSnapshot(init, snapshot);
-    // The names that were read become durable before the files that they replace are removed.
+    // Make the directory entries of the recovered files durable before removing the files that they replace.
     await host.disk.syncDir(directory);
     for (const name of names) {
       const isTorn = (segmentOf(name) ?? 0) > segment;
@@ -281,7 +313,7 @@ export class Storage {
     return Storage.#open(init, recovered, { segments, offset, batchNumber: lastBatch });
   }
 
-  /** For a process that opens the folder again. No write may be in progress. */
+  /** Closes the files, so that the same process can open the folder again. No write may be in progress. */
   async close(): Promise<void> {
     await this.#file.close();
     await this.#extentFile.close();
@@ -299,7 +331,10 @@ export class Storage {
     return new Storage(init, { ...log, file, extentFile, lastIndex: base.index + entries.length, base });
   }
 
-  /** Makes a batch durable; everything saved before it is confirmed by that. Rejects with DiskError. */
+  /**
+   * Appends a batch to the log and syncs it. The batch also records that all earlier batches are synced, so those may
+   * then be acknowledged. Rejects with DiskError.
+   */
   save(unsaved: UnsavedState): Promise<void> {
     return this.#offset < this.#init.segmentBytes ? this.#append(unsaved) : this.#appendToNextSegment(unsaved);
   }
@@ -346,18 +381,24 @@ export class Storage {
     this.#file = file;
     this.#offset = 0;
     await this.#append(unsaved);
-    // The name of a new segment has to be durable as well.
+    // The directory entry of the new segment must be durable too.
     await host.disk.syncDir(directory);
   }
 
-  /** Records durably that everything saved is synced: only then may it be acknowledged. Rejects with DiskError. */
+  /**
+   * Records in the extent file that all saved batches are synced. The last batch may be acknowledged only after this.
+   * Rejects with DiskError.
+   */
   confirm(): Promise<void> {
     this.#slot = 1 - this.#slot;
     const slot = encodeSlot({ segment: this.#current.number, bytes: this.#offset }, this.#slotBytes);
     return writeDurably(this.#init.host, this.#extentFile, this.#slot * SLOT_STRIDE, slot);
   }
 
-  /** Makes a snapshot durable, and drops the older one and the segments that it covers. Rejects with DiskError. */
+  /**
+   * Makes a snapshot durable, and removes the previous snapshot and the segments that the new snapshot covers. Rejects
+   * with DiskError.
+   */
   async saveSnapshot(snapshot: Snapshot): Promise<void> {
     const { host, directory } = this.#init;
     const olderIndex = this.#base.index;
@@ -366,7 +407,7 @@ export class Storage {
     if (olderIndex > 0 && olderIndex !== snapshot.index) {
       await removeFile(host.disk, `${directory}/${snapshotName(olderIndex)}`);
     }
-    // A segment goes when the next one began within what the snapshot covers.
+    // A segment is obsolete if the snapshot covers the whole log as it was when the next segment started.
     while (this.#segments.length > 1 && this.#segments[1]!.lastIndexBefore <= snapshot.index) {
       const [oldest] = this.#segments.splice(0, 1);
       await removeFile(host.disk, `${directory}/${segmentName(oldest!.number)}`);

@@ -1,6 +1,7 @@
 /**
- * What Raft keeps of a DurableMachine's state: a marker, which is a snapshot whose data end before the state. Its encoding
- * is the machine's position, and the snapshot file. The position is written first, so it is never behind that file.
+ * Handles markers, which are all that Raft keeps of a DurableMachine's state. A marker is a snapshot with only the
+ * metadata. Its encoding is stored twice: by the machine, as its position, and as Raft's snapshot file. The machine
+ * stores it first, so the machine's position is never older than the file.
  */
 import { concatenate } from "../kit/bytes.ts";
 import { Chunks } from "./chunks.ts";
@@ -23,12 +24,15 @@ export function positionOf(marker: Snapshot): Uint8Array {
   return concatenate(encodeSnapshot(marker).parts);
 }
 
-/** Throws DecodeError for other bytes. */
+/**
+ * Decodes the position that a DurableMachine has stored into a snapshot marker. Returns null for null, and throws
+ * DecodeError for invalid bytes.
+ */
 export function markerAt(position: Uint8Array | null): Snapshot | null {
   return position === null ? null : decodeSnapshot(new Chunks([position]));
 }
 
-/** Replaces the machine's state. */
+/** Replaces a DurableMachine's state with the serialized `state`, and stores `marker` as its position. */
 export async function importState(
   machine: DurableMachine,
   marker: Snapshot,

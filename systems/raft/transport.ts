@@ -1,7 +1,8 @@
 /**
- * How Raft messages travel: one small interface, and the transport on datagrams. See connections.ts for the other.
+ * The interface of transports for Raft messages, and its implementation with datagrams. connections.ts implements it
+ * with TCP.
  *
- * Neither promises anything: messages may be lost, duplicated or reordered, and the core copes.
+ * Neither transport is reliable. Messages may be lost, duplicated or reordered, which Raft tolerates.
  */
 import type { Address, Host } from "../../sim/host.ts";
 import { raftCodec } from "./codec.ts";
@@ -10,33 +11,39 @@ import type { Envelope, Message, NodeId } from "./message.ts";
 export type Member = { readonly id: NodeId; readonly address: Address };
 
 export type Transport = {
-  /** Sends to the address of `via`, by default message.to. An unknown or unreachable member is not an error. */
+  /**
+   * Sends a message to the address of the member `via`, by default `message.to`. If that member is unknown or
+   * unreachable, the message is dropped without an error.
+   */
   send(message: Message, via?: NodeId): void;
-  /** A message for this member would be dropped now, because its connection is down or full. */
+  /** Returns true if a message for this member would be dropped now, because its connection is down or full. */
   isBlocked?(to: NodeId): boolean;
-  /** Whom this node will talk to from now on, itself not among them. */
+  /** Sets the peers to keep connections to, and closes the connections to others. `ids` excludes this node. */
   setPeers(ids: readonly NodeId[]): void;
   close(): void;
 };
 
 export type TransportInit = {
   readonly host: Pick<Host, "net" | "timers" | "mark" | "random">;
-  /** Names the group: what is sent for another one is dropped. */
+  /** The id of the Raft group. Messages with another id are dropped. */
   readonly cluster: number;
   readonly port: number;
-  /** Undefined for a member that nobody knows. */
+  /** Returns a member's address, or undefined if it is unknown. */
   readonly addressOf: (id: NodeId) => Address | undefined;
-  /** Must be synchronous: it settles no promise that somebody awaits. */
+  /**
+   * Called for each received message. It is a synchronous handler, so it must not settle a promise that is being
+   * awaited.
+   */
   readonly onMessage: (message: Message) => void;
 };
 
-/** Hands over what belongs to the node's own group. */
+/** Passes a received message to `onMessage`, unless it belongs to another cluster. */
 export function receive({ host, cluster, onMessage }: TransportInit, envelope: Envelope): void {
   if (envelope.cluster === cluster) onMessage(envelope.message);
   else host.mark("raft.foreign-message");
 }
 
-/** One datagram for each message. Throws NetError when the port is taken. */
+/** Opens a transport that sends each message in one datagram. Throws NetError if the port is in use. */
 export function datagramTransport(init: TransportInit): Transport {
   const { cluster, port, addressOf } = init;
   const socket = init.host.net.open<Envelope>({

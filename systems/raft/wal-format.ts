@@ -1,17 +1,17 @@
 /**
- * Bytes of the write-ahead log.
+ * The file format of the write-ahead log.
  *
- * A segment is a file of batches; a batch is what one flush makes durable, and begins at a multiple of BLOCK_BYTES, so
- * that a torn write never shares a sector with what was synced before. Each batch holds the whole hard state, which
- * makes old segments superfluous as soon as a snapshot covers their entries.
+ * A segment is a file of batches, and a batch is the unit of one write and sync. Each batch starts at a multiple of
+ * `BLOCK_BYTES`, so that a torn write never shares a sector with synced data. Each batch includes the term, vote and
+ * commit index, so an old segment is obsolete as soon as a snapshot covers its entries.
  *
- * Batch: crc32 (4) of all that follows | magic (2) | bytes of the batch (4) | segment (4) | number (6) | synced extent
- * (4) | flags (1) | term (6) | vote (2) | commit (6) | base index (6) | base term (6) | last index before (6) | count
- * (4) | entries.
+ * A batch has these fields, with sizes in bytes: CRC-32 of the rest (4), magic (2), size of the batch (4), segment (4),
+ * number (6), synced bytes (4), flags (1), term (6), vote (2), commit (6), base index (6), base term (6), last index
+ * before (6), count (4), entries.
  *
- * The extent file has two slots, written in turn; a slot says up to where the log is known to be synced. Nothing is
- * acknowledged before a durable record, a slot or a later batch, says that it is synced: so damage below the extent is
- * the corruption of promised data, and damage above it is a torn write that nobody relied on.
+ * The extent file records how far the log is known to be synced, in two slots that are written alternately. A batch is
+ * acknowledged only after a slot or a later batch durably records its sync. Damage below the extent is therefore
+ * corruption of acknowledged data, and damage above it is a torn write that no peer relies on.
  */
 import { ByteReader, ByteWriter, getU32, setU32 } from "../kit/bytes.ts";
 import { CHECKSUM_BYTES, crc32OfRange, openChecksum, sealChecksum } from "../kit/checksum.ts";
@@ -29,24 +29,27 @@ const FLAG_CHECKPOINT = 1;
 
 export type Batch = {
   readonly segment: number;
-  /** Counts batches over all segments, without a gap. */
+  /** The sequence number of the batch. Numbers are consecutive across all segments. */
   readonly number: number;
-  /** Bytes of this segment that were known to be synced when this batch was written: all before it. */
+  /** The number of bytes of this segment that were synced when this batch was written. It equals the batch's offset. */
   readonly syncedBytes: number;
-  /** Holds everything: no earlier batch is needed. */
+  /** True if this batch contains the whole log after the snapshot, so that no earlier batch is needed. */
   readonly isCheckpoint: boolean;
   readonly term: number;
   readonly vote: number;
   readonly commit: number;
-  /** The latest snapshot, which the entries continue. */
+  /** The index of the latest snapshot when this batch was written. */
   readonly baseIndex: number;
   readonly baseTerm: number;
-  /** Where the log ended before these entries; they may replace a part of it. */
+  /** The last index of the log before this batch. The batch's entries may replace entries up to that index. */
   readonly lastIndexBefore: number;
   readonly entries: readonly Entry[];
 };
 
-/** The batch, padded with zeros to a multiple of BLOCK_BYTES. It is written into `spare` if that has the length. */
+/**
+ * Encodes a batch, padded with zeros to a multiple of `BLOCK_BYTES`. It reuses the buffer `spare` if that has exactly
+ * the padded size.
+ */
 export function encodeBatch(batch: Batch, spare?: Uint8Array): Uint8Array {
   let bytes = HEADER_BYTES;
   for (const entry of batch.entries) bytes += ENTRY.size(entry);
@@ -68,11 +71,14 @@ export function encodeBatch(batch: Batch, spare?: Uint8Array): Uint8Array {
   writer.u32(batch.entries.length);
   for (const entry of batch.entries) ENTRY.write(writer, entry);
   writer.skip(paddedBytes - bytes);
-  // The padding is outside of the checksum: damage to it harms nobody.
+  // The checksum excludes the padding, so damage to the padding is harmless.
   return sealChecksum(writer.finish(), bytes);
 }
 
-/** The batch at `offset` and the offset behind its padding; null when there is no intact one. */
+/**
+ * Decodes the batch at `offset`, and returns it with the offset after its padding. Returns null if no intact batch
+ * starts there.
+ */
 export function decodeBatch(file: Uint8Array, offset: number): { readonly batch: Batch; readonly end: number } | null {
   try {
     const head = new ByteReader(file.subarray(offset + LENGTH_OFFSET - 2));
@@ -91,7 +97,10 @@ export function decodeBatch(file: Uint8Array, offset: number): { readonly batch:
   }
 }
 
-/** The offset behind the batch at `offset`, if it is intact and says that it belongs there; else null. Decodes no entry. */
+/**
+ * Returns the offset after the batch at `offset`, without decoding its entries. Returns null unless the batch is intact
+ * and its header names this segment and offset.
+ */
 export function endOfBatch(file: Uint8Array, segment: number, offset: number): number | null {
   if (offset + HEADER_BYTES > file.length) return null;
   const bytes = getU32(file, offset + LENGTH_OFFSET);
@@ -130,11 +139,11 @@ function readBatch(reader: ByteReader): Batch {
   };
 }
 
-/** Up to where the log is synced: everything before this offset of this segment, and all earlier segments. */
+/** How far the log is known to be synced: the first `bytes` bytes of `segment`, and all earlier segments. */
 export type Extent = { readonly segment: number; readonly bytes: number };
 
 export const SLOT_BYTES: number = 12;
-/** Far enough apart that no torn sector reaches both slots. */
+/** Distance between the two slots of the extent file. It is large enough that one torn write cannot damage both. */
 export const SLOT_STRIDE: number = 4_096;
 
 export function encodeSlot(extent: Extent, into: Uint8Array = new Uint8Array(SLOT_BYTES)): Uint8Array {
@@ -143,7 +152,7 @@ export function encodeSlot(extent: Extent, into: Uint8Array = new Uint8Array(SLO
   return sealChecksum(into);
 }
 
-/** Both slots with the same extent, as a new extent file begins. */
+/** Returns the contents of a new extent file, with the same extent in both slots. */
 export function encodeExtentFile(extent: Extent): Uint8Array {
   const bytes = new Uint8Array(SLOT_STRIDE + SLOT_BYTES);
   bytes.set(encodeSlot(extent), 0);
@@ -151,7 +160,10 @@ export function encodeExtentFile(extent: Extent): Uint8Array {
   return bytes;
 }
 
-/** The furthest extent of the intact slots, and whether both are intact. */
+/**
+ * Returns the later of the extents in the file's intact slots, or null if both are damaged. `isIntact` is true if both
+ * slots are intact.
+ */
 export function decodeExtentFile(file: Uint8Array): { readonly extent: Extent | null; readonly isIntact: boolean } {
   const first = decodeSlot(file, 0);
   const second = decodeSlot(file, SLOT_STRIDE);

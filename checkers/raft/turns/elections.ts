@@ -1,6 +1,6 @@
 /**
- * A node must help to elect a leader if it has none, and must not help to depose one that works (paper, section 5.2;
- * thesis, sections 3.10, 4.2.3 and 9.6).
+ * Checks a node's obligations in elections. It must help to elect a leader if it has none, and must not help to depose
+ * a working leader (Raft paper, section 5.2; thesis, sections 3.10, 4.2.3 and 9.6).
  */
 import { isQuorumOf, isVoterOf } from "../configurations.ts";
 import type { RaftMessageRecord } from "../record.ts";
@@ -8,21 +8,24 @@ import { describe, isFromLeader, patienceUsMax, Streak, type Turn } from "./turn
 
 export class VoterDuties {
   #leaderHeardUs: number;
-  /** When it last had a reason not to campaign, other than a leader. */
+  /**
+   * The last time at which the node had a reason not to campaign, other than a message from a leader: it voted, led,
+   * resumed from a pause, or was no voter.
+   */
   #deferredUs: number;
-  /** When its timer last expired, or its role changed. */
+  /** The last time at which the node's timer expired or its role changed. */
   #timedOutUs: number;
   #campaignedUs: number;
-  /** The requests of candidates that deserve its vote, and have not got it. */
+  /** Consecutive vote and pre-vote requests that the node refused, although the candidate's log was up to date. */
   readonly #refusals = new Streak();
-  /** The nodes that have voted for it in its present term. */
+  /** The peers that have voted for this node in its current term. */
   readonly #voters: Set<number> = new Set();
 
   constructor({ nowUs, after }: Turn) {
     this.#deferredUs = nowUs;
     this.#timedOutUs = nowUs;
     this.#campaignedUs = nowUs;
-    // The boot before may have answered a leader just now.
+    // A restarted node may have replied to a leader just before it crashed, so treat the boot as contact with a leader.
     this.#leaderHeardUs = after.term > 0 ? nowUs : Number.NEGATIVE_INFINITY;
   }
 
@@ -63,7 +66,10 @@ export class VoterDuties {
       breach("raft.responses", `granted node ${message.from} a pre-vote, which lets it depose a working leader`);
   }
 
-  /** The option promises this wait, and a leader relies on it when it spaces its heartbeats. */
+  /**
+   * Checks that a follower waits `electionTimeoutUsMin` after its leader's last message before it campaigns. The leader
+   * relies on that wait when it spaces its heartbeats.
+   */
   #judgeTimeout({ input, before, after, nowUs, options, breach }: Turn): void {
     const campaigns = input.kind === "tick" && before.role === "follower" && after.role !== "follower";
     const quietUs = nowUs - this.#leaderHeardUs;
@@ -71,7 +77,10 @@ export class VoterDuties {
       breach("raft.elections", `campaigns only ${quietUs} us after it heard its leader, within electionTimeoutUsMin`);
   }
 
-  /** A timer that expires is not enough: the node must ask for votes, and lead once it has them. */
+  /**
+   * Checks that a node without a leader actually requests votes, and that it becomes leader once a quorum has voted for
+   * it.
+   */
   #judgeCampaign(turn: Turn): void {
     const { node, input, message, before, after, sent, nowUs, breach } = turn;
     if (sent.some(({ kind }) => kind === "vote" || kind === "pre-vote")) this.#campaignedUs = nowUs;
@@ -95,7 +104,8 @@ export class VoterDuties {
     }
     if ((message?.kind !== "vote" && message?.kind !== "pre-vote") || message.term <= before.term) return;
     const lead = message.lastTerm - before.lastTerm || message.lastIndex - before.lastIndex;
-    // A candidate with a longer log may know of a change that has made it a voter (thesis, section 4.1).
+    // A candidate with a more recent log may know of a membership change that has made it a voter (Raft thesis, section
+    // 4.1).
     const deservesVote = lead > 0 || (lead === 0 && isVoterOf(before.configuration, message.from));
     if (deservesVote && this.#refusals.extend(turn, Math.max(this.#leaderHeardUs, turn.resumedUs)))
       breach("raft.elections", `has no leader, but keeps refusing node ${message.from}, whose log is up to date`);

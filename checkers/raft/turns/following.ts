@@ -1,6 +1,7 @@
 /**
- * A node may ignore, delay or combine single messages of a leader. If the leader keeps sending them, the node must
- * respond, and must store the entries that fit its log (paper, figures 2 and 13).
+ * Checks a follower's obligations. It may ignore, delay or combine single messages of a leader. If the leader keeps
+ * sending them, the follower must respond, and must store the entries that match its log (Raft paper, figures 2 and
+ * 13).
  */
 import { describe, isFromLeader, Streak, type Turn } from "./turn.ts";
 
@@ -24,7 +25,8 @@ export class FollowerDuties {
     const { message, before, after, sent, options, waitedForDiskUs, breach } = turn;
     if (message === null || !isFromLeader(message)) return;
     const isStale = message.term < after.term;
-    // With CheckQuorum, the others ignore this node's requests for votes, so only a response can make its term known.
+    // A message of an old term needs a response only from a node without a leader, and only with CheckQuorum. The peers
+    // then ignore this node's vote requests, so only a response can inform them of its higher term.
     if (isStale && (after.leader !== 0 || !options.hasCheckQuorum)) return;
     const hasData = message.kind === "snapshot-chunk" || (message.kind === "append" && message.entries.length > 0);
     const unanswered = hasData ? this.#unansweredData : this.#unansweredHeartbeats;

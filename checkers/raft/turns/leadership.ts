@@ -1,6 +1,6 @@
 /**
- * The obligations of a leader in one term. It keeps in touch with all members, commits what a quorum has acknowledged,
- * completes a change of the group, and resigns only if no quorum responds.
+ * Checks the obligations of a leader in one term. It must keep contacting all members, commit what a quorum has
+ * acknowledged, complete a membership change, and stay leader while a quorum responds.
  */
 import { isQuorumOf, isVoterOf, membersIn } from "../configurations.ts";
 import type { RaftConfigurationRecord } from "../record.ts";
@@ -9,19 +9,25 @@ import { patienceUsMax, type Turn } from "./turn.ts";
 
 export class LeaderDuties {
   readonly followers: Map<number, Follower> = new Map();
-  /** The index of the first entry of this term. */
+  /** The index of the first log entry that the leader appends in this term. */
   readonly firstIndex: number;
-  /** It has asked another node to take over. */
+  /** True once the leader has asked another node to take over. */
   #hasHandedOver = false;
-  /** Since when it has run without a pause, and under the same configuration. */
+  /** The time since which the leader has run without a pause and without a change of its configuration. */
   #steadyUs: number;
-  /** An uncommitted entry that a quorum holds, and where the log ended when that was noticed. */
+  /**
+   * An entry that a quorum has stored but the leader has not committed, or null. `lastIndex` is where the log ended
+   * when the monitor noticed the entry.
+   */
   #due: { readonly index: number; readonly lastIndex: number; sinceUs: number } | null = null;
-  /** When it last had no committed change to complete. */
+  /** The last time at which the leader had no committed membership change left to complete. */
   #settledUs: number;
   #wasChanged = false;
 
-  /** `election` is the turn in which the node became leader. Pass it to `judge` too. */
+  /**
+   * `election` is the turn (the input and its effects) in which the node became leader. The caller must then check that
+   * turn like all later turns.
+   */
   constructor(election: Turn) {
     this.firstIndex = election.before.lastIndex + 1;
     this.#steadyUs = election.nowUs;
@@ -29,14 +35,15 @@ export class LeaderDuties {
     this.#admit(election);
   }
 
-  /** The highest index that this follower has acknowledged in the term. */
+  /** Returns the highest index that the follower `id` has acknowledged in this term. */
   matchOf(id: number): number {
     return this.followers.get(id)?.match ?? 0;
   }
 
   judge(turn: Turn): void {
     const { before, after } = turn;
-    // Members that leave get the entry that removes them, and nothing after that turn.
+    // Forget removed members one turn after the change, because the leader still sends them the entry that removes
+    // them.
     if (this.#wasChanged)
       for (const id of this.followers.keys())
         if (!membersIn(before.configuration).includes(id)) this.followers.delete(id);
@@ -68,7 +75,10 @@ export class LeaderDuties {
       this.followers.get(from)?.hear(turn, message);
   }
 
-  /** When a leader checks its quorum is its own choice. */
+  /**
+   * With CheckQuorum, checks that a leader steps down if no quorum responds. The bound is generous, because an
+   * implementation may choose when it checks its quorum.
+   */
   #judgeSilence(turn: Turn): void {
     const { input, nowUs, options, breach } = turn;
     const limitUs = patienceUsMax(turn);
@@ -77,7 +87,10 @@ export class LeaderDuties {
       breach("raft.leadership", `still leads, though no quorum has responded for ${limitUs} us`);
   }
 
-  /** A leader may resign for a reason of its own, such as a pause or a slow disk, but not because a minority fails. */
+  /**
+   * Checks that a leader does not step down while a quorum responds. It may step down for a local reason, such as a
+   * pause or a slow disk.
+   */
   #judgeResignation(turn: Turn): void {
     const { node, input, before, nowUs, options, breach } = turn;
     const isSteady = nowUs - this.#steadyUs > options.electionTimeoutUsMax && turn.waitedForDiskUs < nowUs;
@@ -101,14 +114,18 @@ export class LeaderDuties {
     }
     const due = this.#due;
     if (due === null) return;
-    // The leader may wait for its own disk, but not for the entries that it has appended since.
+    // Restart the time limit after a pause, and while the leader's own disk has not stored `due.lastIndex`. Entries
+    // appended after that index excuse no delay.
     if (turn.isResuming || turn.before.durableIndex < due.lastIndex) due.sinceUs = nowUs;
     const waitedUs = nowUs - due.sinceUs;
     if (waitedUs > patienceUsMax(turn))
       breach("raft.leadership", `has not committed entry ${due.index}, which a quorum has held for ${waitedUs} us`);
   }
 
-  /** Any leader completes the change that it finds committed (paper, section 6). */
+  /**
+   * Checks that the leader completes a committed membership change in time: it must leave a joint configuration, and
+   * step down if it is no longer a voter (Raft paper, section 6).
+   */
   #judgeChange(turn: Turn): void {
     const { node, after, nowUs, breach } = turn;
     const isJoint = after.configuration.outgoing.length > 0;
@@ -121,7 +138,9 @@ export class LeaderDuties {
   }
 }
 
-/** The highest value that all members of some quorum have reached. */
+/**
+ * Returns the highest value that all members of some quorum have reached. `reachedBy` gives the value of each member.
+ */
 export function reachedByQuorum(configuration: RaftConfigurationRecord, reachedBy: (id: number) => number): number {
   let highest = 0;
   for (const id of membersIn(configuration)) {

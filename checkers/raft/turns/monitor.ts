@@ -1,9 +1,11 @@
 /**
- * Watches the inputs and outputs of each Raft node, and checks the obligations whose breach clients seldom notice.
+ * Checks each Raft node's obligations to make progress, whose violation clients seldom notice. It examines turns: a
+ * turn is one input of a node, with the resulting messages and state.
  *
- * Another election or a restart hides a node that neglects a duty, unless a bare quorum is left. These obligations are
- * local: they use one node's inputs and its own clock, so they hold under every fault. None of them prescribes which
- * messages a node sends, or in which order. The comparison of costs finds a node that sends too many.
+ * Another election or a restart hides a node that neglects an obligation, unless only a bare quorum is left. The
+ * obligations are local: they use one node's inputs and its own clock, so they hold under every fault. None of them
+ * prescribes which messages a node sends, or in which order. A node that sends too many shows up when costs are
+ * compared with a baseline.
  */
 import type { Listeners, Moment, Monitor, Violation } from "../../monitor.ts";
 import { objectsOf } from "../objects.ts";
@@ -15,7 +17,7 @@ import { ConfirmationDuties, ReaderDuties } from "./reads.ts";
 import { RequestDuties } from "./requests.ts";
 import type { Turn, TurnProperty } from "./turn.ts";
 
-/** How late a timer of a running process may be. It covers rounding and the order of simultaneous events. */
+/** Maximum delay of a timer in a running process. It allows for rounding and for the order of simultaneous events. */
 const TIMER_SLACK_US = 1_000;
 
 /** The parts of a node's state that the obligations of each property depend on. */
@@ -58,7 +60,7 @@ export class RaftTurnsMonitor implements Monitor<RaftRecords> {
   }
 
   #onTurn(record: RaftTurnRecord, { host, timeUs, isQuarantined, blockedUntilUs }: Moment): void {
-    // A quarantined node may have lost part of its state.
+    // Skip a quarantined node, whose disk was damaged undetectably. It may have lost part of its state.
     if (isQuarantined) {
       this.#nodes.delete(host);
       return;
@@ -87,7 +89,7 @@ type Leading = {
   readonly confirmations: ConfirmationDuties;
 };
 
-/** The obligations of one boot of one node. */
+/** Checks all obligations of one node, from a boot until the next. */
 class NodeDuties {
   readonly #follower = new FollowerDuties();
   readonly #reader = new ReaderDuties();
@@ -96,7 +98,10 @@ class NodeDuties {
   #steps: RaftStepRecord[] = [];
   #last: Turn;
   #state: RaftStateRecord | null = null;
-  /** The newest snapshot whose last chunk has arrived. The node may be writing it until it has committed that index. */
+  /**
+   * The index of the newest snapshot whose last chunk has arrived. Until its commit index reaches this index, the node
+   * may still be writing the snapshot to disk.
+   */
   #receivedIndex = 0;
 
   constructor(boot: Turn) {
@@ -123,7 +128,8 @@ class NodeDuties {
   }
 
   onTurn(record: RaftTurnRecord, isResuming: boolean): void {
-    // The store may make a request in the middle of a turn, but a message arrives only between turns.
+    // A message arrives only after the previous input is fully processed, so run the final checks of that input now. A
+    // call from the application, in contrast, may interrupt the processing.
     if ("from" in record.input) {
       this.#reader.judgeOpenReads(this.#last, this.#applied);
       this.#judgeReport(this.#last);
@@ -161,7 +167,10 @@ class NodeDuties {
     };
   }
 
-  /** The safety monitors see only "raft.state" records, so no change may be missing from those. */
+  /**
+   * Checks that the node's last "raft.state" record matches its actual state. The safety monitors see only those
+   * records, so no change may be missing from them.
+   */
   #judgeReport({ after, breach }: Turn): void {
     const state = this.#state;
     const field =

@@ -1,7 +1,7 @@
 /**
- * Reads (thesis, section 6.4). A leader confirms a read only under its lease, or after a quorum has answered a round of
- * heartbeats that began after the request. The node that asked serves it only after it has applied that index. Neither
- * of them may keep a read waiting without a reason.
+ * Checks the obligations for linearizable reads (Raft thesis, section 6.4). A leader confirms a read only under its
+ * lease, or after a quorum has replied to a round of heartbeats that began after the request. The requesting node
+ * serves the read only after it has applied the confirmed index. Neither node may delay a read without a reason.
  */
 import type { RaftStepRecord } from "../record.ts";
 import { type LeaderDuties, reachedByQuorum } from "./leadership.ts";
@@ -10,14 +10,14 @@ import { patienceUsMax, STREAK_MIN, type Turn } from "./turn.ts";
 const MILLION = 1_000_000;
 
 type OwnRead = {
-  /** When it was asked, or last had a reason to wait. */
+  /** The time at which the read was requested, or last had a valid reason to wait. */
   sinceUs: number;
   index: number | null;
-  /** How many confirmations the node had got when it was asked. */
+  /** The number of read confirmations that the node had received before this read was requested. */
   readonly confirmationsBefore: number;
 };
 
-/** The reads that the store has asked of this node. */
+/** Checks that a node serves or drops each read that its application requests, neither too early nor too late. */
 export class ReaderDuties {
   readonly #open: Map<number, OwnRead> = new Map();
   #confirmations = 0;
@@ -36,11 +36,15 @@ export class ReaderDuties {
     this.#open.set(input.context, { sinceUs: nowUs, index: null, confirmationsBefore: this.#confirmations });
   }
 
-  /** Checks what a turn has left open, when it is certain to be over. Lost reads would use up `readsMax`. */
+  /**
+   * Checks that no pending read has waited too long without a reason, because leaked reads would use up `readsMax`.
+   * Call this only after `turn` is fully processed.
+   */
   judgeOpenReads(turn: Turn, applied: number): void {
     const { after, nowUs, breach } = turn;
     for (const [context, read] of this.#open) {
-      // A leader may wait for its quorum, and any node for its state machine. A follower's request may have been lost.
+      // An unconfirmed read may wait on a leader, for its quorum, and a confirmed read may wait for the state machine.
+      // A follower must time out an unconfirmed read, because its request may have been lost.
       const hasReason = read.index === null ? after.role === "leader" : read.index > applied;
       if (hasReason) read.sinceUs = nowUs;
       const waitedUs = nowUs - Math.max(read.sinceUs, turn.resumedUs);
@@ -49,12 +53,16 @@ export class ReaderDuties {
     }
   }
 
-  /** A step "serve-read" or "drop-read", which follows the turn that caused it. */
+  /**
+   * Checks that a read is served only after its confirmed index is applied. Called for each "serve-read" or "drop-read"
+   * step, which is reported after the `turn` that caused it.
+   */
   judgeOutcome(turn: Turn, { name, args: [context = 0, index = 0] }: RaftStepRecord, applied: number): void {
     const read = this.#open.get(context);
     this.#open.delete(context);
     if (read === undefined || name === "drop-read") return;
-    // Several reads may share the confirmation of one of them.
+    // A read without its own confirmation may share that of another read, provided that it arrived after this read was
+    // requested.
     const isEarly = read.index === null ? read.confirmationsBefore === this.#confirmations : applied < read.index;
     if (applied < index || isEarly)
       turn.breach(
@@ -64,25 +72,36 @@ export class ReaderDuties {
   }
 }
 
-/** The read needs a quorum for a round after `round`. */
+/**
+ * A read that waits at the leader. It may be confirmed once a quorum has replied to a heartbeat round later than
+ * `round`.
+ */
 type Waiting = { readonly from: number; readonly context: number; readonly round: number };
 
-/** For one term of a leader. */
+/** Checks how a leader confirms reads during one term, by heartbeat rounds or under its lease. */
 export class ConfirmationDuties {
   readonly #leader: LeaderDuties;
   readonly #reader: ReaderDuties;
   readonly #waiting: Waiting[] = [];
-  /** When each round began; rounds count from 1. */
+  /** The start time of each heartbeat round. Round 1 is at position 0. */
   readonly #roundsUs: number[] = [];
   #answeredRound = 0;
   #hasHandedOver = false;
-  /** For each follower, the latest time at which the leader can have sent a message that it has answered. */
+  /**
+   * For each follower, an upper bound on the send time of the last message that it has replied to. Its promise not to
+   * vote counts from that time.
+   */
   readonly #promisedUs: Map<number, number> = new Map();
-  /** The latest such time that a whole quorum has had. */
+  /**
+   * The latest time from which the leader may count its lease: a quorum has replied to messages that may have been sent
+   * this late.
+   */
   #leaseStartUs = 0;
-  /** For the first requests since the last confirmation, the round in which each arrived. */
+  /** The heartbeat round in which each of the first `STREAK_MIN` read requests since the last confirmation arrived. */
   #unconfirmedRounds: number[] = [];
-  /** When the leader became able to confirm all of those. */
+  /**
+   * The time at which the leader became able to confirm all reads in `#unconfirmedRounds`, or null if it cannot yet.
+   */
   #confirmableUs: number | null = null;
 
   constructor(leader: LeaderDuties, reader: ReaderDuties) {
@@ -97,14 +116,18 @@ export class ConfirmationDuties {
       if ((name === "confirm-read" || name === "lease-read") && args[2]! < committed)
         breach("raft.reads", `allowed a read at ${args[2]}, though earlier leaders may have committed ${committed}`);
     const usesLease = steps.some(({ name }) => name === "lease-read");
-    // The request may arrive at any later time, and its election overrides the promises of the voters.
+    // A lease is unsafe after a leadership transfer has begun. The timeout-now message may arrive at any later time,
+    // and voters ignore their promises in the election that it starts.
     if (this.#hasHandedOver && usesLease)
       breach("raft.reads", "read under its lease, though the node that it asked to take over may lead by now");
     this.#hasHandedOver ||= sent.some(({ kind }) => kind === "timeout-now");
     this.#judgeLease(turn, usesLease);
   }
 
-  /** No lease may outlast the promises of a quorum, whose clocks may be fast while the leader's is slow. */
+  /**
+   * Checks that a read under the lease happens before a quorum's promises not to vote expire. The bound allows for fast
+   * clocks on the followers and a slow clock on the leader.
+   */
   #judgeLease({ node, message, before, nowUs, options, breach }: Turn, usesLease: boolean): void {
     const sentUs =
       message?.kind === "heartbeat-reply"
@@ -137,7 +160,8 @@ export class ConfirmationDuties {
         this.#confirmableUs = null;
       }
     }
-    // A round stays answered when a later configuration needs other voters, so it is counted even if no read waits.
+    // Count heartbeat replies even if no read waits. A round that a quorum has acknowledged stays acknowledged when a
+    // later configuration has other voters.
     if (message?.kind === "heartbeat-reply" && message.term === turn.after.term) this.#countAnswers(turn);
   }
 
@@ -157,7 +181,10 @@ export class ConfirmationDuties {
       turn.breach("raft.reads", `confirmed read ${context} of node ${from} before a quorum had answered a later round`);
   }
 
-  /** A leader may refuse or forget single reads, but not all of them while its quorum responds. */
+  /**
+   * Checks that the leader confirms reads in time. It may refuse or drop single reads, but not all reads while a quorum
+   * responds.
+   */
   #judgeDelay(turn: Turn): void {
     const { input, message, before, steps, nowUs, breach } = turn;
     const rounds = this.#unconfirmedRounds;

@@ -1,6 +1,7 @@
 /**
- * What a leader owes one follower (thesis, section 10.2): signs of life, and the entries that it lacks, in messages
- * within the limits of the options. How the leader batches, probes and retries is its own choice.
+ * Checks a leader's obligations towards one follower (Raft thesis, section 10.2). The leader must send heartbeats and
+ * the missing entries, in messages within the configured limits. It is free to choose how it batches, probes and
+ * retries.
  */
 import { isVoterOf } from "../configurations.ts";
 import type { RaftMessageRecord } from "../record.ts";
@@ -11,24 +12,30 @@ type Offer = Extract<RaftMessageRecord, { readonly kind: "append" | "snapshot-ch
 export class Follower {
   /** The highest index that the follower has acknowledged in this term. */
   match: number = 0;
-  /** The highest round of heartbeats that it has answered. */
+  /** The highest heartbeat round that the follower has replied to. */
   round: number = 0;
-  /** When it last responded, or joined. */
+  /**
+   * The time of the follower's last response. Before the first response, the time at which the leader began to track
+   * it.
+   */
   heardUs: number;
-  /** The latest time at which the leader can have sent the append or chunk of its last response. */
+  /** An upper bound on the send time of the append or snapshot chunk that the follower's last response refers to. */
   answerableUs: number = 0;
   readonly #id: number;
-  /** When the leader last sent it anything that restarts its election timeout. */
+  /** The time at which the leader last sent the follower a message that resets its election timer. */
   #contactedUs: number;
-  /** The first heartbeat response since the leader last sent entries or heard of progress. */
+  /**
+   * The time since which a lagging follower has replied to heartbeats without being sent entries or reporting progress.
+   * Null if it is not waiting in this way.
+   */
   #neglectedUs: number | null = null;
-  /** The last append or chunk, and when it was sent. */
+  /** The last append or snapshot chunk that was sent to the follower, or null before the first. */
   #offer: Offer | null = null;
   #offeredUs = 0;
-  /** A response has shown that repeating `#offer` cannot help. */
+  /** True if a response has shown that sending the last append or snapshot chunk again cannot help. */
   #isOfferFutile = false;
   readonly #futileOffers = new Streak();
-  /** The last indexes of consecutive appends that are unanswered, and that the leader has no reason to think lost. */
+  /** The last log index of each consecutive append in flight: unacknowledged, and with no sign that it was lost. */
   #inflight: number[] = [];
 
   constructor(id: number, nowUs: number) {
@@ -37,7 +44,7 @@ export class Follower {
     this.#contactedUs = nowUs;
   }
 
-  /** Takes a response of this follower in the leader's term. */
+  /** Records a response that this follower sent in the leader's term. */
   hear({ nowUs, after }: Turn, reply: RaftMessageRecord): void {
     this.heardUs = nowUs;
     this.answerableUs = this.#offeredUs;
@@ -69,7 +76,10 @@ export class Follower {
       breach("raft.replication", `sent node ${this.#id} nothing for ${waitedUs} us, though it responds and lags`);
   }
 
-  /** A voter may start an election after the shortest timeout. The leader may back off from one that is silent. */
+  /**
+   * Checks that the leader sends heartbeats often enough. A responsive voter needs one within the shortest election
+   * timeout. The leader may back off from a silent follower.
+   */
   #judgeContact(turn: Turn): void {
     const { after, nowUs, options, breach } = turn;
     const silentUs = nowUs - Math.max(this.#contactedUs, turn.resumedUs);
@@ -107,16 +117,21 @@ function showsFutile(reply: RaftMessageRecord, offer: Offer, match: number): boo
   if (offer.kind === "append") {
     if (reply.kind !== "append-reply") return false;
     if (reply.isSuccess) return reply.index >= offer.prevIndex + offer.entries.length;
-    // A follower that rejects what it has acknowledged has lost data, and the leader must not hide that.
+    // A follower that rejects an index that it has acknowledged has lost data. The leader may then repeat the append,
+    // because it must not hide that loss.
     return reply.index === offer.prevIndex && reply.index > match;
   }
   if (reply.kind !== "snapshot-reply" || reply.snapshotIndex !== offer.snapshotIndex) return false;
-  // Any other response may be late, or belong to a complete snapshot that the follower has lost in a crash.
+  // Only a request for a later chunk, or for a restart at offset 0, shows that repeating the chunk is useless. Any
+  // other response may be late, or may concern a complete snapshot that the follower has lost in a crash.
   const wantsLaterChunk = reply.nextOffset > offer.offset && reply.nextOffset < offer.totalBytes;
   return wantsLaterChunk || (reply.nextOffset === 0 && offer.offset > 0);
 }
 
-/** An empty probe differs from the append that follows it. */
+/**
+ * Returns true if two appends or snapshot chunks start at the same position. An empty probe counts as different from an
+ * append with entries.
+ */
 function isSameOffer(a: Offer, b: Offer): boolean {
   if (a.kind === "append")
     return b.kind === "append" && a.prevIndex === b.prevIndex && (a.entries.length === 0) === (b.entries.length === 0);

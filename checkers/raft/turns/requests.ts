@@ -1,20 +1,24 @@
 /**
- * A leader hands over only to a node that can win, and does not keep refusing commands or changes without a reason. It
- * holds no more uncommitted commands than its options allow.
+ * Checks how a leader handles requests. It transfers its leadership only to a node that can win the election, and does
+ * not keep refusing commands or membership changes without a reason. Its uncommitted commands stay within
+ * `uncommittedBytesMax`.
  */
 import type { RaftChangeRecord } from "../record.ts";
 import type { LeaderDuties } from "./leadership.ts";
 import { patienceUsMax, Streak, type Turn } from "./turn.ts";
 
-/** For one term of a leader. */
+/** Checks the commands, membership changes and leadership transfers that a leader handles during one term. */
 export class RequestDuties {
   readonly #leader: LeaderDuties;
-  /** The start of a transfer after which it has accepted no command. */
+  /**
+   * The time at which a leadership transfer began or the process resumed. Infinity once the leader has accepted a
+   * command since.
+   */
   #transferUs = Number.POSITIVE_INFINITY;
   readonly #refusedCommands = new Streak();
   readonly #refusedChanges = new Streak();
   readonly #uncommitted: { readonly index: number; readonly bytes: number }[] = [];
-  // Invariant: the sum of the bytes in #uncommitted.
+  // Invariant: the total size of the commands in `#uncommitted`.
   #uncommittedBytes = 0;
 
   constructor(leader: LeaderDuties) {
@@ -54,14 +58,17 @@ export class RequestDuties {
     this.#refusedCommands.end();
     while ((this.#uncommitted[0]?.index ?? Number.POSITIVE_INFINITY) <= before.commit)
       this.#uncommittedBytes -= this.#uncommitted.shift()!.bytes;
-    // A command that is larger than the limit may be accepted alone.
+    // A command that exceeds the limit may be accepted if no other command is uncommitted.
     if (this.#uncommittedBytes > 0 && this.#uncommittedBytes + command.bytes > options.uncommittedBytesMax)
       breach("raft.requests", `exceeded uncommittedBytesMax with entry ${command.index}`);
     this.#uncommitted.push(command);
     this.#uncommittedBytes += command.bytes;
   }
 
-  /** systems/raft/changes.ts describes the refusals. */
+  /**
+   * Checks that the leader does not keep refusing a membership change for a reason that is untrue.
+   * systems/raft/changes.ts describes the reasons.
+   */
   #judgeChange(turn: Turn, { promote = [] }: RaftChangeRecord, refusal: string | null): void {
     const { before, breach } = turn;
     const isQuiet = before.commit === before.lastIndex && before.configuration.outgoing.length === 0;

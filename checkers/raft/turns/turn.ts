@@ -1,4 +1,7 @@
-/** What the obligations of a node are given, and the bound that they share. */
+/**
+ * Defines the turn, which is one input of a Raft node with its effects, and the time limit that all checks of turns
+ * share.
+ */
 import type { RaftMessageRecord, RaftOptionsRecord, RaftStepRecord, RaftTurnRecord, RaftView } from "../record.ts";
 
 export type TurnProperty =
@@ -13,31 +16,37 @@ export type TurnProperty =
 export type Turn = RaftTurnRecord & {
   readonly before: RaftView;
   readonly options: RaftOptionsRecord;
-  /** The input, if it is a message for this node's protocol. */
+  /**
+   * The input if it is a Raft message addressed to this node, and otherwise null. A repair request does not count as
+   * such a message.
+   */
   readonly message: RaftMessageRecord | null;
-  /** The steps that the input caused. */
+  /** The protocol steps that the input caused. */
   readonly steps: readonly RaftStepRecord[];
-  /** The process has just resumed from a pause or a blocking call, so its timers may be overdue. */
+  /** True if the process has just resumed from a pause or a blocking call, so that its timers may be overdue. */
   readonly isResuming: boolean;
-  /** When the process last resumed, or booted. */
+  /** The time at which the process last resumed from a pause, or booted. */
   readonly resumedUs: number;
-  /** When the node last resumed or waited for its disk. No bound applies to the speed of a disk. */
+  /**
+   * The last time at which the node resumed or was waiting for its disk. Time limits restart then, because a disk may
+   * be arbitrarily slow.
+   */
   readonly waitedForDiskUs: number;
   /** Reports a broken obligation. `what` continues a sentence that begins with the host's name. */
   readonly breach: (property: TurnProperty, what: string) => void;
 };
 
-/** The most election timeouts that any design may wait before it retries or gives up. */
+/** Maximum number of election timeouts that a correct implementation may wait before it retries or gives up. */
 export const PATIENCE_TIMEOUTS: number = 5;
 
-/** A node may ignore single requests, so a streak counts only from this length on. */
+/** Minimum number of consecutive ignored requests that can be a violation. A node may ignore single requests. */
 export const STREAK_MIN: number = 3;
 
 export function patienceUsMax({ options }: Turn): number {
   return PATIENCE_TIMEOUTS * options.electionTimeoutUsMax;
 }
 
-/** The occasions in a row on which a node has not done what it should. */
+/** Counts the consecutive occasions on which a node has failed to meet an obligation, and records when they began. */
 export class Streak {
   #count = 0;
   #sinceUs = 0;
@@ -46,7 +55,10 @@ export class Streak {
     this.#count = 0;
   }
 
-  /** Adds this turn, and returns true if the streak has outlasted the bound. Turns before `excusedUs` do not count. */
+  /**
+   * Counts one more failure. Returns true if the streak now has at least `STREAK_MIN` failures and has lasted longer
+   * than the time limit. A streak that began before `excusedUs` starts again.
+   */
   extend(turn: Turn, excusedUs: number): boolean {
     if (this.#sinceUs < excusedUs) this.end();
     if (this.#count === 0) this.#sinceUs = turn.nowUs;
@@ -59,7 +71,7 @@ export function isFromLeader({ kind }: RaftMessageRecord): boolean {
   return kind === "append" || kind === "heartbeat" || kind === "snapshot-chunk";
 }
 
-/** A message or other input, without its payload. */
+/** Formats a message or other input for an error message, without its payload. */
 export function describe(input: { readonly kind: string }): string {
   const fields = Object.entries(input).filter(([name, value]) => name !== "kind" && typeof value !== "object");
   const text = fields.map(([name, value]) => `${name}=${value}`).join(" ");

@@ -143,7 +143,8 @@ export const BUGS: readonly Bug[] = [
       "The leader tracks waiting clients by log index. It is deposed, its log is truncated, and after re-election it proposes another client's command at the same index. A retry of the lost command then receives that command's result, and the other client gets no response.",
     invariant: "a response belongs to the command that the client sent",
     scenario: "kv-partitions",
-    // With three nodes the deposed leader is soon re-elected. Many clients with long timeouts leave a long log tail.
+    // With three nodes, the deposed leader is soon re-elected. Many clients with long timeouts leave many uncommitted
+    // entries in its log.
     settings: { nodes: "3", clients: "8", electionTimeoutUsMin: "60000", attemptTimeoutUs: "300000", pace: "usual" },
     checks: ["kv.answer-names-its-command", "linearizable", "durable-writes"],
     difficulty: "hard",

@@ -1,9 +1,9 @@
-/** Damaged copies of a node's files, on a disk in memory that recovery can read. */
+/** Makes damaged copies of a node's files, and provides an in-memory disk from which recovery can read them. */
 import { type Disk, DiskError, type File, type Host, type HostRandom } from "../../../sim/host.ts";
 import type { DiskHost } from "../../../systems/kit/files.ts";
 import { BLOCK_BYTES } from "../../../systems/raft/wal-format.ts";
 
-/** By name, in order. */
+/** The contents of a node's files by name, sorted by name. */
 export type Files = ReadonlyMap<string, Uint8Array>;
 
 export const DAMAGE_IN_PLACE = ["flip", "zero", "misdirect"] as const;
@@ -32,7 +32,7 @@ export function damaged(random: HostRandom, files: Files, { kind, name, offset }
   return copy;
 }
 
-/** `host` with a disk on which only these files can be opened, and only read. */
+/** Returns a view of `host` with a read-only disk that contains only `files`. */
 export function readingFrom(host: Host, files: Files): DiskHost {
   const open = async (path: string): Promise<Pick<File, "size" | "read" | "close">> => {
     const bytes = files.get(path.slice(path.lastIndexOf("/") + 1));

@@ -1,9 +1,10 @@
 /**
- * Recovers from damaged copies of a node's files. Fault plans damage a disk a few times in a run, and a boot seldom
- * follows in time; a drill tries a dozen kinds and places at once.
+ * A drill runs Raft's recovery on damaged copies of a node's files. Fault plans damage a disk only a few times in a
+ * run, and a restart seldom follows in time. A drill tries several kinds and places of damage at once.
  *
- * Recovery may refuse a damaged disk, but must never return less than was acknowledged. It must accept what a single
- * interrupted write can leave. If the end of the log is intact, a peer's snapshot must repair the rest.
+ * Recovery may refuse a damaged disk, but must never return less than was acknowledged. It must accept any state that a
+ * single interrupted write can leave. If the end of the log is intact, a peer's snapshot must be enough to repair the
+ * rest.
  */
 import type { Host } from "../../../sim/host.ts";
 import { readDurableLog } from "../../../systems/raft/durable-log.ts";
@@ -18,15 +19,21 @@ const DIRECTORY = "/copy";
 
 export type Drill = {
   readonly files: Files;
-  /** With every batch. */
+  /** The expected state, including every batch that was written. */
   readonly written: Stored;
-  /** Without the last batch if its sync is not on record yet; otherwise the same object. */
+  /**
+   * The state that recovery must not lose. It omits the last batch if that batch's sync is not recorded on disk yet.
+   * Otherwise it is the same object as `written`.
+   */
   readonly acknowledged: Stored;
-  /** The last batch is the latest thing that was written. */
+  /** True if the most recent storage operation wrote a batch, so that damage to that batch looks like a torn write. */
   readonly isMidWrite: boolean;
 };
 
-/** `must`: "repair" is also satisfied by a recovery, and null by a refusal. */
+/**
+ * One recovery from damaged files. `must` is the minimum acceptable outcome: "recover", "repair" (recovery or a repair
+ * from a peer's snapshot), or null (a refusal is acceptable too).
+ */
 type Trial = { readonly damages: readonly Damage[]; readonly must: "recover" | "repair" | null };
 
 export async function runDrill(host: Host, drill: Drill): Promise<void> {
@@ -37,7 +44,7 @@ export async function runDrill(host: Host, drill: Drill): Promise<void> {
 
 function drawTrial({ random }: Host, { files, written, acknowledged, isMidWrite }: Drill): Trial {
   const names = [...files.keys()];
-  const newest = names.findLast((name) => segmentOf(name) !== null)!; // there is always a segment
+  const newest = names.findLast((name) => segmentOf(name) !== null)!; // A log always has a segment.
   const bytes = files.get(newest)!;
   let lastBatch = 0;
   for (let at: number | null = 0; at !== null && at < bytes.length; at = endOfBatch(bytes, segmentOf(newest)!, at))
@@ -61,13 +68,14 @@ function drawTrial({ random }: Host, { files, written, acknowledged, isMidWrite 
       };
     default: {
       const name = random.pick([...names, newest]);
-      // Headers are at the start of a block, and most of the rest is padding.
+      // Aim at the first bytes of a block, where the headers are. Most of the rest is padding.
       const { length } = files.get(name)!;
       const offset = Math.min(
         length - 1,
         BLOCK_BYTES * random.below(Math.ceil(length / BLOCK_BYTES)) + random.below(80),
       );
-      // While only the last batch records that the others are synced, a loss of the log's end cannot be detected.
+      // Do not truncate or delete the newest segment while its last batch is the only record that earlier batches were
+      // synced. Recovery could not detect that loss.
       const kind = name === newest && written !== acknowledged ? random.pick(DAMAGE_IN_PLACE) : anyKind();
       const isEndHit = name === newest && (offset >= lastBatch || kind === "cut" || kind === "delete");
       return { damages: [{ kind, name, offset }], must: isEndHit || name === EXTENT_NAME ? null : "repair" };
@@ -92,7 +100,7 @@ async function runTrial(host: Host, drill: Drill, { damages, must }: Trial): Pro
   const left = await salvage(copy, DIRECTORY, names);
   host.always(left !== null || must !== "repair", "storage.repairs", () => ({ damages }));
   if (left === null) return;
-  // A peer that has committed this log, or a longer one of a later leader.
+  // Simulate the snapshot of a peer that has committed this log, or a longer log from a later leader.
   const index = Math.max(left.indexMin, written.snapshot.index) + host.random.below(2);
   const ownTerm = termIn(written, index);
   const term = written.hardState.term + (ownTerm === undefined ? 1 : host.random.below(2));
@@ -103,7 +111,7 @@ async function runTrial(host: Host, drill: Drill, { damages, must }: Trial): Pro
   host.always(found === expected, "storage.repairs", () => ({ damages, found, expected }));
 }
 
-/** Monitors read the disk with readDurableLog. It must show exactly what was acknowledged. */
+/** Checks that `readDurableLog`, with which monitors read a disk, returns exactly the acknowledged state. */
 function checkDurableView(host: Host, { files, acknowledged }: Drill): void {
   const log = readDurableLog([...files].map(([name, bytes]) => ({ path: `${DIRECTORY}/${name}`, bytes })));
   const isRight =

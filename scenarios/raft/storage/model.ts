@@ -1,4 +1,4 @@
-/** What a node's storage should hold, and random changes of it that Raft could make. */
+/** A model of the contents of a Raft node's storage, and a generator of random changes that Raft could make to it. */
 import type { HostRandom } from "../../../sim/host.ts";
 import { crc32 } from "../../../systems/kit/checksum.ts";
 import { Chunks } from "../../../systems/raft/chunks.ts";
@@ -8,7 +8,7 @@ import type { RecoveredState } from "../../../systems/raft/recovery.ts";
 export type Stored = Pick<RecoveredState, "hardState" | "entries"> & { readonly snapshot: Snapshot };
 
 const ENTRIES_MAX = 3;
-/** With the larger size, a batch has several blocks. */
+/** The size limits from which that of a command is drawn. With the large limit, a batch spans several blocks. */
 const COMMAND_BYTES_MAX = [8, 8, 8, 700] as const;
 
 export function snapshotAt(index: number, term: number): Snapshot {
@@ -26,19 +26,22 @@ export function lastIndexOf({ snapshot, entries }: Stored): number {
   return snapshot.index + entries.length;
 }
 
-/** Undefined outside of the log. */
+/** Returns the term of the entry or snapshot at `index`, or undefined if the index is outside the log. */
 export function termIn({ snapshot, entries }: Stored, index: number): number | undefined {
   return index === snapshot.index ? snapshot.term : entries[index - snapshot.index - 1]?.term;
 }
 
-/** Equal states have equal texts. */
+/** Formats a stored state for comparisons and messages. Equal states give equal strings. */
 export function textOf({ hardState, snapshot, entries }: Pick<RecoveredState, keyof Stored>): string {
   const base = `${snapshot?.index}/${snapshot?.term}/${snapshot?.data.checksum()}`;
   const log = entries.map(({ index, term, checksum }) => `${index}/${term}/${checksum}`).join(" ");
   return `term ${hardState.term}, vote ${hardState.vote}, commit ${hardState.commit}, snapshot ${base}, log [${log}]`;
 }
 
-/** The state after one more batch, and the entries of that batch. A new term may replace uncommitted entries. */
+/**
+ * Draws a random batch of writes. Returns the state after the batch, and the entries that it adds. A batch in a new
+ * term may replace uncommitted entries.
+ */
 export function drawBatch(
   random: HostRandom,
   old: Stored,
@@ -57,7 +60,10 @@ export function drawBatch(
   return { next: { hardState: { term, vote, commit }, snapshot: old.snapshot, entries }, added };
 }
 
-/** The log continues after the snapshot if it agrees with it. */
+/**
+ * Returns the state after `snapshot` is saved. The entries after the snapshot are kept only if the log has the
+ * snapshot's term at the snapshot's index.
+ */
 export function withSnapshot(old: Stored, snapshot: Snapshot): Stored {
   const isContinued = termIn(old, snapshot.index) === snapshot.term;
   return {

@@ -1,6 +1,6 @@
 /**
- * A node that has Raft's storage and nothing else. It writes what a client asks for, and checks at each boot that it
- * finds the state of the last completed write or of the interrupted one.
+ * A node that runs only Raft's storage layer. It performs the operations that a client requests. At each boot, it
+ * checks that it recovers the state after either the last completed write or the interrupted write.
  */
 import type { Host, Program } from "../../../sim/host.ts";
 import { orExit, readFile } from "../../../systems/kit/files.ts";
@@ -22,10 +22,16 @@ export type Write = (typeof WRITES)[number];
 
 const DIRECTORY = "/raft";
 
-/** The test's memory, which outlives the boots of the node. */
+/**
+ * The state that the storage should have, kept across restarts of the node. `underWay` is the state after the write in
+ * progress, or null.
+ */
 type Expected = { written: Stored; underWay: Stored | null; isFormatted: boolean };
 
-/** `serve` gets the function that performs a write. Call it again only when it has resolved. */
+/**
+ * Returns the program of the node. At each boot it opens the storage, and passes `serve` a function that performs one
+ * operation. Calls of that function must not overlap.
+ */
 export function storageWriter(
   segmentBytes: number,
   serve: (host: Host, perform: (write: Write) => Promise<void>) => void,
@@ -43,7 +49,7 @@ class Writer {
   readonly #host: Host;
   readonly #expected: Expected;
   readonly #segmentBytes: number;
-  #storage!: Storage; // "reopen" comes first
+  #storage!: Storage; // Set by the first operation, which is "reopen".
   #acknowledged: Stored = FIRST_STORED;
   #isMidWrite = false;
 
@@ -99,7 +105,7 @@ class Writer {
     this.#acknowledged = this.#expected.written;
   }
 
-  /** Of entries that are committed and acknowledged. */
+  /** Saves a local snapshot of the entries that are both committed and acknowledged. */
   async #takeSnapshot(): Promise<void> {
     const { written } = this.#expected;
     const acknowledged = this.#acknowledged;
@@ -111,15 +117,18 @@ class Writer {
     this.#acknowledged = acknowledged === written ? next : withSnapshot(acknowledged, snapshot);
   }
 
-  /** A leader's snapshot beyond the commit index, which the log lacks or contradicts. */
+  /**
+   * Installs a snapshot as if a leader had sent it. Its index is above the commit index, and the log either lacks that
+   * entry or has another term there.
+   */
   async #installSnapshot(): Promise<void> {
     await this.#confirm();
     const { written } = this.#expected;
     const { term, commit } = written.hardState;
     const index = this.#host.random.between(commit + 1, lastIndexOf(written) + 2);
     if (termIn(written, index) === term) return;
-    // Log matching: up to an entry of this term, the log equals that of the term's leader. Only a later leader can
-    // contradict it, and the node saves that leader's term first.
+    // By log matching, the log equals that of this term's leader up to any entry of this term. Only a later leader can
+    // send a conflicting snapshot, and the node saves that leader's term first.
     if (written.entries.some((entry) => entry.index > index && entry.term === term)) {
       await this.#save({ next: { ...written, hardState: { term: term + 1, vote: 0, commit } }, added: [] });
       await this.#confirm();

@@ -1,4 +1,7 @@
-/** Reads the flags of flags.ts, which several servers share. Every function throws UsageError or StartError. */
+/**
+ * Parses the command-line flags that several servers share (flags.ts). The functions throw UsageError or StartError for
+ * invalid input.
+ */
 import { quoted, UsageError } from "../../../runtime/command/errors.ts";
 import { refuseWiped } from "../../../runtime/real/wipe.ts";
 import { addressText } from "../single-port.ts";
@@ -32,7 +35,7 @@ export function clusterOf(name = "seedbed"): string {
   throw new UsageError(`--cluster-name: expected up to 63 letters, digits, ".", "_" or "-", found ${quoted(name)}.`);
 }
 
-/** The names of the nodes in a repeatable flag, without duplicates. */
+/** Parses a repeatable flag that lists nodes, and returns their "host:port" names without duplicates. */
 export function nodesOf(flag: string, values: readonly string[], { peer }: ServerOptions): string[] {
   const nodes = destinationsOf(flag, values);
   const remote = nodes.find(({ host }) => /^[\d.]+$/.test(host) && !host.startsWith("127."));
@@ -41,7 +44,10 @@ export function nodesOf(flag: string, values: readonly string[], { peer }: Serve
   return [...new Set(nodes.map(addressText))];
 }
 
-/** A server that has the only copy of its data must not start empty by accident. */
+/**
+ * Refuses to start if the data directory has lost its data, unless `--accept-data-loss` is given. A server with the
+ * only copy of its data must not start empty by accident.
+ */
 export function requireData(directory: string, { acceptDataLoss = false }: DataLossArguments): void {
   if (!acceptDataLoss) refuseWiped(directory, "--accept-data-loss");
 }

@@ -1,7 +1,7 @@
 /** The flags that the servers of `seedbed serve` share. arguments.ts reads them. */
 import { type Flag, list, type TextFlag, text, toggle } from "../../../runtime/command/flags.ts";
 
-/** TLS for client connections, under etcd's flag names. `readTls` in tls.ts checks them. */
+/** The flags for TLS on client connections, named as in etcd. `readTls` in tls.ts validates them. */
 export const TLS_FLAGS: Readonly<Record<"cert-file" | "key-file" | "trusted-ca-file", TextFlag>> & {
   readonly "client-cert-auth": Flag<boolean>;
 } = {
@@ -15,7 +15,7 @@ export const ACCEPT_DATA_LOSS: { readonly "accept-data-loss": Flag<boolean> } = 
   "accept-data-loss": toggle("start empty although the only copy of the data has vanished from the data directory"),
 };
 
-/** `readClusterKey` in cluster-key.ts checks it. */
+/** The flag for the key that protects traffic between members. `readClusterKey` in cluster-key.ts validates it. */
 export const CLUSTER_KEY_FILE: { readonly "cluster-key-file": TextFlag } = {
   "cluster-key-file": text("authenticate and encrypt the traffic between members with the key in this file"),
 };

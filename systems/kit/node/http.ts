@@ -1,5 +1,5 @@
 /**
- * The HTTP listener of a server: TLS, limits on sizes and times, and JSON in both directions. See
+ * The HTTP listener of a server, with TLS, size limits, timeouts, and JSON requests and responses. See
  * docs/systems/serve.md.
  */
 import * as http from "node:http";
@@ -10,29 +10,40 @@ import type { Address } from "../../../sim/host.ts";
 import { dispatch, HttpError, type Route } from "./routes.ts";
 import { type HostNames, refuseWebPages } from "./web-pages.ts";
 
-/** PEM texts. With `ca`, clients need a certificate from that authority. */
+/**
+ * The server's certificate and key, as PEM text. If `ca` is not null, clients need a certificate from that authority.
+ */
 export type HttpTls = { readonly cert: string; readonly key: string; readonly ca: string | null };
 
 export type OpenServer = {
-  /** With the port that it has bound. */
+  /** The server's URL, including the port that it has bound. */
   readonly url: string;
-  /** Stops accepting, and resolves when the open requests are answered, or cut off after `withinMs`. */
+  /**
+   * Stops accepting connections. Resolves when the pending requests have completed, or after `withinMs`, when it closes
+   * the remaining connections.
+   */
   close(withinMs: number): Promise<void>;
 };
 
 export type HttpListener = OpenServer & {
-  /** Until this is called, every request gets 503. `onError` hears of a handler's unexpected errors. */
+  /**
+   * Starts serving the routes. Until then, every request gets status 503. `onError` is called for unexpected errors of
+   * handlers.
+   */
   serve(routes: readonly Route[], onError: (error: unknown) => void): void;
 };
 
 const BODY_BYTES_MAX = 1 << 20;
 const CONNECTIONS_MAX = 1_024;
-/** For the TLS handshake, for a whole request to arrive, and for its handler. */
+/** Timeout for each of three steps: the TLS handshake, receiving a whole request, and running its handler. */
 const STEP_MS = 5_000;
-/** Added to the handler's time, for a connection on which nothing moves, such as one whose client does not read. */
+/**
+ * Added to the handler's timeout to give the idle timeout of a connection. That timeout closes, for example, a
+ * connection whose client does not read.
+ */
 const SILENCE_MS = 10_000;
 
-/** Rejects with StartError if the address cannot be bound. */
+/** Opens the HTTP port of a JSON server. Rejects with StartError if the address cannot be bound. */
 export async function listenHttp(address: Address, tls: HttpTls | null, names: HostNames): Promise<HttpListener> {
   let served: { readonly routes: readonly Route[]; readonly onError: (error: unknown) => void } | null = null;
   let isClosing = false;
@@ -65,7 +76,10 @@ export async function listenHttp(address: Address, tls: HttpTls | null, names: H
   };
 }
 
-/** A server with the limits on connections and times, for a handler that answers within `handlerMs`. */
+/**
+ * Opens an HTTP or HTTPS server with a connection limit and timeouts. `handlerMs` is the longest time that `handler`
+ * may take to respond.
+ */
 export async function openServer(
   { host, port }: Address,
   tls: HttpTls | null,
@@ -76,7 +90,7 @@ export async function openServer(
   server.maxConnections = CONNECTIONS_MAX;
   server.setTimeout(handlerMs + SILENCE_MS);
   await new Promise<void>((resolve, reject) => {
-    // The listener stays: an error of one `accept` must not end the process.
+    // Keep the error listener after the start, so that a failed `accept` does not end the process.
     server.on("error", (error) => reject(portError("TCP", host, port, error))).listen(port, host, resolve);
   });
   return {
@@ -102,7 +116,10 @@ function createServer(tls: HttpTls | null): http.Server {
   return https.createServer({ ...limits, cert, key, ...clients, handshakeTimeout: STEP_MS });
 }
 
-/** The rest of an oversized body is discarded as it arrives, so that its sender can read the refusal. */
+/**
+ * Reads a request's body, and rejects with status 413 if it exceeds `bytesMax`. The rest of such a body is still read
+ * and discarded, so that the client can receive the response.
+ */
 export function readBytes(request: http.IncomingMessage, bytesMax: number): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];

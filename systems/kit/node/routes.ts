@@ -1,7 +1,10 @@
-/** The routes of a JSON interface: how a method and a path find their handler, and how a request is refused. */
+/**
+ * Routing for a JSON HTTP interface: finds the handler for a method and a path, and defines the errors that refuse a
+ * request.
+ */
 import type { ZodType } from "zod";
 
-/** Becomes a response with this status and the body `{ "error": message }`. */
+/** An error that a handler throws to send a response with this status and the body `{ "error": message }`. */
 export class HttpError extends Error {
   readonly status: number;
   constructor(status: number, message: string) {
@@ -12,26 +15,28 @@ export class HttpError extends Error {
 }
 
 export type Request = {
-  /** The groups of the route's path, decoded. */
+  /** The URL-decoded values of the placeholders in the route's path, in order. */
   readonly parts: readonly string[];
   readonly query: URLSearchParams;
-  /** Parsed JSON; undefined if the request has no body. */
+  /** The request's body as parsed JSON, or undefined if it has no body. */
   readonly body: unknown;
 };
 
 export type Route = {
   readonly method: "GET" | "POST" | "PUT" | "DELETE";
-  /** For example "/keys/<key>". A name in angle brackets matches any text, slashes included. */
+  /** The path pattern, such as "/keys/<key>". A name in angle brackets matches any nonempty text, including slashes. */
   readonly path: string;
-  /** The query parameters that it accepts. */
+  /** The names of the query parameters that the route accepts. Any other parameter causes status 400. */
   readonly query?: readonly string[];
   /** Returns the body of a 200 response, or throws HttpError. */
   readonly handle: (request: Request) => unknown;
 };
 
-/** Calls the handler for a request. Throws HttpError if there is none. */
+/**
+ * Calls the handler of the route that matches a request, and returns its result. Throws HttpError if no route matches.
+ */
 export function dispatch(routes: readonly Route[], method: string, target: string, body: unknown): unknown {
-  // Not `new URL`, which would resolve ".." in a key.
+  // Split the URL by hand, because `new URL` would resolve ".." inside a key.
   const [, path = "", search = ""] = /^([^?]*)\??(.*)$/s.exec(target)!;
   const matches = routes.flatMap((route) => {
     const match = new RegExp(`^${route.path.replace(/<\w+>/g, "(.+)")}$`).exec(path);
@@ -51,7 +56,10 @@ export function dispatch(routes: readonly Route[], method: string, target: strin
   return route.handle({ parts: groups.map(decoded), query, body });
 }
 
-/** Returns the body if it fits the schema, and otherwise throws HttpError 400 for its first problem. */
+/**
+ * Validates a request's body against the schema, and returns it. Throws HttpError with status 400 and the first problem
+ * if it is invalid.
+ */
 export function parseBody<T>(schema: ZodType<T>, body: unknown): T {
   const result = schema.safeParse(body ?? {});
   if (result.success) return result.data;

@@ -11,10 +11,10 @@ export type ServerOptions = {
   readonly directory: string;
   readonly http: Address;
   readonly tls: HttpTls | null;
-  /** Further names by which clients may call the HTTP port. */
+  /** Additional host names that clients may use to reach the HTTP port (`--allow-host`). */
   readonly allowedHosts: readonly string[];
   readonly peer: Address;
-  /** The address at which the other nodes reach `peer`. It is the node's name. */
+  /** The "host:port" at which other nodes reach this node's peer port. It is also the node's name. */
   readonly name: string;
   readonly cluster: string;
   readonly clusterKey?: string | undefined;
@@ -22,35 +22,50 @@ export type ServerOptions = {
 
 export type Server = {
   readonly routes: readonly Route[];
-  /** While there is one, `/health` fails. */
+  /** Returns the reason why the node cannot serve, or null. While there is a reason, `/health` fails. */
   readonly problem?: ProblemOf;
-  /** Finishes the system's own work after SIGTERM, within this time. */
+  /** Called after SIGTERM to finish the system's pending work within `withinUs`. */
   readonly drain?: (withinUs: number) => Promise<unknown>;
-  /** Leaves the cluster, within this time. It follows the drain, so that the last requests still reach the others. */
+  /**
+   * Leaves the cluster within `withinUs`. It is called after `drain`, so that the last requests still reach the other
+   * nodes.
+   */
   readonly leave?: (withinUs: number) => Promise<unknown>;
 };
 
 export type System = {
-  /** Names the format of the data directory, and of the datagrams. */
+  /** The system's name. It identifies the format of the data directory and of the datagrams. */
   readonly name: string;
-  /** Of the data directory. Default: 1. */
+  /** The format version of the data directory. Default: 1. */
   readonly formatVersion?: number;
-  /** Further TCP addresses that `start` listens on. If given, TCP is for its clients, and has no cluster key. */
+  /**
+   * Additional TCP addresses that `start` listens on. If this is set, TCP is used for clients, so the cluster key does
+   * not protect it.
+   */
   readonly listens?: readonly Address[];
-  /** The system opens only the peer port, and addresses its peers by "host:port" itself. */
+  /**
+   * True if the system opens only the peer port and addresses its peers by "host:port" itself, so that it needs no
+   * `onSinglePort`.
+   */
   readonly hasOwnPort?: boolean;
-  /** It cannot serve writes on a full disk. */
+  /** True if the system cannot serve writes on a full disk. Its host then reports the free disk space. */
   readonly needsRoom?: boolean;
-  /** The bound on the offset between wall clocks that the system relies on. */
+  /** The maximum offset between the nodes' wall clocks that the system tolerates. */
   readonly offsetUsMax?: number;
   readonly start: (host: Host) => Promise<Server>;
 };
 
-/** Together, they are below the 10 s after which Docker kills a container. */
+/**
+ * Time allowed for pending work at shutdown. Together with `LEAVE_MS`, it is below the 10 s after which Docker kills a
+ * container.
+ */
 const DRAIN_MS = 8_000;
 const LEAVE_MS = 1_000;
 
-/** Resolves once the boot has begun; the process exits when it ends. Rejects with StartError. */
+/**
+ * Starts a system as a server. Resolves once its program has begun to run, and the process exits when that program
+ * ends. Rejects with StartError.
+ */
 export async function runServer(system: System, options: ServerOptions): Promise<void> {
   const { directory, name, peer, clusterKey } = options;
   const own = [options.http.host, name.replace(/:\d+$/, "")];
@@ -93,7 +108,8 @@ export async function runServer(system: System, options: ServerOptions): Promise
     ports: { udp: [peer.port], tcp: (system.listens ?? []).map(({ host, port }) => ({ port, address: host })) },
     clusterKey,
     isPlainPort: (_port, protocol) => protocol === "TCP" && system.listens !== undefined,
-    // These systems need only that the number grows. The clock keeps that true when the directory is lost.
+    // These systems only need an incarnation number that grows with each start. The wall clock provides that even if
+    // the data directory is lost.
     incarnation: Date.now(),
     isClusterFirst: false,
     hasFreeBytes: system.needsRoom === true,

@@ -10,7 +10,10 @@ export type TlsArguments = {
   readonly clientCertAuth: boolean;
 };
 
-/** PEM texts. As in etcd, a trusted authority makes client certificates mandatory. */
+/**
+ * A server's TLS configuration, with certificates and key as PEM text. As in etcd, a trusted authority (`ca`) makes
+ * client certificates mandatory.
+ */
 export type Tls = {
   readonly cert: string;
   readonly key: string;
@@ -18,7 +21,7 @@ export type Tls = {
   readonly isClientCertRequired: boolean;
 };
 
-/** Returns null if no TLS flag is given. Throws UsageError. */
+/** Reads and validates the files that the TLS flags name. Returns null if no TLS flag is given. Throws UsageError. */
 export function readTls({ certFile, keyFile, trustedCaFile, clientCertAuth }: TlsArguments): Tls | null {
   if (certFile === undefined && keyFile === undefined && trustedCaFile === undefined && !clientCertAuth) return null;
   if (certFile === undefined || keyFile === undefined) throw new UsageError("TLS needs --cert-file and --key-file.");

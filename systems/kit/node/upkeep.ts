@@ -1,10 +1,12 @@
-/** What a `serve` command does next to its system: it records that it has data, and reports when it cannot serve. */
+/**
+ * Housekeeping of a `serve` command: it records that the data directory is in use, and logs when the node cannot serve.
+ */
 import type { OpenHost } from "../../../runtime/real/host.ts";
 import { noteUsed } from "../../../runtime/real/wipe.ts";
 import type { Host } from "../../../sim/host.ts";
 import { hasRoom, RESERVE_BYTES } from "../files.ts";
 
-/** Why the node cannot serve, in a sentence, or null. */
+/** Returns a sentence that explains why the node cannot serve, or null if it can. */
 export type ProblemOf = () => string | null;
 
 const LOOK_US = 1_000_000;
@@ -13,7 +15,10 @@ export function diskProblemOf({ disk }: Pick<Host, "disk">): string | null {
   return hasRoom(disk, RESERVE_BYTES) ? null : `The disk is full: less than ${RESERVE_BYTES >> 20} MiB are free.`;
 }
 
-/** Call it once the system's files are durable, and before its first client. Logs each new problem as an error. */
+/**
+ * Records that the data directory is in use, and then polls `problemOf` and logs each new problem as an error. Call it
+ * once the system's files are durable, and before serving clients.
+ */
 export function startUpkeep({ host, log }: OpenHost, directory: string, problemOf: ProblemOf): void {
   noteUsed(directory);
   let known: string | null = null;

@@ -1,9 +1,9 @@
 /**
- * The commands and reads that wait at one member.
+ * Tracks and retries the pending commands and reads of one replica.
  *
- * A command is applied at most once. A leader takes a forwarded command once, and only in the term in which it was
- * sent. It is therefore repeated within that term, and sent again only after an entry of a later term was applied,
- * which proves that the first attempt is lost.
+ * A command is applied at most once. A leader accepts a forwarded command only once, and only in the term in which it
+ * was sent, so resending within that term is safe. In a later term, the command is sent again only after an entry of a
+ * later term has been applied, which proves that the first attempt is lost.
  */
 import type { Host } from "../../../sim/host.ts";
 import { claimOf, discardPromise } from "../../kit/demands.ts";
@@ -12,14 +12,15 @@ import { commandBytesMax } from "../options.ts";
 import type { Settings } from "./options.ts";
 
 /**
- * After "indeterminate" the command or change may or may not take effect. After the others it certainly does not. Only
- * a change of the group can be "refused", which means that repeating it will not help.
+ * Why a call of a replica failed. After "indeterminate", the command or membership change may or may not take effect.
+ * After any other code, it certainly does not. "refused" applies only to membership changes, and means that retrying
+ * will not help.
  */
 export type ReplicaErrorCode = "unavailable" | "too-large" | "indeterminate" | "refused";
 
-/** A call of a replica did not succeed. */
+/** The error with which a call of a replica fails. */
 export class ReplicaError extends Error {
-  /** The cause, which also says whether the call may still take effect. */
+  /** The kind of failure, which also determines whether the call may still take effect. */
   readonly code: ReplicaErrorCode;
   constructor(code: ReplicaErrorCode, message: string) {
     super(message);
@@ -28,37 +29,49 @@ export class ReplicaError extends Error {
   }
 }
 
-/** What the other parts of a member know of it. */
+/** The view of a replica that its components share. */
 export type MemberView = {
-  /** Null until the member has a disk that it can use. */
+  /** The replica's Raft node, or null while it has no usable disk. */
   readonly node: RaftNode | null;
-  /** Why it takes no calls. If this is null, it has a node. */
+  /** The reason why the replica accepts no calls, or null if it does. If this is null, `node` is not. */
   readonly obstacle: string | null;
 };
 
-/** What the replicas of one folder have done in this boot. A new one continues their numbers. */
+/**
+ * The calls and reads that replicas on one folder have made since the host booted, and whether one has stopped. A
+ * restarted replica continues these counters, so that ids are not reused.
+ */
 export type Usage = { calls: number; reads: number; hasStopped: boolean };
 
 type Call = {
-  /** Null for a read. */
+  /** The encoded command, or null for a read. */
   readonly data: Uint8Array | null;
   readonly query: (() => unknown) | null;
   readonly deadlineUs: number;
   readonly resolve: (value: never) => void;
   readonly reject: (error: unknown) => void;
-  /** The term of the attempt that is under way; 0 if there is none. */
+  /** The term in which the current attempt was sent, or 0 if no attempt is outstanding. */
   term: number;
-  /** When the command was last forwarded, and how long to wait before repeating that in the same term. */
+  /**
+   * The time at which the command was last forwarded. It is forwarded again after `pauseUs` if the term has not
+   * changed.
+   */
   sentUs: number;
   pauseUs: number;
 };
 
-/** A larger command can take several heartbeats to commit, and each copy of it delays that further. */
+/**
+ * Maximum size of a command that is resent at every heartbeat interval. Larger commands back off, because they can take
+ * several intervals to commit, and each duplicate delays that further.
+ */
 const SMALL_COMMAND_BYTES = 65_536;
-/** How often in a heartbeat interval the calls are tried while the connection to the leader is full. */
+/** Number of retries per heartbeat interval while the connection to the leader is down or full. */
 const BLOCKED_TICKS = 10;
 const CALLS_MAX = 4_096;
-/** The number of a call is its boot and a counter, in the 48 bits of a forwarded command's context. */
+/**
+ * Size of the range of call numbers that each boot gets. A call's number combines the boot and a counter, and must fit
+ * in the 48 bits of a forwarded command's context.
+ */
 const CALLS_PER_BOOT = 0x1_0000_0000;
 const BOOTS_MAX = 0x1_0000;
 const NO_LEADER = "No leader has answered in time.";
@@ -83,7 +96,10 @@ export class Calls {
     return this.#calls.size === 0;
   }
 
-  /** `dataOf` gets the number with which the state machine will call `finish`. */
+  /**
+   * Submits a command, and resolves with its result. `dataOf` encodes the command, including the call's number, which
+   * the state machine later passes to `finish`.
+   */
   submit<T>(dataOf: (number: number) => Uint8Array, timeoutUs: number = this.#settings.timeoutUs): Promise<T> {
     return this.#begin(dataOf, null, timeoutUs);
   }
@@ -92,7 +108,10 @@ export class Calls {
     return this.#begin(() => null, query, this.#settings.timeoutUs);
   }
 
-  /** Raft calls from synchronous handlers, so the promise is settled in an event of its own. */
+  /**
+   * Completes the call with this number, with the result or error of `outcome`. The promise is settled in a later
+   * event, because Raft calls this from synchronous handlers.
+   */
   finish(number: number, outcome: () => unknown): void {
     const call = this.#calls.get(number);
     if (call === undefined) return;
@@ -105,7 +124,10 @@ export class Calls {
     }
   }
 
-  /** A snapshot may include commands that are under way, and has no results. */
+  /**
+   * Fails all commands that were already sent as indeterminate. Called after a snapshot is restored, which may include
+   * those commands but not their results.
+   */
   abandonSent(): void {
     for (const [number, call] of this.#calls) if (isSent(call)) this.#giveUp(number, call, "A snapshot has arrived.");
   }
@@ -126,7 +148,7 @@ export class Calls {
     const host = this.#host;
     const { raft } = this.#settings;
     return new Promise((resolve, reject) => {
-      // The refusal takes an event, so that a caller who retries in a loop does not block the host.
+      // Delay the rejection, so that a caller that retries in a loop does not block the host.
       const refuse = (code: ReplicaErrorCode, message: string): void =>
         void host.timers.after(raft.heartbeatUs, () => reject(new ReplicaError(code, message)));
       const { node, obstacle } = this.#member;
@@ -192,7 +214,10 @@ function isSent({ data, term }: Call): boolean {
   return data !== null && term !== 0;
 }
 
-/** The disk keeps the usages, as it keeps the reservations of its folders. */
+/**
+ * Returns this boot's counters for a folder. They are stored on the host's disk object, like the reservations of
+ * folders, so that they outlive a stopped replica.
+ */
 function usageOf(host: Host, folder: string): Usage {
   const usages: Map<string, Usage> = Object.getOwnPropertyDescriptor(host.disk, USAGES)?.value ?? new Map();
   Reflect.defineProperty(host.disk, USAGES, { value: usages });
@@ -201,7 +226,7 @@ function usageOf(host: Host, folder: string): Usage {
   return usages.get(key)!;
 }
 
-/** Throws TypeError for a result that cannot be copied. */
+/** Returns a deep copy of the result of a command or query. Throws TypeError if it cannot be copied. */
 export function copyOfResult<T>(result: T, isQuery: boolean): T {
   try {
     return structuredClone(result);

@@ -1,4 +1,7 @@
-/** What a call that changes the group does next, given what its member has applied and what the hosts have reported. */
+/**
+ * Decides the next step of a call that adds, removes or replaces a member. The decision is a pure function of the
+ * roster and configuration that this member has applied, and of the hosts' reports.
+ */
 import { type Configuration, configurationOf, isJoint, isQuorum } from "../configuration.ts";
 import type { NodeId } from "../message.ts";
 import { MEMBERS_MAX } from "./options.ts";
@@ -10,11 +13,14 @@ export type Request = { readonly kind: "add" | "remove" | "replace"; readonly na
 export type Situation = {
   readonly roster: Roster;
   readonly configuration: Configuration;
-  /** By name. They respond to questions that were asked after this version of the roster was applied. */
+  /**
+   * The hosts' replies to status queries that were sent after this version of the roster was applied, by host name.
+   * "old" means that the host runs release 0.9.0.
+   */
   readonly reports: ReadonlyMap<string, Report | "old">;
-  /** Whether a host that is up has had the time to respond. */
+  /** True once every running host has had enough time to reply to the status query. */
   readonly isSurveyOver: boolean;
-  /** The roster's `nextId` when the call first found its change under way; 0 before that. */
+  /** The roster's `nextId` at the time when the call first saw its change in progress, or 0 before that. */
   readonly begunAt: NodeId;
 };
 
@@ -23,7 +29,7 @@ export type Decision =
   | { readonly kind: "propose"; readonly roster: Roster }
   | { readonly kind: "refuse" | "wait" | "under-way"; readonly reason: string };
 
-/** Raft stores ids in 16 bits. */
+/** The highest member id. Raft stores ids in 16 bits. */
 const ID_MAX = 0xffff;
 
 export function decide(request: Request, situation: Situation): Decision {
@@ -64,7 +70,8 @@ function decideAdmission({ kind, name }: Request, situation: Situation, seats: r
   const report = reports.get(name);
   const howToJoin = "Start it with an empty folder and the option join.";
   if (report === "old") return refuse(`${name} runs an earlier version. ${howToJoin}`);
-  // A report with an id that this member has not read of yet will make sense later.
+  // Wait if there is no report yet, or if it has an id that is newer than this member's roster, which may be about to
+  // catch up.
   if (report === undefined || (report.id >= roster.nextId && !situation.isSurveyOver))
     return seat === undefined || isVoting ? wait(`${name} did not respond. ${howToJoin}`) : underWay;
   if (seat !== undefined && (report.id === 0 ? report.ticket === seat.ticket : report.id === seat.id))
@@ -80,7 +87,10 @@ function decideAdmission({ kind, name }: Request, situation: Situation, seats: r
   return { kind: "propose", roster: nextRoster(roster, configuration, name, report.ticket) };
 }
 
-/** The first change writes formats that 0.9.0 cannot read. Only a member that is being removed may be down then. */
+/**
+ * Checks that all members are upgraded before the first membership change, which writes formats that release 0.9.0
+ * cannot read. Only the host that the call names may be down. Returns null if the change may proceed.
+ */
 function checkUpgraded({ name }: Request, { roster, reports, isSurveyOver }: Situation): Decision | null {
   const rule = "Before the first change, every member must run this version with canChange";
   const unfit = roster.seats.filter((seat) => {
@@ -88,7 +98,7 @@ function checkUpgraded({ name }: Request, { roster, reports, isSurveyOver }: Sit
     return report === "old" || (report?.canChange === false && seat.name !== name);
   });
   if (unfit.length > 0) return refuse(`${rule}. Upgrade and restart ${namesOf(unfit)}.`);
-  // A group of two needs both to commit, so the other is not down.
+  // In a group of two, both members are needed to commit, so the named member must be up and must report.
   const mayBeDown = isSurveyOver && roster.seats.length > 2;
   const silent = roster.seats.filter((seat) => !reports.has(seat.name) && !(mayBeDown && seat.name === name));
   return silent.length > 0 ? wait(`${rule}, but ${namesOf(silent)} did not respond.`) : null;

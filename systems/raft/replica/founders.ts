@@ -1,10 +1,13 @@
 /**
- * Compares `options.members` with what the folder says about its group, before Raft opens it.
+ * Determines a replica's member id, and checks `options.members` against its folder before Raft opens it.
  *
- * A founder's id is its position in that list, and until its first snapshot it takes its voters from there. With
- * another list it would count another quorum, and split the group. So the file `founders` records the list, before
- * the identity is written. It is empty for a member that joined later. A host may get a new name in its old position,
- * unless the group can change: its calls then find members by their names.
+ * A founder is an initial member of the group. Its id is its position in `options.members`, and until its first
+ * snapshot it takes its voters from that list. With another list it would count another quorum, and split the group.
+ * The file `founders` therefore records the list, before the identity is written. That file's list is empty for a
+ * member that joined later.
+ *
+ * A host may get a new name in its old position, unless the group has `canChange`, whose calls identify members by
+ * name.
  */
 import { DecodeError } from "../../kit/decode-error.ts";
 import { type DiskHost, makeFolder, readFile, replaceFile } from "../../kit/files.ts";
@@ -17,32 +20,38 @@ import { readOwner, verifyStorage } from "../storage.ts";
 
 export type Identity = {
   readonly id: NodeId;
-  /** The names of the ids 1, 2, … Empty for a member that joined later. */
+  /** The host names of the initial members, in the order of their ids. Empty for a member that joined later. */
   readonly founders: readonly string[];
-  /** False for a folder of 0.9.0. Its list is recorded once it has worked, so that a mistake can be undone. */
+  /**
+   * False if the list of founders is not on disk yet, as in a folder of release 0.9.0. It is then recorded only after
+   * the group has worked with it, so that a wrong list can still be corrected.
+   */
   readonly isRecorded: boolean;
-  /** Raft has yet to format the folder. */
+  /** True if the folder is empty, and Raft still has to format it. */
   readonly isNew?: boolean;
 };
 
 export type Start = {
   readonly name: string;
   readonly folder: string;
-  /** Null with the option `join`. */
+  /** The host names in `options.members`, or null if the replica was started with `join`. */
   readonly members: readonly string[] | null;
-  /** Whether an empty folder founds the group. */
+  /** True if the group is being created, so that an empty folder may be formatted as an initial member. */
   readonly isFirst: boolean;
   readonly canChange: boolean;
 };
 
-/** The folder is sound, but this start does not fit it. The message names the remedy. */
+/** Thrown if the folder is intact, but does not match the replica's options. The message names the remedy. */
 export class MismatchError extends Error {}
 
 const FILE_NAME = "founders";
 const FOUNDERS = withVersion(1, listOf(TEXT));
 const REMEDY = "Restore that list and keep the disk. To change the group, use canChange and addMember or removeMember.";
 
-/** Rejects with MismatchError or UntrustedDiskError, and has then written nothing, or with DiskError. */
+/**
+ * Returns the member id and the list of founders for a folder, and records that list if necessary. Rejects with
+ * MismatchError or UntrustedDiskError before writing anything, or with DiskError.
+ */
 export async function identify(host: DiskHost, start: Start): Promise<Identity> {
   const { name, folder, members } = start;
   const id = await readOwner(host, folder);
@@ -62,7 +71,8 @@ export async function identify(host: DiskHost, start: Start): Promise<Identity> 
   }
   if (founders === null) {
     await checkCount(host, start, id, members.length);
-    // A member that is alone commits at once, and must not return to a larger group afterwards.
+    // Record the list later, unless it has only one member. That member commits at once by itself, and must not return
+    // to a larger group afterwards.
     if (members.length > 1) return { id, founders: members, isRecorded: false };
   } else if (!isSameGroup(members, founders, start)) {
     const lists = `${JSON.stringify(members)}, but the group was founded by ${JSON.stringify(founders)}`;
@@ -93,10 +103,13 @@ async function readFounders(host: DiskHost, folder: string): Promise<readonly st
   }
 }
 
-/** In a folder of 0.9.0, a snapshot has the number of members. A log only shows those that it happens to mention. */
+/**
+ * Checks the number of members against a folder of release 0.9.0, which has no list of founders. A snapshot gives the
+ * exact number. A log gives only a lower bound, from the ids that it mentions.
+ */
 async function checkCount(host: DiskHost, { folder }: Start, id: NodeId, count: number): Promise<void> {
   const stored = await verifyStorage(host, folder, id).catch((error: unknown) => {
-    // Raft meets the same damage next, and may be able to repair it.
+    // Skip the check. Raft will find the same damage when it opens the folder, and may be able to repair it.
     if (error instanceof UntrustedDiskError) return null;
     throw error;
   });

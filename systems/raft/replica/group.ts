@@ -1,6 +1,7 @@
 /**
- * Keeps one member in step with the roster of its group (roster.ts). The member answers the questions of other hosts,
- * completes changes while it leads, and finds out when it has been added or removed. Its own calls are in requests.ts.
+ * Keeps one replica in line with the roster, which is the intended membership of its group (roster.ts). The replica
+ * replies to other hosts' status queries, completes membership changes while it leads, and detects when it has been
+ * added or removed. requests.ts handles the changes that its own caller requests.
  */
 import type { Host } from "../../../sim/host.ts";
 import type { MembershipChange } from "../changes.ts";
@@ -16,27 +17,36 @@ import { hasLeft, type Roster, stepsTowards } from "./roster.ts";
 
 /** A member of a group, as `Replica.members` lists it. */
 export type ReplicaMember = {
-  /** The name of its host. */
+  /** The name of the member's host. */
   readonly name: string;
-  /** False until a member that was added or replaced has caught up. */
+  /** True if the member votes. It is false until a member that was added or replaced has caught up. */
   readonly isVoter: boolean;
 };
 
 export type GroupMember = MemberView & {
   readonly machine: Pick<Machine<unknown, unknown>, "id" | "roster">;
   readonly requests: Pick<Requests, "onReport" | "onOldMember">;
-  /** False while its folder could not open again after a change. */
+  /**
+   * False until the list of founders is stored in the folder. Without that list, the folder could not be reopened after
+   * a membership change.
+   */
   readonly isRecorded: boolean;
-  /** A note may have changed the member's status. This is called from a synchronous handler. */
+  /**
+   * Called after a membership message, which may have changed the replica's status. It is called from a synchronous
+   * handler.
+   */
   onChange(): void;
 };
 
-/** The observation "raft.roster": what a member has applied at `index`, whenever one of the two has changed. */
+/**
+ * The record of the observation "raft.roster": the roster and the configuration that a member has applied at `index`.
+ * It is published whenever either changes.
+ */
 export type RosterRecord = { readonly roster: Roster; readonly configuration: Configuration; readonly index: number };
 
 type Review = { readonly roster: Roster; readonly applied: Configuration; readonly isComplete: boolean };
 
-/** In a question that a member asks about itself. */
+/** The `survey` number of a query that belongs to no membership call, because the member asks about its own id. */
 const NO_SURVEY = 0;
 
 export class Group implements PortOwner {
@@ -45,14 +55,19 @@ export class Group implements PortOwner {
   readonly #host: Host;
   readonly #settings: Settings;
   readonly #member: GroupMember;
-  /** The names from greetings. The roster of a member that lags may lack them. */
+  /**
+   * The host name of each member id that has sent a greeting. A lagging member's roster may not have these members yet.
+   */
   readonly #greeted: Map<NodeId, string> = new Map();
   #waiting: { readonly ticket: number; readonly onId: (id: NodeId) => void } | null = null;
-  /** The founders that have not yet confirmed that this one's id is unused; null once one has denied it. */
+  /**
+   * The other founders that have not yet confirmed that this member's id is unused. Null once any host has shown that
+   * it may be in use.
+   */
   #unconfirmed: Set<string> | null = new Set();
   #review: Review | null = null;
   #isStepDue = false;
-  /** When it last knew a leader, or asked whether it has been removed. */
+  /** The time at which this member last knew a leader, or last asked its peers whether it has been removed. */
   #certainUs: number;
 
   constructor(host: Host, settings: Settings, member: GroupMember) {
@@ -74,7 +89,7 @@ export class Group implements PortOwner {
     if (node === null) return [];
     const configuration = node.appliedConfiguration;
     const members = new Map<string, ReplicaMember>();
-    // A successor comes after its predecessor, and takes its place in the list.
+    // A replacement follows the member that it replaces in the roster, so it overwrites that member's entry here.
     for (const { id, name, isLeaving } of machine.roster.seats) {
       const votes = isVoter(configuration, id);
       if (votes || !isLeaving) members.set(name, { name, isVoter: votes });
@@ -82,7 +97,10 @@ export class Group implements PortOwner {
     return [...members.values()];
   }
 
-  /** Opens the port until a leader gives this process an id. `onId` is called from a synchronous handler. */
+  /**
+   * Opens the port, and waits for a leader to assign this process a member id. `onId` is then called from a synchronous
+   * handler.
+   */
   awaitId(onId: (id: NodeId) => void): void {
     const { random } = this.#host;
     this.#waiting = { ticket: random.uint32() * 0x1_0000 + random.between(1, 0xffff), onId };
@@ -90,15 +108,16 @@ export class Group implements PortOwner {
   }
 
   /**
-   * For a founder that has just formatted its disk, with a muted port. `isClusterFirst` may have been set by mistake
-   * after the disk was lost. Resolves with true if a member that is up remembers the id, and otherwise unmutes the port.
+   * Asks the other founders whether this founder's id was used before, because `isClusterFirst` may have been set by
+   * mistake after a disk was lost. Call it after formatting the disk, while the port is muted. Resolves with true if a
+   * running member remembers the id, and otherwise unmutes the port.
    */
   async isIdUsed(node: RaftNode, founders: readonly string[]): Promise<boolean> {
     const { name, clock, timers } = this.#host;
     const { heartbeatUs, electionTimeoutUsMax } = this.#settings.raft;
     const deadlineUs = clock.monotonicUs() + electionTimeoutUsMax;
     this.#unconfirmed = new Set(founders.filter((founder) => founder !== name));
-    // A sole founder has no member to ask, so it listens for a greeting until it elects itself.
+    // A sole founder has no peer to ask, so it waits for a greeting from an existing group until it elects itself.
     for (; node.term === 0 && this.#member.obstacle === null; await timers.sleep(heartbeatUs)) {
       if (this.#unconfirmed === null) return true;
       if (clock.monotonicUs() >= deadlineUs || (this.#unconfirmed.size === 0 && founders.length > 1)) break;
@@ -118,14 +137,16 @@ export class Group implements PortOwner {
   onNote(note: Note): void {
     const { id, roster } = this.#member.machine;
     if (note.kind === "question") {
-      // The first change waits for every founder's report, so none is still muted when greetings begin.
+      // Reply to a membership call only when this member is ready for changes. The first change waits for every
+      // founder's report, so no founder is still muted when greetings begin.
       const isReady = this.#member.isRecorded && !this.port.isMuted;
       if (isReady || note.survey === NO_SURVEY) this.port.sendNote(note.name, this.reportFor(note));
     } else if (note.kind === "report") {
       this.#member.requests.onReport(note);
       if (note.isIdUsed) this.#unconfirmed = null;
       this.#unconfirmed?.delete(note.name);
-      // A host that a call wants to add may belong to another group, whose ids mean nothing here.
+      // Believe a report of this member's removal only from a known host. A host that a call wants to add may belong to
+      // another group, whose ids mean nothing here.
       if (id !== 0 && note.removed === id && this.#acquaintances(roster).has(note.name)) this.isRemoved = true;
     } else {
       this.#greeted.set(note.id, note.name);
@@ -156,7 +177,10 @@ export class Group implements PortOwner {
     return new Set([...seats.map(({ name }) => name), ...this.#settings.contacts, ...this.#greeted.values()]);
   }
 
-  /** To be called after each input of the node. */
+  /**
+   * Called after each input of the Raft node. It detects this member's removal, and on a leader it schedules the next
+   * step of a pending membership change.
+   */
   follow(node: RaftNode): void {
     const { roster } = this.#member.machine;
     if (roster.version === 0 && !this.#settings.canChange) return;
@@ -171,7 +195,8 @@ export class Group implements PortOwner {
       this.#isStepDue = true;
       this.#host.timers.after(raft.heartbeatUs, () => this.#takeStep(node));
     }
-    // A leader sends nothing to a member that it has removed, so one that hears no leader has to ask.
+    // A leader sends nothing to a member that it has removed. A member that has had no leader for a while therefore
+    // asks its peers whether it was removed.
     const nowUs = this.#host.clock.monotonicUs();
     if (node.leader === 0 && nowUs < this.#certainUs + 2 * raft.electionTimeoutUsMax) return;
     this.#certainUs = nowUs;

@@ -1,8 +1,10 @@
 /**
- * What a replica's group replicates: the user's state, and the roster.
+ * The state machine of a replica. It contains the user's state and the roster, which is the group's intended
+ * membership.
  *
- * A command is JSON. An entry with a roster begins with the version of its format instead, on which a member of 0.9.0
- * stops before it calls `apply`. From the first change on, a snapshot has MAGIC and the roster before the user's bytes.
+ * A command entry is JSON. A roster entry begins with its format's version byte instead, on which a member of release
+ * 0.9.0 stops before it calls `apply`. From the first membership change on, a snapshot has `MAGIC` and the roster
+ * before the user's bytes.
  */
 import { ByteReader, concatenate } from "../../kit/bytes.ts";
 import { copyOfBytes, demand } from "../../kit/demands.ts";
@@ -27,7 +29,7 @@ const MAGIC = Uint8Array.from("\0seedbed/raft roster\0", (character) => characte
 export class Machine<State, Command> implements StateMachine {
   state: State;
   roster: Roster = firstRoster([]);
-  /** The id of this member's disk; 0 while it has none. */
+  /** This member's Raft id, which belongs to its disk. It is 0 while the member has none. */
   id: NodeId = 0;
   readonly #definition: Definition<State, Command>;
   readonly #codec: StateCodec<State>;
@@ -35,15 +37,15 @@ export class Machine<State, Command> implements StateMachine {
   readonly #encoder = new TextEncoder();
   readonly #decoder = new TextDecoder();
 
-  /** Throws if the first state cannot be stored. */
+  /** Creates the initial state. Throws if that state cannot be serialized. */
   constructor(definition: Definition<State, Command>, calls: Calls) {
     this.#definition = definition;
     this.#codec = definition.stateCodec ?? jsonState();
     this.#calls = calls;
     const first = definition.initial();
     demand(typeof first === "object", "the result of options.initial", "an object that apply can change", first);
-    // Through the codec, so that a state that cannot be stored fails at the first boot and not at the first snapshot.
-    // As plain JSON by default, in which an object that `initial` uses twice becomes two.
+    // Encode and decode the initial state, so that a state that cannot be stored fails at the first boot and not at the
+    // first snapshot. The default is plain JSON, in which an object that `initial` uses twice becomes two objects.
     this.state =
       definition.stateCodec === undefined ? JSON.parse(toJson(first)) : this.#codec.decode(this.#encode(first));
   }
@@ -52,7 +54,10 @@ export class Machine<State, Command> implements StateMachine {
     return this.#calls.submit((number) => this.#encoder.encode(toJson({ from: this.id, number, command })));
   }
 
-  /** Resolves with false if another change came first. */
+  /**
+   * Proposes the next version of the roster. Resolves with true if it took effect, or with false if another change was
+   * committed first.
+   */
   submitRoster(roster: Roster, timeoutUs: number): Promise<boolean> {
     return this.#calls.submit((number) => encode(ROSTER_ENTRY, { from: this.id, number, roster }), timeoutUs);
   }
@@ -64,7 +69,8 @@ export class Machine<State, Command> implements StateMachine {
       const result = this.#definition.apply(this.state, command);
       if (from === this.id) this.#calls.finish(number, () => result);
     } catch (error) {
-      // Every member throws alike. A crash would repeat at each boot, because the command stays in the log.
+      // Pass the error to the caller instead of crashing. Every member gets the same error, and a crash would repeat at
+      // each boot, because the command stays in the log.
       if (from === this.id)
         this.#calls.finish(number, () => {
           throw error;
@@ -83,7 +89,8 @@ export class Machine<State, Command> implements StateMachine {
   snapshot(): readonly Uint8Array[] {
     try {
       const bytes = this.#encode(this.state);
-      // A snapshot replaces the log, so one that the codec cannot read would stop every later boot.
+      // Check that the user's codec can decode its own output. A snapshot replaces the log, so an unreadable snapshot
+      // would make every later boot fail.
       this.#definition.stateCodec?.decode(bytes.slice());
       const isPlain = this.roster.version === 0 && !hasMagic(bytes);
       return isPlain ? [bytes] : [MAGIC, encode(STORED_ROSTER, this.roster), bytes];

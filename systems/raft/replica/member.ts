@@ -1,4 +1,7 @@
-/** The life of one member: it finds its identity or waits for one, runs a Raft node, and stops. */
+/**
+ * The life cycle of one replica: it reads its member id from disk or waits to be assigned one, runs a Raft node, and
+ * shuts down.
+ */
 import { DiskError, type Host } from "../../../sim/host.ts";
 import { releaseFolder } from "../../kit/demands.ts";
 import { type DiskHost, orExit } from "../../kit/files.ts";
@@ -20,7 +23,9 @@ import { firstRoster } from "./roster.ts";
 const STOPPED = "This replica has been stopped.";
 const REMOVED = "This member has been removed. To add it again, start it with an empty folder and the option join.";
 const HOW_TO_JOIN = "Start it with the option join, and call addMember or replaceMember on a member with canChange.";
-/** How often in a heartbeat interval a member that stops looks whether it may go. */
+/**
+ * Number of times per heartbeat interval that a stopping member checks whether its handover and its calls are complete.
+ */
 const STOP_TICKS = 5;
 
 export class Member<State, Command> implements GroupMember, Requester {
@@ -34,9 +39,9 @@ export class Member<State, Command> implements GroupMember, Requester {
   readonly #host: Host;
   readonly #settings: Settings;
   readonly #storageHost: DiskHost;
-  /** Why it has no node. */
+  /** The role and the problem that `status` reports while the replica has no Raft node. */
   #absence: { readonly role: "waiting" | "refused"; readonly problem: string };
-  /** The work on the folder that goes on after `start`. */
+  /** The background work on the folder that continues after `start`, such as joining a group. Shutdown waits for it. */
   #background: Promise<void> | null = null;
   #stopped: Promise<void> | null = null;
   #isClosed = false;
@@ -50,7 +55,8 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.group = new Group(host, settings, this);
     this.requests = new Requests(host, settings, this);
     this.notices = new Notices(host, () => this.status());
-    // A write waits for as long as the disk is full, but `stop` must not.
+    // Writes wait while the disk is full. This `sleep` rejects once the replica is closed, so that `stop` does not wait
+    // forever.
     const sleep = (delayUs: number): Promise<void> =>
       this.#isClosed ? Promise.reject(new AbandonedError("ENOSPC", "the disk is full")) : host.timers.sleep(delayUs);
     const timers: DiskHost["timers"] = { after: (...given) => host.timers.after(...given), sleep };
@@ -133,7 +139,10 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.#absence = { role: "refused", problem: `This member stays out of the cluster. ${reason}` };
   }
 
-  /** The folder stays as it is until the group has given this process a new id, at an operator's request. */
+  /**
+   * Waits to be added to the group. The folder stays unchanged until an operator's call has assigned this process a new
+   * member id.
+   */
   #wait(reason: string): void {
     const { name, timers } = this.#host;
     const remedy = `Call addMember("${name}") on a member, or replaceMember("${name}") if the group has that name.`;
@@ -157,7 +166,10 @@ export class Member<State, Command> implements GroupMember, Requester {
     await this.#boot({ id, founders: [], isRecorded: true, isNew: true });
   }
 
-  /** The folder holds nothing yet, because the node has neither heard another nor begun a term. */
+  /**
+   * If a new founder's id turns out to be in use, erases the folder and waits to be added again. Nothing is lost,
+   * because the node has neither received a Raft message nor started a term.
+   */
   async #withdrawIfIdUsed(founders: readonly string[]): Promise<void> {
     const { node } = this;
     if (node === null || !(await this.group.isIdUsed(node, founders))) return;
@@ -172,7 +184,10 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.onChange();
   }
 
-  /** A confirmed read shows that the group works with this list. */
+  /**
+   * Records the list of founders once a linearizable read has succeeded, which shows that the group works with that
+   * list.
+   */
   async #recordOnceProven(founders: readonly string[]): Promise<void> {
     while (this.obstacle === null && !this.isRecorded) {
       if (!(await this.calls.read(() => true).catch(() => false))) continue;
@@ -186,13 +201,17 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.#background = orExit(this.#host, () => work().catch((error: unknown) => this.#ignoreIfClosed(error)));
   }
 
-  /** The next start recovers from a failed write, as it does from a crash. */
+  /**
+   * Rethrows the error, unless it is a disk error during shutdown. The next start recovers from a failed write as it
+   * does from a crash.
+   */
   #ignoreIfClosed(error: unknown): void {
     if (!(this.#isClosed && error instanceof DiskError)) throw error;
   }
 
   stop(): Promise<void> {
-    // The caller may be `apply` or a query, inside an input of the node.
+    // Shut down in a later event, because the caller may be `apply` or a query, which run while the node processes an
+    // input.
     this.#stopped ??= this.#host.timers.sleep(0).then(() => this.#shutDown());
     this.notices.update();
     return this.#stopped;
@@ -203,12 +222,13 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.#isClosed = true;
     this.calls.abandonAll(STOPPED);
     this.notices.update();
-    // A member that is joining gets its node in the background.
+    // A joining member creates its node in the background, so wait for that before closing the node.
     if (this.node === null) await this.#background;
     await this.node?.close().catch((error: unknown) => this.#ignoreIfClosed(error));
     await this.#background;
     this.group.port.close();
-    // The program may exit next, so every call has to settle first. A change notices the stop at its next poll.
+    // Wait until every call has settled, because the program may exit next. A pending membership change notices the
+    // stop at its next poll.
     await this.#host.timers.sleep(2 * this.#settings.raft.heartbeatUs);
     this.calls.usage.hasStopped = true;
     releaseFolder(this.#host, this.#settings.folder);
@@ -216,7 +236,10 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.notices.deliver();
   }
 
-  /** Waits until another member leads and the open calls have ended, but only as long as two transfers can take. */
+  /**
+   * Transfers the leadership if this member has it. Waits until another member leads and the pending calls have ended,
+   * but for at most two election timeouts.
+   */
   async #handOver(node: RaftNode): Promise<void> {
     const { clock, timers } = this.#host;
     const { heartbeatUs, electionTimeoutUsMax } = this.#settings.raft;
@@ -226,13 +249,16 @@ export class Member<State, Command> implements GroupMember, Requester {
       const heir = this.#heirOf(node);
       if (heir !== undefined && !node.isTransferring) node.transferLeadership(heir);
       hasLed ||= heir !== undefined;
-      // The heir may need this member's vote.
+      // Keep running until a new leader is known, because the successor may need this member's vote.
       const isVacant = hasLed && (node.isLeader || node.leader === 0);
       if (!isVacant && (this.calls.isEmpty || node.leader === 0)) return;
     }
   }
 
-  /** Of the other voters, the one with the longest log among those that respond. Undefined unless this member leads. */
+  /**
+   * Chooses the target of a leadership transfer: the other voter with the longest log, preferring those that have
+   * responded recently. Returns undefined if this member does not lead, or is the only voter.
+   */
   #heirOf({ matches, configuration }: RaftNode): NodeId | undefined {
     const rankOf = (id: NodeId): number => Number(this.group.port.isHeard(id));
     const voters = (matches ?? []).filter(({ node }) => configuration.voters.includes(node));

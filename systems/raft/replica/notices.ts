@@ -1,21 +1,26 @@
-/** Delivers a replica's status to its listeners, in events of their own, so that a listener may call the replica. */
+/**
+ * Notifies a replica's listeners of its status. Listeners run in separate events, so that they may call the replica.
+ */
 import type { Host } from "../../../sim/host.ts";
 import { demand } from "../../kit/demands.ts";
 
-/** What a member knows of itself and its group. */
+/** A replica's current view of itself and its group. */
 export type ReplicaStatus = {
   /**
-   * A "learner" has been added, and does not vote yet. The last four roles serve no calls: a member that is "waiting"
-   * can be added or replaced, and one that is "refused" cannot use its disk with these options.
+   * The member's role. A "learner" has been added, but does not vote yet. In the last four roles, the member serves no
+   * calls: a "waiting" member can be added or replaced, and a "refused" member cannot use its disk with these options.
    */
   readonly role: "leader" | "follower" | "learner" | "waiting" | "refused" | "removed" | "stopped";
-  /** The name of the leader, as far as this member knows. A leader that is cut off may not know of its successor. */
+  /**
+   * The host name of the leader, or null if this member knows none. A leader that is cut off may not know of its
+   * successor.
+   */
   readonly leader: string | null;
-  /** Raft's term, which has at most one leader. */
+  /** This member's current Raft term. Each term has at most one leader. */
   readonly term: number;
   /** The index of the last log entry that this member has applied. Some entries are not commands. */
   readonly applied: number;
-  /** Why this member serves no calls, with the remedy; null if it does. */
+  /** The reason why this member serves no calls, with the remedy, or null if it is serving. */
   readonly problem: string | null;
 };
 
@@ -43,21 +48,22 @@ export class Notices {
     return () => void this.#subscriptions.delete(subscription);
   }
 
-  /** To be called whenever the status may have changed. */
+  /** Queues a notification if the status has changed. Call it whenever that may have happened. */
   update(): void {
     if (this.#subscriptions.size === 0) return;
     const status = this.#statusOf();
     if (isAlike(status, this.#last!) && status.applied === this.#last!.applied) return;
     this.#last = status;
     for (const { pending } of this.#subscriptions) {
-      // Only progress is merged. A listener must see a leadership that was lost and won again.
+      // Merge notifications only if just `applied` differs. A listener must see a leadership that was lost and won
+      // again.
       if (pending.length > 0 && isAlike(status, pending.at(-1)!)) pending.pop();
       pending.push(status);
     }
     this.#schedule();
   }
 
-  /** Not to be called from a synchronous handler. */
+  /** Calls the listeners with their queued notifications. Do not call this from a synchronous handler. */
   deliver(): void {
     const report = (error: unknown): void => {
       const text = error instanceof Error ? error.message : "It threw a value that is not an Error.";

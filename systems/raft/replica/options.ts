@@ -8,50 +8,51 @@ import { jsonState, type StateCodec } from "../replica-json.ts";
 /** The options of `startReplica`. */
 export type ReplicaOptions<State, Command, Result> = {
   /**
-   * The host names of the members that found the group, in the same order on each and at every boot, also after the
-   * group has changed. A member stays out if the list contradicts its disk.
+   * The host names of the group's initial members. The list must be the same, in the same order, on each of them and at
+   * every boot, even after membership changes. A member stays out of the group if the list contradicts its disk.
    */
   readonly members: readonly string[];
   /**
-   * Allows `addMember`, `removeMember` and `replaceMember`. A member whose disk is lost or damaged then waits to be
-   * replaced. It needs `hasPreVote` and `hasCheckQuorum`, and excludes `hasRepair`. Default: false.
+   * Enables `addMember`, `removeMember` and `replaceMember`. A member whose disk is lost or damaged then waits to be
+   * replaced. It requires `hasPreVote` and `hasCheckQuorum`, and cannot be combined with `hasRepair`. Default: false.
    */
   readonly canChange?: boolean;
-  /** The port on which the members talk to each other. */
+  /** The port for traffic between the members. It is the same on every member. */
   readonly port: number;
-  /** Returns the first state: an object or array of JSON data, unless `stateCodec` is given. */
+  /** Returns the initial state: an object or array of JSON data, unless `stateCodec` is given. */
   readonly initial: () => State;
   /**
-   * Changes the state in place, and returns a result. It must be synchronous and depend on nothing but its arguments:
-   * put times and random values in the command. Changes that it made before a throw stay, so validate first.
+   * Applies a command by changing the state in place, and returns a result. It must be synchronous and deterministic,
+   * so put times and random values in the command. If it throws, its earlier changes remain, so validate the command
+   * first.
    */
   readonly apply: (state: State, command: Command) => Result;
   /**
-   * For a state that is not JSON data. A decoded state must behave like its original. The default codec also keeps
-   * objects that `apply` has put in several places, objects without a prototype, `undefined` and -0.
+   * Serializes a state that is not JSON data. A decoded state must behave like its original. Beyond JSON, the default
+   * codec preserves objects that `apply` has put in several places, objects without a prototype, `undefined` and -0.
    */
   readonly stateCodec?: StateCodec<State>;
-  /** How long `submit`, `read` and a change of the group keep trying. Default: 5 s. */
+  /** How long `submit`, `read` and membership changes keep retrying before they reject. Default: 5 s. */
   readonly timeoutUs?: number;
   /**
-   * A folder right below the root of the host's disk. Default: "/raft". Two groups on one host need different folders
-   * and ports.
+   * The folder of the replica's files, directly below the root of the host's disk. Default: "/raft". Two groups on one
+   * host need different folders and ports.
    */
   readonly folder?: string;
-  /** Overrides REPLICA_DEFAULTS. */
+  /** Raft options that override `REPLICA_DEFAULTS`. */
   readonly raft?: Partial<RaftOptions>;
 };
 
 /** The options of `startReplica` for a member that is added to a running group. They imply `canChange`. */
 export type JoinOptions<State, Command, Result> = Omit<ReplicaOptions<State, Command, Result>, "members"> & {
   /**
-   * The host names of some members. An empty disk waits until a group that has one of them adds it. Later boots may
-   * keep this option.
+   * The host names of some current members. A host with an empty disk waits until it is added by a group that contains
+   * one of them. Later boots may keep this option.
    */
   readonly join: readonly string[];
 };
 
-/** The protocol options of `startReplica`. The transport "connections" is TCP. */
+/** The default Raft options of `startReplica`. The transport "connections" is TCP. */
 export const REPLICA_DEFAULTS: RaftOptions = {
   ...RAFT_DEFAULTS,
   transport: "connections",
@@ -65,11 +66,11 @@ export const REPLICA_DEFAULTS: RaftOptions = {
   segmentBytes: 4_194_304,
 };
 
-/** The validated options, apart from those of the state machine. */
+/** The validated options of a replica, without those that define its state machine. */
 export type Settings = {
-  /** Null with the option `join`. */
+  /** The host names in `options.members`, or null if the replica was started with `join`. */
   readonly members: readonly string[] | null;
-  /** The names in `members` or `join`. */
+  /** The host names in `options.members` or `options.join`, whichever was given. */
   readonly contacts: readonly string[];
   readonly canChange: boolean;
   readonly port: number;
@@ -78,11 +79,14 @@ export type Settings = {
   readonly raft: RaftOptions;
 };
 
-/** With these limits, a list of all members fits in a datagram. */
+/**
+ * Maximum number of members in a group that can change. With this limit and that on the length of names, a list of all
+ * members fits in a datagram.
+ */
 export const MEMBERS_MAX = 64;
 const NAME_LENGTH_MAX = 255;
 
-/** Throws RangeError for invalid options. */
+/** Validates the options of `startReplica`, and fills in the defaults. Throws RangeError for invalid options. */
 export function settingsOf<State, Command, Result>(
   host: Host,
   given: ReplicaOptions<State, Command, Result> | JoinOptions<State, Command, Result>,
@@ -125,7 +129,7 @@ function checkChangeable(what: string, names: readonly string[], raft: RaftOptio
   const count = names.length;
   demand(count >= 1 && count <= MEMBERS_MAX, what, `from 1 to ${MEMBERS_MAX} names`, count);
   for (const [i, name] of names.entries()) demandName(`${what}[${i}]`, name);
-  // Without these two, a removed member would depose each leader.
+  // Without PreVote and CheckQuorum, a removed member would keep deposing the leader.
   demand(raft.hasPreVote, "raft.hasPreVote", "true in a group that can change", false);
   demand(raft.hasCheckQuorum, "raft.hasCheckQuorum", "true in a group that can change", false);
   demand(!raft.hasRepair, "raft.hasRepair", "false in a group that can change, which has replaceMember", true);

@@ -1,9 +1,10 @@
 /**
- * A replica's port. It has one route to each host name, for Raft's messages and for notes between hosts.
+ * A replica's network port. It addresses hosts by name, and carries Raft's messages as well as notes, which are the
+ * messages of the membership protocol.
  *
- * Members of 0.9.0 drop a connection at a message of an unknown kind. So a note travels as a forwarded command for
- * node 0, which they ignore. They do reply to a read with the context 0, which no real read has, and later versions
- * do not: that distinguishes an old member from one that is down.
+ * Members of release 0.9.0 drop a connection that carries a message of an unknown kind. A note is therefore sent as a
+ * forwarded command for node 0, which they ignore. They do reply to a read request with the context 0, which no real
+ * read uses, and later releases do not. That distinguishes an old member from a member that is down.
  */
 import type { Address, Host, Timer } from "../../../sim/host.ts";
 import { DecodeError } from "../../kit/decode-error.ts";
@@ -15,23 +16,32 @@ import type { Message, NodeId } from "../message.ts";
 import { datagramTransport, type Transport } from "../transport.ts";
 import type { Settings } from "./options.ts";
 
-/** The id is 0 while the sender waits to be added. */
+/** The host name and member id of a note's sender. The id is 0 while the sender waits to be added. */
 type Sender = { readonly name: string; readonly id: NodeId };
 
-/** Lets a member reply to one that it has not read of yet, and gives the holder of `ticket` the id `to`. */
+/**
+ * Introduces the sender, so that a member whose roster lacks the sender can reply to it. It also assigns the member id
+ * `to` to the waiting process that holds `ticket`.
+ */
 export type Greeting = Sender & { readonly kind: "greeting"; readonly to: NodeId; readonly ticket: number };
 
-/** The response to a question with the same `survey`. */
+/** A host's reply to a status query (a "question"). It echoes the query's `survey` number. */
 export type Report = Sender & {
   readonly kind: "report";
   readonly survey: number;
   readonly canChange: boolean;
-  /** Both are only meaningful while the sender waits to be added. */
+  /**
+   * The random number that identifies a process that waits to be added. Like `contacts`, the hosts that it wants to
+   * join, it is meaningful only while the sender waits.
+   */
   readonly ticket: number;
   readonly contacts: readonly string[];
-  /** The id in the question if that member has left the group, and otherwise 0. */
+  /** The member id of the host that sent the query, if that member has left the group. Otherwise 0. */
   readonly removed: NodeId;
-  /** Whether the sender is sure that some disk has already taken part under the id in the question. */
+  /**
+   * True if the sender knows that some disk has already participated under the id in the query, or that the group has
+   * changed before.
+   */
   readonly isIdUsed: boolean;
 };
 
@@ -39,9 +49,12 @@ export type Note = Greeting | Report | (Sender & { readonly kind: "question"; re
 
 export type PortOwner = {
   nameOf(id: NodeId): string | undefined;
-  /** Null in a group in which all names are known. */
+  /**
+   * Returns the greeting that introduces this member to the member `id`. Returns null if the group has never changed,
+   * since all names are then known.
+   */
   greetingFor(id: NodeId): Greeting | null;
-  /** These two are called from synchronous handlers. */
+  /** Called for each received membership message. Like `onOldMember`, it is called from a synchronous handler. */
   onNote(note: Note): void;
   onOldMember(id: NodeId): void;
 };
@@ -63,16 +76,18 @@ const NOTE = withVersion(
     },
   }),
 );
-/** After this long, the connections to hosts outside of the group are closed. */
+/** Delay after which connections to hosts outside the group are closed. */
 const STRANGER_US = 5_000_000;
 
 export class Port {
-  /** While this is true, only notes pass. */
+  /** While this is true, Raft messages are dropped in both directions, and only membership messages (notes) pass. */
   isMuted = false;
   readonly #host: Host;
   readonly #settings: Settings;
   readonly #owner: PortOwner;
-  /** The transport knows each host by its index in this list. */
+  /**
+   * The host names that this port has sent to. The underlying transport identifies each host by its index in this list.
+   */
   readonly #routes: string[] = [];
   readonly #heardUs: Map<NodeId, number> = new Map();
   readonly #greetedUs: Map<NodeId, number> = new Map();
@@ -86,7 +101,10 @@ export class Port {
     this.#owner = owner;
   }
 
-  /** Throws NetError if the port is taken. It may be opened again after `close`. */
+  /**
+   * Opens the port, and returns the transport for Raft messages. Throws NetError if the port is in use. It may be
+   * called again after `close`.
+   */
   open(onMessage: (message: Message) => void): Transport {
     const { port, raft } = this.#settings;
     const connect = raft.transport === "datagrams" ? datagramTransport : connectionTransport;
@@ -116,7 +134,7 @@ export class Port {
     this.#transport = null;
   }
 
-  /** Whether this member has sent a message within the last two heartbeat intervals. */
+  /** Returns true if a Raft message from the member `id` has arrived within the last two heartbeat intervals. */
   isHeard(id: NodeId): boolean {
     return this.#isRecent(this.#heardUs.get(id));
   }
@@ -129,7 +147,7 @@ export class Port {
     this.#sendTo(name, { kind: "forward", from: 0, to: 0, term: 0, context: 0, data: encode(NOTE, note) });
   }
 
-  /** A member of 0.9.0 replies, which leads to `onOldMember`. */
+  /** Sends a probe to which only a member of release 0.9.0 replies. Such a reply causes a call of `onOldMember`. */
   probeVersion(from: NodeId, { id: to, name }: Sender): void {
     this.#sendTo(name, { kind: "read-index", from, to, term: 0, context: 0 });
   }
@@ -145,7 +163,10 @@ export class Port {
     }
   }
 
-  /** A member that joined greets first. Any other unknown id is of a group that was founded with a longer list. */
+  /**
+   * Returns true if the sender's id is unknown. A member that has joined sends a greeting first, so an unknown id
+   * belongs to a group that was founded with a longer list of members.
+   */
   #isFromStranger({ from }: Message): boolean {
     return this.#owner.nameOf(from) === undefined;
   }
@@ -163,7 +184,7 @@ export class Port {
     const { to } = message;
     const name = this.#owner.nameOf(to);
     if (name === undefined || this.isMuted) return;
-    // A member that is silent may lack this one's name, or its own id.
+    // Send a greeting first if the receiver has been silent, because it may not know this member's name or its own id.
     const greeting = this.isHeard(to) || this.#isRecent(this.#greetedUs.get(to)) ? null : this.#owner.greetingFor(to);
     if (greeting !== null) {
       this.#greetedUs.set(to, this.#host.clock.monotonicUs());

@@ -1,6 +1,6 @@
 /**
- * Carries out the calls that change the group. A call asks the hosts for their reports at each heartbeat, and does what
- * `decide` says, until this member has applied the whole change.
+ * Carries out `addMember`, `removeMember` and `replaceMember`. At each heartbeat interval, a call queries the hosts for
+ * their status and follows the decision of `decide`, until this member has applied the whole change.
  */
 import type { Host } from "../../../sim/host.ts";
 import { type Calls, type MemberView, ReplicaError } from "./calls.ts";
@@ -21,7 +21,7 @@ export type Requester = MemberView & {
   };
 };
 
-/** The questions of one call about one version of the roster. */
+/** One call's status queries to the hosts, with their replies. A new survey starts whenever the roster changes. */
 type Survey = {
   readonly number: number;
   readonly roster: Roster;
@@ -35,7 +35,7 @@ export class Requests {
   readonly #host: Host;
   readonly #settings: Settings;
   readonly #member: Requester;
-  /** The present survey of each open call. */
+  /** The current survey (round of status queries) of each pending membership call. */
   readonly #surveys: Set<Survey> = new Set();
 
   constructor(host: Host, settings: Settings, member: Requester) {
@@ -52,7 +52,7 @@ export class Requests {
     for (const { reports } of this.#surveys) reports.set(name, "old");
   }
 
-  /** Resolves once this member has applied the whole change. */
+  /** Adds, removes or replaces a member. Resolves once this member has applied the whole change. */
   async change(request: Request): Promise<void> {
     demandName("name", request.name);
     const { canChange, timeoutUs } = this.#settings;
@@ -61,14 +61,15 @@ export class Requests {
       await this.#host.timers.sleep(0);
       throw new ReplicaError("refused", "This member was started without the option canChange.");
     }
-    // After this read, the member has applied every change that was decided before the call.
+    // After this linearizable read, the member has applied every change that was decided before the call.
     await this.#member.calls.read(() => null);
     if (this.#surveys.size >= REQUESTS_MAX)
       throw new ReplicaError("unavailable", `${REQUESTS_MAX} changes are waiting at this member.`);
     try {
       await this.#carryOut(request, deadlineUs);
     } catch (error) {
-      // A member that removes itself may learn of the result only from the others.
+      // A member that removes itself may never apply the change, and learn of its removal only from its peers. That
+      // counts as success.
       const isOwnRemoval = request.kind === "remove" && request.name === this.#host.name;
       if (!(error instanceof ReplicaError && isOwnRemoval && this.#member.group.isRemoved)) throw error;
     }

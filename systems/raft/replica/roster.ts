@@ -1,9 +1,10 @@
 /**
- * The roster says who should be in a group, and Raft's configuration says who is. One log entry replaces the roster,
- * which decides a change. Each leader then moves the configuration towards it, so no crash leaves a change half done.
+ * The roster is the intended membership of a group, whereas Raft's configuration is the current membership. A change is
+ * decided by one log entry, which replaces the roster. Each leader then moves the configuration towards the roster, so
+ * no crash leaves a change half done.
  *
- * An id is given out once, to the ticket of one waiting process. A ticket is random and never stored, so a disk that
- * is lost or damaged cannot get its id again.
+ * Each member id is assigned once, to the ticket of one waiting process. A ticket is a random number that the process
+ * never stores, so a host whose disk is lost or damaged cannot claim its old id again.
  */
 import { U16, U48 } from "../../kit/fixed-shapes.ts";
 import { FLAG, listOf, type Shape, struct, TEXT, UINT } from "../../kit/shape.ts";
@@ -11,21 +12,24 @@ import type { MembershipChange } from "../changes.ts";
 import { type Configuration, membersOf } from "../configuration.ts";
 import type { NodeId } from "../message.ts";
 
-/** The place of one disk in the group. */
+/** One member in the roster. A member is one disk, so a host that has lost its disk gets a new seat with a new id. */
 export type Seat = {
   readonly id: NodeId;
   readonly name: string;
-  /** 0 for a founder. */
+  /** The random number that identified the process to which this id was assigned, or 0 for an initial member. */
   readonly ticket: number;
-  /** It is being removed or replaced. This is never undone. */
+  /** True if the member is being removed or replaced. The flag is never cleared. */
   readonly isLeaving: boolean;
 };
 
 export type Roster = {
-  /** 0 until the first change. An entry takes effect only if it has the next version. */
+  /**
+   * The number of changes so far. A roster in the log takes effect only if its version is one above the current
+   * version.
+   */
   readonly version: number;
   readonly nextId: NodeId;
-  // Invariant: each name has at most one seat that is not leaving.
+  // The members. Invariant: each host name has at most one seat that is not leaving.
   readonly seats: readonly Seat[];
 };
 
@@ -40,10 +44,14 @@ export function firstRoster(founders: readonly string[]): Roster {
   return { version: 0, nextId: founders.length + 1, seats };
 }
 
-/** The seats, without those that have left. The roster and the configuration must be of the same log index. */
+/**
+ * Returns the roster's seats, without the leaving members that are already out of the configuration. The roster and the
+ * configuration must be from the same log index.
+ */
 export function presentSeats({ seats }: Roster, configuration: Configuration): readonly Seat[] {
   const members = membersOf(configuration);
-  // A member that joined knows no configuration until it has applied the first change.
+  // Keep all seats if the configuration is empty, which it is on a joining member until that has applied a
+  // configuration entry.
   return seats.filter(({ id, isLeaving }) => !isLeaving || members.length === 0 || members.includes(id));
 }
 
@@ -51,7 +59,10 @@ export function hasLeft(roster: Roster, configuration: Configuration, id: NodeId
   return id < roster.nextId && !presentSeats(roster, configuration).some((seat) => seat.id === id);
 }
 
-/** The next version, in which the present disk of `name` leaves, and the holder of `ticket`, if any, succeeds it. */
+/**
+ * Returns the next version of the roster, in which the current seat of the host `name` is marked as leaving. Unless
+ * `ticket` is null, the host also gets a new seat with the next id.
+ */
 export function nextRoster(roster: Roster, configuration: Configuration, name: string, ticket: number | null): Roster {
   const { version, nextId } = roster;
   const seats = presentSeats(roster, configuration).map((it) => (it.name === name ? { ...it, isLeaving: true } : it));
@@ -63,7 +74,10 @@ export function nextRoster(roster: Roster, configuration: Configuration, name: s
   };
 }
 
-/** The changes that bring the configuration closer to the roster. Raft may refuse some of them for now. */
+/**
+ * Returns the membership changes that would bring the configuration closer to the roster, in the order in which to try
+ * them. Raft may refuse some of them for now.
+ */
 export function stepsTowards({ seats }: Roster, configuration: Configuration): readonly MembershipChange[] {
   const members = membersOf(configuration);
   const staying = seats.filter(({ isLeaving }) => !isLeaving);
@@ -72,7 +86,7 @@ export function stepsTowards({ seats }: Roster, configuration: Configuration): r
   const replaced: NodeId[] = [];
   for (const { id, name } of staying) {
     if (configuration.voters.includes(id)) continue;
-    // A successor gets its vote in the step in which its predecessor loses it, so that no host has two.
+    // Promote a replacement in the same change that removes the member it replaces, so that no host has two votes.
     const remove = leaving.filter((other) => seats.some((seat) => seat.id === other && seat.name === name));
     replaced.push(...remove.filter((other) => configuration.voters.includes(other)));
     steps.push(members.includes(id) ? { promote: [id], remove } : { add: [id] });
