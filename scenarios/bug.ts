@@ -5,13 +5,13 @@ export type Difficulty = "easy" | "medium" | "hard";
 
 /** Where a bug comes from: its kind, then the reference. */
 export type BugSource =
-  /** It occurred in another project, whose issue, report or fixing commit is cited. */
+  /** The bug occurred in another project, whose issue, report or fixing commit is cited. */
   | `reported: ${string}`
-  /** It was inferred from another project's source code (model-labelled). No report is cited. */
+  /** The bug was inferred from another project's source code (model-labelled). No report is cited. */
   | `source code: ${string}`
-  /** It occurred in one of Seedbed's own systems. */
+  /** The bug occurred in one of Seedbed's own systems. */
   | `Seedbed: ${string}`
-  /** It was written for this catalogue. A reference names the rule that it breaks, not an occurrence. */
+  /** The bug was written for this catalogue. A reference names the rule that it breaks, not an occurrence. */
   | "invented"
   | `invented: ${string}`;
 
@@ -29,14 +29,17 @@ export type Bug = {
   readonly settings?: { readonly [name: string]: string };
   /** The properties that are expected to fail. */
   readonly checks: readonly string[];
-  /** It only wastes time or memory, so no obligation sees it, and its search has the design rules. */
+  /**
+   * True if the bug only wastes time or memory. It then violates no correctness property, so the search for it also
+   * enforces the design rules.
+   */
   readonly isWaste?: true;
   readonly difficulty: Difficulty;
   /** The rule for checks and workloads (1 to 10, in CONTRIBUTING.md) without which campaigns miss the bug. */
   readonly rule?: number;
 };
 
-/** What it takes to run a bug or a correct change. */
+/** The fields needed to run the patch of a catalogued bug or of a correct change. */
 export type Patch = Pick<Bug, "id" | "scenario" | "settings" | "isWaste"> & {
   readonly title?: string;
 };

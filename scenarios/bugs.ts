@@ -17,7 +17,7 @@ import { BUGS as supervisor } from "./supervisor/bugs/index.ts";
 import { BUGS as txn } from "./txn/bugs/index.ts";
 import { BUGS as organizer } from "./organizer/bugs/index.ts";
 
-/** By the name of the system's folder. `npm run layers` adds a new one. */
+/** The catalogued bugs, by the name of their system's folder. `npm run layers` adds the entry of a new system. */
 export const BUGS_BY_SYSTEM: { readonly [system: string]: readonly Bug[] } = {
   kv,
   etcd,
@@ -45,7 +45,7 @@ export function patchPath({ id }: Patch): string {
   return `scenarios/${system === undefined ? `${id.split("-")[0]}/correct-changes` : `${system}/bugs`}/${id}.patch`;
 }
 
-/** Throws RangeError with the list when there is no such bug. */
+/** Returns the catalogued bug with this id. Throws a RangeError that lists the known ids if there is none. */
 export function bugById(id: string): Bug {
   const bug = BUGS.find((other) => other.id === id);
   if (bug === undefined)

@@ -1,4 +1,7 @@
-/** How the main scenario of a core system reaches all that its narrow scenarios do. */
+/**
+ * Helpers that add features to a core system's main scenario, so that it covers everything that the system's
+ * specialized scenarios do. A feature is a Boolean setting that requires certain values of other settings.
+ */
 import type { FaultChains } from "../nemesis/draw/chains.ts";
 import { Part } from "../run/compose/part.ts";
 import { CORE_STORMS } from "../run/definition/storm-settings.ts";
@@ -8,15 +11,24 @@ import { COMMON_SETTINGS, type Setting, type Settings, type SettingsSpec } from 
 
 export type Feature = Extract<Setting, { readonly kind: "boolean" }>;
 
-/** The core's systems write at offsets and never call `append`, for which the default triggers wait. */
+/**
+ * The disk operations that can trigger a fault in the core systems. The default triggers wait for `append`, which these
+ * systems never call, because they write at offsets.
+ */
 export const CORE_DISK_POINTS: readonly string[] = ["sync", "sync-done", "write", "write-done"];
 
-/** A setting that is on in this share of the runs that allow it (run/definition/features.ts). */
+/**
+ * Defines a Boolean setting that is true in `truePerMillion` of the runs whose other settings can meet `requires`
+ * (run/definition/features.ts).
+ */
 export function feature(truePerMillion: number, about: string, requires: Feature["requires"] = {}): Feature {
   return { kind: "boolean", truePerMillion, inOlderRepros: false, requires, about };
 }
 
-/** For a scenario that has `healing: core` only with the feature of `outsiders`. */
+/**
+ * A `healing` setting that heals all nodes by default. Only the feature from `outsiders` selects "core", which leaves a
+ * minority down.
+ */
 export const HEALING_ALL = {
   kind: "choice",
   of: ["all"],
@@ -29,7 +41,10 @@ export function outsiders(perMillion: number, requires: Feature["requires"] = {}
   return feature(perMillion, about, { ...requires, healing: ["core"] });
 }
 
-/** Adds a variant of the feature `of`, which by itself heals all nodes. */
+/**
+ * Adds the feature `name`: a variant of the feature `of` in which a minority stays down after healing. By itself, `of`
+ * heals all nodes.
+ */
 export function withOutsiders(main: Scenario, variant: { name: string; of: string; perMillion: number }): Scenario {
   const { name, of, perMillion } = variant;
   const { requires } = main.settings![of] as Feature;
@@ -37,13 +52,16 @@ export function withOutsiders(main: Scenario, variant: { name: string; of: strin
   return scenario({ ...main, settings: { [name]: setting, ...main.settings } });
 }
 
-/** The same settings, for a scenario whose campaigns need not draw each of their values. */
+/** Returns the same settings, without the requirement that a campaign draws each of their values. */
 export function withoutCovering(settings: SettingsSpec = {}): SettingsSpec {
   const plain = (setting: Setting): Setting => ("isCovered" in setting ? { ...setting, isCovered: false } : setting);
   return Object.fromEntries(Object.entries(settings).map(([name, setting]) => [name, plain(setting)]));
 }
 
-/** The chains that a system cannot wait out. Each takes the place of most other faults, so their shares are small. */
+/**
+ * Returns the fault chains that outlast a system's timeouts: long partitions and, if a minority stays down after
+ * healing, abandoned transfers. Each replaces most other faults of its run, so their shares are small.
+ */
 export function lastingChains(
   settings: Settings,
   transfers: readonly string[],
@@ -53,15 +71,19 @@ export function lastingChains(
   return settings.healing === "core" ? { longCuts, abandoned: { transfers, perMillion: 200_000 } } : { longCuts };
 }
 
-/** Adds storms to a share of the seeds. Declaring `chaosUs` avoids long runs, which short timeouts make needless. */
+/**
+ * Adds storms (plans that repeat one combination of faults) to a share of the seeds. It declares `chaosUs` to avoid
+ * long runs, which the system's short timeouts make unnecessary.
+ */
 export function withStorms(main: Scenario): Scenario {
   const settings = { chaosUs: { ...COMMON_SETTINGS.chaosUs }, ...main.settings, storm: CORE_STORMS };
   return scenario({ ...main, settings, faults: { ...main.faults, storms: true } });
 }
 
 /**
- * `main`, but in the runs with the feature `name`, the programs, workload, faults and monitors of `other`, whose own
- * settings begin with `prefix`. The checks, floor and limits stay those of `main`, so `other` must fit them.
+ * Returns `main` with an added feature `name`. Runs with that feature use the programs, workload, faults and monitors
+ * of `other`, whose settings get the given `prefix`. The checks, floors and limits stay those of `main`, so `other`
+ * must satisfy them.
  */
 export function withOtherProgram(
   main: Scenario,

@@ -1,17 +1,20 @@
-/** The floors of the built-in scenarios. */
+/** The floors of the built-in scenarios: the minimum number of operations that a run must complete to pass. */
 import type { Floors } from "../run/scenario.ts";
 
-/** Long enough for a workload to get through its sparse stretches, in which a process is silent for seconds. */
+/**
+ * The maximum extra time for a run to complete its minimum of operations. It must outlast the sparse parts of a
+ * workload, in which a process is idle for seconds.
+ */
 const CATCH_UP_US_MAX = 30_000_000;
 
-/** A floor of completed operations, with healthy time to reach it if the faults left too little. */
+/** Requires `operationsMin` completed operations, and allows extra time without faults to reach that number. */
 export function floorsOf(operationsMin: number): Floors {
   return { operationsMin, catchUpUsMax: CATCH_UP_US_MAX };
 }
 
 /**
- * The counts that say whether an obligation with a time bound could have failed in this run, because its cause lasted
- * longer than the bound. A campaign adds them up, and `.ci/bounds` fails for a sum of zero.
+ * Returns a count of 1 or 0 for each time-bounded check: 1 if its cause lasted longer than the bound, so that the check
+ * could have failed in this run. A campaign sums the counts, and `.ci/bounds` fails if a sum is zero.
  */
 export function outlasted(bounds: { readonly [obligation: string]: boolean }): { readonly [name: string]: number } {
   return Object.fromEntries(Object.entries(bounds).map(([name, isMet]) => [`outlasted ${name}`, Number(isMet)]));

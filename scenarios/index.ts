@@ -19,7 +19,7 @@ import * as stack from "./stack/index.ts";
 import * as txn from "./txn/index.ts";
 import * as organizer from "./organizer/index.ts";
 
-/** `npm run layers` adds a new folder. */
+/** The scenario lists of all systems. `npm run layers` adds the entry of a new folder. */
 const SYSTEMS = [
   kv,
   etcd,

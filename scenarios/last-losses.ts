@@ -1,4 +1,7 @@
-/** Runs of the core that end with a loss of data, from which the system must recover without any help. */
+/**
+ * Features that end a core system's run with one last data loss on a node, from which the system must recover by
+ * itself.
+ */
 import type { FaultChains } from "../nemesis/draw/chains.ts";
 import { LOSSES, type Loss } from "../nemesis/draw/last-loss.ts";
 import type { Combination, Settings, SettingsSpec } from "../run/settings.ts";
@@ -12,10 +15,13 @@ const SETTING_NAMES: { readonly [loss in Loss]: string } = {
   wipe: "endsWithWipe",
 };
 
-/** The share of the runs, per million, for each loss that a system recovers from. */
+/** For each kind of data loss that a system recovers from, the share of runs (per million) that end with it. */
 export type LossShares = { readonly [loss in Loss]?: number };
 
-/** One feature for each loss. With `healing: core`, the node might only stay down. */
+/**
+ * Returns one Boolean setting for each kind of final data loss. Each requires `healing: all`, because with `healing:
+ * core` the node might simply stay down.
+ */
 export function lossFeatures(shares: LossShares): SettingsSpec {
   const losses = LOSSES.filter((loss) => shares[loss] !== undefined);
   return Object.fromEntries(
@@ -33,7 +39,10 @@ export function lastLoss(settings: Settings): FaultChains {
   return loss === undefined ? {} : { lastLoss: loss };
 }
 
-/** For `covers`: each loss in each mode, which is a combination of the settings that select other code. */
+/**
+ * Returns the combinations of settings that a campaign must cover (`covers`): each kind of loss in each mode. A mode is
+ * a combination of settings that selects different code.
+ */
 export function lossesInModes(losses: readonly Loss[], modes: readonly Combination[]): Combination[] {
   return losses.flatMap((loss) => modes.map((mode) => ({ ...mode, [SETTING_NAMES[loss]]: [true] })));
 }

@@ -4,22 +4,25 @@ import type { Scenario } from "../run/scenario.ts";
 export type Listing = {
   readonly name: string;
   readonly title: string;
-  /** False: it runs only by name, or with --all. */
+  /** Whether the scenario runs by default. If false, it runs only when named, or with --all. */
   readonly default: boolean;
 };
 
-/** Names the older build of Seedbed from which the scenarios of upgrades begin. */
+/** The environment variable that names the older build of Seedbed from which upgrade scenarios start. */
 export const OLD_BUILD = "SEEDBED_OLD_BUILD";
 
 export type Listed = Listing & {
-  /** The optional packages that its guests import. */
+  /** The optional npm packages that the scenario's guest programs import. */
   readonly packages?: readonly string[];
-  /** An environment variable that it needs. `--all` leaves the scenario out unless that is set. */
+  /** An environment variable that the scenario needs. `--all` skips the scenario unless the variable is set. */
   readonly variable?: string;
   readonly load: () => Promise<Scenario>;
 };
 
-/** Their checks accept unfinished runs. Many of their monitors are for rare events, and floors guard against idle runs. */
+/**
+ * Fields common to all built-in scenarios. Their checks accept unfinished runs. Their monitors may check nothing in a
+ * whole campaign, because many concern rare events; a minimum number of operations guards against idle runs instead.
+ */
 export const BUILT_IN = {
   hasProductionLimits: true,
   copyingRunsPerMillion: 50_000,
@@ -30,16 +33,17 @@ export const BUILT_IN = {
 } as const;
 
 /**
- * The core has many scenarios with the same settings and faults, which one campaign runs together. A user's scenario
- * that is derived from one of them keeps its draws.
+ * Returns the common fields of a core scenario, and makes its random draws depend on `name`. One campaign runs many
+ * core scenarios with the same settings and faults, and they should try different runs. A user's copy under another
+ * name does not inherit this, so it keeps its draws.
  */
 export function core(name: string): typeof BUILT_IN & { readonly drawsIndependently: string } {
   return { ...BUILT_IN, drawsIndependently: name };
 }
 
 /**
- * Returns the function by which a scenario takes its listing: `scenario({ ...listed("kv"), … })`.
- * The index of a system imports its scenarios only when they are loaded, so this import cycle is harmless.
+ * Returns the function with which a scenario looks up its name, title and common fields: `scenario({ ...listed("kv"), …
+ * })`. A system's index imports its scenarios lazily, so the resulting import cycle is harmless.
  */
 export function listingIn(
   scenarios: readonly Listed[],

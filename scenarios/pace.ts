@@ -1,64 +1,72 @@
 /**
- * The pace of a workload: stretches in which clients do little, or only read, so that what a busy log hides comes to
- * light.
+ * Varies the pace of a workload, with stretches of time in which clients do little or only read. These expose bugs that
+ * a busy log hides.
  *
- * Under steady writes the next command repairs what a heartbeat, a timer or a retransmission should have: a follower
- * that lags with nothing new to append, a session that expires, an index that no entry confirms. The stretches lie at
- * the same planned time for all processes and come from a stream of random numbers of their own, so that a workload
- * keeps its draws.
+ * Under steady writes, the next command repairs what a heartbeat, timer or retransmission should have repaired: a
+ * follower that lags with nothing new to append, a session that expires, an index that no entry confirms. The stretches
+ * have the same planned times for all processes. They are drawn from a separate random stream, so that the workload's
+ * other draws do not change.
  */
 import type { Random } from "../sim/random.ts";
 import type { PlannedOperation } from "../run/scenario.ts";
 
-/** To be declared as the setting `pace` by every scenario whose workload is `paced`. */
+/** The `pace` setting, which every scenario that passes its workload through `paced` must declare. */
 export const PACE_SETTING = {
   kind: "choice",
   of: ["varied", "usual"],
   about: "varied: includes sparse or read-only periods; usual: a steady workload",
 } as const;
 
-/** What `paced` reads of the settings of a run. */
+/** The settings of a run that `paced` reads. */
 export type PaceSettings = { readonly pace: (typeof PACE_SETTING.of)[number]; readonly chaosUs: number };
 
-/** `sparse`: think times are many times longer, up to silence. `read-only`: no operation changes anything. */
+/**
+ * The kind of a stretch of the workload. `sparse`: think times are many times longer, up to complete silence.
+ * `read-only`: no operation changes anything.
+ */
 export type PaceKind = "sparse" | "read-only";
 
 export type Stretch = {
   readonly kind: PaceKind;
-  /** Planned time since the workload began, microseconds; `toUs` is not part of it. */
+  /** The start of the stretch, in planned microseconds since the workload began. The end, `toUs`, is exclusive. */
   readonly fromUs: number;
   readonly toUs: number;
-  /** What think times are multiplied by; 1 where they stay. */
+  /** The factor by which think times are multiplied during the stretch. It is 1 for a read-only stretch. */
   readonly factor: number;
 };
 
 export type PaceOptions = {
   /**
-   * What an operation takes, roughly, microseconds: counted with the think times, so that planned time is near true
-   * time.
+   * The approximate duration of one operation, in microseconds. It is added to the think times, so that planned time
+   * stays close to actual virtual time.
    */
   readonly operationUs: number;
   /**
-   * The operation that takes the place of one in a read-only stretch: itself where it changes nothing. Must not draw.
+   * Returns the read that replaces an operation in a read-only stretch, or the operation itself if it changes nothing.
+   * It must not draw random numbers.
    */
   readonly asRead: (operation: PlannedOperation) => Pick<PlannedOperation, "f" | "key" | "value">;
 };
 
 const STRETCHES_MAX = 3;
 /**
- * Of the whole, in thousandths: a stretch, and what all of them leave for busy times. Silence on top of a long outage
- * leaves a run with too few operations to judge, so sparse stretches are the shorter ones.
+ * The minimum length of a stretch, in thousandths of the chaos phase. The next constants give the maximum length, and
+ * the share that stays busy. Sparse stretches are shorter, because silence on top of a long outage would leave too few
+ * operations to check.
  */
 const STRETCH_PER_MILLE_MIN = 120;
 const STRETCH_PER_MILLE_MAX = { sparse: 200, "read-only": 300 } as const;
 const BUSY_PER_MILLE = 400;
-/** The last one is longer than any stretch: silence. */
+/**
+ * The factors by which a sparse stretch may multiply think times. The largest silences the clients for the whole
+ * stretch.
+ */
 const SPARSE_FACTORS = [8, 20, 50, 1_000] as const;
 
 /**
- * The operations at the pace that the setting `pace` says, in the same order and number; stretches are drawn from the
- * stream `pace` of `random` and lie within `chaosUs`. All processes keep to a stretch, give or take an operation that
- * takes longer than expected.
+ * Returns the operations, in the same order and number, with the sparse and read-only stretches that the setting `pace`
+ * requests. Stretches lie within `chaosUs`, and are drawn from the "pace" fork of `random`. All processes enter a
+ * stretch together, unless an operation takes longer than expected.
  */
 export function paced(
   operations: readonly PlannedOperation[],
@@ -70,7 +78,7 @@ export function paced(
   return atPace(operations, stretches, options);
 }
 
-/** From one to three stretches in order, apart from each other, within `lastsUs`. */
+/** Draws one to three sparse or read-only stretches within `lastsUs`. They are in order and do not overlap. */
 export function drawStretches(random: Random, lastsUs: number): Stretch[] {
   const drawn: { readonly kind: PaceKind; readonly share: number }[] = [];
   let leftPerMille = 1000 - BUSY_PER_MILLE;
@@ -80,7 +88,7 @@ export function drawStretches(random: Random, lastsUs: number): Stretch[] {
     leftPerMille -= share;
     drawn.push({ kind, share });
   }
-  // What is left is the busy time around the stretches.
+  // Distribute the remaining time as busy gaps around the stretches.
   let busyPerMille = leftPerMille + BUSY_PER_MILLE;
   let atPerMille = 0;
   return drawn.map(({ kind, share }) => {
@@ -98,7 +106,7 @@ export function drawStretches(random: Random, lastsUs: number): Stretch[] {
   });
 }
 
-/** As `paced`, with the stretches that are given. */
+/** Like `paced`, but applies the given stretches instead of drawing them. */
 export function atPace(
   operations: readonly PlannedOperation[],
   stretches: readonly Stretch[],
@@ -124,7 +132,10 @@ function stretchAt(timeUs: number, stretches: readonly Stretch[]): Stretch | und
   return stretches.find(({ fromUs, toUs }) => timeUs >= fromUs && timeUs < toUs);
 }
 
-/** A process that thinks longer wakes with the others, when the stretch is over. */
+/**
+ * Returns an operation's think time, lengthened if it falls in a sparse stretch. The delay is capped, so that all
+ * processes resume soon after the stretch ends.
+ */
 function thinkUs(usualUs: number, atUs: number, stretches: readonly Stretch[]): number {
   const stretch = stretchAt(atUs + usualUs, stretches);
   if (stretch === undefined) return usualUs;

@@ -1,15 +1,24 @@
-/** What a short run with generated names never meets: unusual text, and numbers that outgrow 31 or 32 bits. */
+/**
+ * Edge cases that a short run with generated names would never reach: unusual text, and numbers that exceed 31 or 32
+ * bits.
+ */
 import { type Scenario, scenario } from "../run/scenario.ts";
 
-/** The lone surrogates are equal in UTF-8, and a TextDecoder drops the byte order mark. */
+/**
+ * Strings that break careless encoders. The two lone surrogates become equal in UTF-8, and a TextDecoder drops the byte
+ * order mark.
+ */
 export const UNTIDY_TEXTS: readonly string[] = ["\ud800", "__proto__", "\udc00", "", '\ufeff\0\n"é😀', "語".repeat(43)];
 
-/** 2^31 or 2^32, by the last bit of a drawn number. */
+/** Returns 2^31 if `draw` is even, and 2^32 if it is odd. */
 export function wordLimit(draw: number): number {
   return draw % 2 === 0 ? 0x8000_0000 : 0x1_0000_0000;
 }
 
-/** In some runs, the wall clock's seconds, and the monotonic clock's micro- or milliseconds, soon pass such a limit. */
+/**
+ * Adds the setting `hasOldClocks`. In its runs, the wall clock in seconds, and the monotonic clock in microseconds or
+ * milliseconds, start just below 2^31 or 2^32.
+ */
 export function withOldClocks(base: Scenario): Scenario {
   const about = "the clocks start shortly before 2^31 or 2^32";
   const hasOldClocks = { kind: "boolean", truePerMillion: 250_000, inOlderRepros: false, about } as const;
@@ -23,7 +32,10 @@ export function withOldClocks(base: Scenario): Scenario {
   });
 }
 
-/** What the monotonic clock reads at a boot. */
+/**
+ * Returns the monotonic clock's reading at boot: 0, or with `hasOldClocks` 1.5 s before 2^31 or 2^32 microseconds or
+ * milliseconds.
+ */
 export function bootUsOf({ latencyUs, hasOldClocks }: { latencyUs: number; hasOldClocks?: boolean }): number {
   return hasOldClocks === true ? wordLimit(latencyUs) * (latencyUs % 4 < 2 ? 1 : 1_000) - 1_500_000 : 0;
 }

@@ -22,24 +22,33 @@ import { DECLARATION as organizer } from "./organizer/declaration.ts";
 export type Declaration = {
   /** The name of the system's folder. */
   readonly name: string;
-  /** Each specifier that users import, with the folder of its index.ts relative to the system's own. */
+  /**
+   * The system's public entry points. Maps each specifier that users import to the folder of its index.ts, relative to
+   * the system's folder.
+   */
   readonly entryPoints?: { readonly [specifier: string]: string };
   /** Declares the folder node/, the part of the system that needs Node or a package. It is a layer of its own. */
   readonly node?: {
-    /** The layers and files that it imports besides those of `NODE_IMPORTS` in runtime/sources/layers.ts. */
+    /** The layers and files that node/ may import, in addition to `NODE_IMPORTS` in runtime/sources/layers.ts. */
     readonly imports?: readonly string[];
-    /** node/guest.ts is a program that runs as a guest. */
+    /** True if node/guest.ts is a guest: an unmodified Node program that runs on a simulated host. */
     readonly hasGuest?: true;
   };
   /** The optional packages that node/ loads with `requirePackages`, or that its guest imports. */
   readonly packages?: { readonly [name: string]: OptionalPackage };
-  /** The files whose formats the monitors in checkers/<name>/ decode. checkers/README.md gives the reasons. */
+  /**
+   * The system's files that the monitors in checkers/<name>/ may import, to decode its formats. checkers/README.md
+   * gives the reasons.
+   */
   readonly monitorImports?: readonly string[];
-  /** Describes scenarios/<name>/, if it runs guests. */
+  /** Describes scenarios/<name>/. Needed only if those scenarios run guests (unmodified Node programs). */
   readonly scenarios?: {
-    /** The layers and files that it imports besides those of every scenario. */
+    /** The layers and files that the system's scenarios may import, in addition to those that every scenario may. */
     readonly imports: readonly string[];
-    /** Its tests are left out on a version of Node that cannot run guests. */
+    /**
+     * True if all of the system's scenarios run guests. Their tests are then skipped on a version of Node that cannot
+     * run guests.
+     */
     readonly areAllGuests?: true;
   };
 };
@@ -50,17 +59,22 @@ export type OptionalPackage = {
   readonly from: string;
   /** The first version that is not supported. */
   readonly below: string;
-  /** The version in the install command. It runs on every supported Node. */
+  /** The version that the suggested install command names. It runs on every supported version of Node. */
   readonly install: string;
-  /** Set if Seedbed must use the same copy as the application: how to proceed when that copy cannot be changed. */
+  /**
+   * Set if Seedbed must use the same copy of the package as the application. The text advises users who cannot change
+   * that copy's version.
+   */
   readonly sharedAdvice?: string;
-  /** Another optional package imports this one by its name, so an alias cannot provide a second version. */
+  /**
+   * True if another optional package imports this package by name, so that an alias cannot provide a second version.
+   */
   readonly isPeer?: true;
   /** In a clone of Seedbed, the directory whose lock file has the package. Default: the root. */
   readonly folder?: string;
 };
 
-/** A system comes after those whose node/ folders it imports. */
+/** The declarations of all systems. A system is listed after every system whose node/ folder it imports. */
 export const DECLARATIONS: readonly Declaration[] = [
   etcd,
   membership,

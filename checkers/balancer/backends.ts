@@ -1,17 +1,17 @@
-/** Backends as records write them: `agent/host:port*weight`. */
+/** Parses backends in the text form that the balancer's observations use: `agent/host:port*weight`. */
 
-/** The agent of a backend: what stands before the first slash. */
+/** Returns a backend's agent, which is the node that runs it: the text before the first slash. */
 export function agentOf(backend: string): string {
   return backend.slice(0, backend.indexOf("/"));
 }
 
-/** A backend's text without its weight, and the weight. */
+/** Splits `agent/host:port*weight` into the backend and its numeric weight. */
 export function splitBackend(text: string): readonly [backend: string, weight: number] {
   const place = text.lastIndexOf("*");
   return [text.slice(0, place), Number(text.slice(place + 1))];
 }
 
-/** What a set of entries stands for: one weight for each backend, the smallest; sorted. */
+/** Returns the `backend*weight` entries sorted, with one entry per backend. Of duplicates, the smallest weight wins. */
 export function withoutDoubles(entries: readonly string[]): readonly string[] {
   const weights = new Map<string, number>();
   for (const entry of entries) {

@@ -1,4 +1,7 @@
-/** What a monitor keeps for the current boot of each node, with the node's clock and the end of its last pause. */
+/**
+ * Holds a monitor's state for the current boot of each node, and checks deadlines on that node's clock, allowing for
+ * pauses.
+ */
 import { addViolation } from "../design-rule.ts";
 import type { Difference } from "../differences.ts";
 import type { Origin } from "./record.ts";
@@ -7,7 +10,7 @@ import { type BalancerProperty, type BalancerViolation, VIOLATIONS_MAX, violatio
 /** Reads a node's monotonic clock. */
 export type ClockOf = (host: string) => number;
 
-/** Timers fire this close to their time, unless the node is paused. */
+/** A timer fires at most this long after its deadline, unless the node is paused. */
 const TIMER_SLACK_US = 100;
 
 export class Boots<State> {
@@ -30,12 +33,14 @@ export class Boots<State> {
     this.#boot(origin).resumedUs = this.#clockOf(origin.host);
   }
 
-  /** How long the node has run since this time of its clock, without a pause. */
+  /**
+   * Returns how long the node has run since `sinceUs` on its own clock, or since its last pause ended if that is later.
+   */
   ranUs(origin: Origin, sinceUs: number): number {
     return this.#clockOf(origin.host) - Math.max(sinceUs, this.#boot(origin).resumedUs);
   }
 
-  /** Whether a timer for this time of the node's clock must have fired. */
+  /** True if a timer set for `dueUs` on the node's clock must have fired by now. */
   isPast(origin: Origin, dueUs: number): boolean {
     return this.ranUs(origin, dueUs) > TIMER_SLACK_US;
   }

@@ -1,11 +1,11 @@
 /**
- * Among which backends a choice had to draw, by what the node knew: its service, its reach and the breakers that follow
- * from its attempts.
+ * Checks that the balancer drew a backend from the right set, given what its node knew: the service's backends, the
+ * reachable nodes and the state of the circuit breakers.
  *
- * Candidates are the backends with a weight whose agents are in reach, or all with a weight when none is. The best
- * class of them that has a member is drawn from. Sets that are too large to be looked at whole are judged as far as two
- * draws can be: whoever was drawn belongs to them, has the weight that stands in the table, and is of the class that
- * the choice says.
+ * The candidates are the backends with a positive weight on reachable nodes, or on all nodes if none is reachable. The
+ * balancer must draw from the best non-empty class of candidates (`CLASS_NAMES`). If the set is too large for the
+ * balancer to scan completely, the checks concern mainly the two backends drawn: each must be a candidate, have the
+ * weight in the table, and belong to the reported class.
  */
 import type { Difference } from "../differences.ts";
 import { agentOf, splitBackend } from "./backends.ts";
@@ -19,23 +19,26 @@ export function parseEntry(text: string): Entry {
 }
 
 export type Knowledge = {
-  /** Entries of the service that have a weight. */
+  /** The service's backends that have a positive weight. */
   readonly service: readonly Entry[];
-  /** Empty: nothing is known, and all count. */
+  /** The nodes that the balancer considers reachable. An empty set means that it has no information, so all count. */
   readonly reachable: ReadonlySet<string>;
-  /** Whether the breaker of a backend lets a connection through now. */
+  /** True if the backend's circuit breaker currently admits a connection. */
   readonly admits: (backend: string) => boolean;
-  /** Sets up to this size are looked at whole. */
+  /** The balancer scans a backend set completely if it has at most this many members. */
   readonly wholeScanMax: number;
 };
 
-/** A backend without cost that has an attempt under way scores this at least (docs/systems/balancer.md). */
+/** The minimum score of a backend that has a pending attempt but no latency cost (docs/systems/balancer.md). */
 const PENALTY = 68_719_476_736;
 
-/** The classes of candidates, the best first. */
+/** The names of the priority classes of candidate backends, best first. */
 export const CLASS_NAMES: readonly [string, string, string] = ["available", "unreachable", "blocked by the breaker"];
 
-/** The backends that the balancer put in another class than their reach and their attempts give. */
+/**
+ * Returns the backends whose class, as the balancer reported it, differs from the class that follows from their
+ * reachability and failed attempts.
+ */
 export function classDifferences(record: ChoiceRecord, knowledge: Knowledge): readonly Difference[] {
   const { passedOver, candidateClass } = record;
   return [...candidatesOf(knowledge).keys()].flatMap((backend) => {
@@ -47,7 +50,9 @@ export function classDifferences(record: ChoiceRecord, knowledge: Knowledge): re
   });
 }
 
-/** One sentence of what is wrong with the set that was drawn from; null when nothing is. */
+/**
+ * Describes what is wrong with the set of backends that the balancer drew from, or returns null if the set is correct.
+ */
 export function poolFault(record: ChoiceRecord, knowledge: Knowledge): string | null {
   const weights = candidatesOf(knowledge);
   for (const { backend, weight } of drawnOf(record)) {
@@ -63,7 +68,9 @@ export function poolFault(record: ChoiceRecord, knowledge: Knowledge): string | 
   return classFault(record, [...weights.keys()], knowledge);
 }
 
-/** The score of a candidate is the one that its cost and its pending attempts give. */
+/**
+ * Returns an error message if a candidate's score does not follow from its cost and pending attempts, otherwise null.
+ */
 export function scoreFault({ backend, costQ8, pending, score }: CandidateRecord): string | null {
   const known = Math.min(costQ8 * (pending + 1), PENALTY - 1);
   const expected = costQ8 > 0 ? known : pending === 0 ? 0 : PENALTY + Math.min(pending, 65_535);

@@ -1,8 +1,8 @@
 /**
- * Checks the timeouts of the data plane against the packets at its socket.
+ * Checks the timeouts of the balancer's data plane against the packets at its socket.
  *
- * - Without a packet, an attempt fails exactly at its timeout.
- * - A balancer that was paused reads the answers that wait in its socket before it blames a backend.
+ * - If no packet arrives, an attempt fails exactly at its timeout.
+ * - A balancer that was paused reads the responses waiting in its socket before it counts a failure against a backend.
  */
 import { addViolation } from "../design-rule.ts";
 import type { HostRecords, Listeners, Monitor } from "../monitor.ts";
@@ -16,15 +16,16 @@ export type ForwardingOptions = {
   readonly responseTimeoutUs: number;
 };
 
-/** A balancer can tell that it was paused if it notices a timeout this late. */
+/** A balancer that notices a timeout at least this late is expected to conclude that it was paused. */
 const PAUSE_US_MIN = 2_000;
 
 type State = {
   isHandling: boolean;
-  /** The true time at which the last pause ended. */
+  /** The global virtual time at which the node's last pause ended, or -1 if it has not been paused. */
   resumedTimeUs: number;
-  /** By connection: the beginning of its open attempt, and of the one that was failed at the end of the last pause. */
+  /** The "begin" record of each connection's pending attempt, by connection number. */
   readonly open: Map<number, AttemptRecord>;
+  /** The "begin" records of attempts that the balancer timed out just as its last pause ended, by connection number. */
   readonly blamed: Map<number, AttemptRecord>;
 };
 

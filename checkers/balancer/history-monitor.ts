@@ -11,7 +11,10 @@ import type { BalancerViolation } from "./violation.ts";
 
 export type HistoryOptions = { readonly clockOf: ClockOf; readonly reconcileUs: number };
 
-/** `isUsed`: it was in use at the last check, and neither a step nor the end of a connection has followed. */
+/**
+ * Tracks whether a backend is in use. `isUsed` caches a positive result until the tables change or an attempt of the
+ * backend ends.
+ */
 type Known = { connections: number; unusedSinceUs: number | null; isUsed: boolean };
 
 type State = { readonly tables: Installed; readonly backends: Map<string, Known> };

@@ -1,17 +1,19 @@
 /**
- * Which connections a balancer forgets because no packet came: those that have been silent for the idle time, and no
- * others.
+ * Checks that a balancer drops exactly those connections that have had no packet for the idle time.
  *
- * A connection that is forgotten too early loses its backend under the client's hands; one that stays keeps its place
- * in the table and its backend in memory. Each search is judged against the packets that passed, on the clock of the
- * host, so a pause is not an excuse and no fault.
+ * A connection that is dropped too early loses its backend while the client still uses it. A connection that is never
+ * dropped leaks a table entry and keeps its backend in memory. Each scan for idle connections is checked against the
+ * forwarded packets on the host's own clock, so a pause neither excuses nor causes a violation.
  */
 import { type AddedObligations, addViolation, designRule } from "../design-rule.ts";
 import type { Listeners, Monitor } from "../monitor.ts";
 import type { BalancerRecords, IdleRecord, Origin } from "./record.ts";
 import { type BalancerViolation, VIOLATIONS_MAX } from "./violation.ts";
 
-/** When the last packet of a connection passed, and the first search since then that left it although it was idle. */
+/**
+ * The idle period of a connection. `lastUs` is the time of its last packet. `leftUs` is the time of the first later
+ * scan that kept the connection although it was idle.
+ */
 type Silence = { readonly lastUs: number; leftUs?: number };
 type Ledger = { readonly incarnation: number; readonly silences: Map<number, Silence> };
 
@@ -49,7 +51,8 @@ export class IdleMonitor implements Monitor<BalancerRecords> {
       if (silentUs >= this.#idleUs === found.has(connection)) continue;
       const what = found.has(connection) ? "was dropped as idle" : "was kept";
       const message = `connection ${connection} ${what}, ${silentUs} us after its last packet (idle time ${this.#idleUs} us)`;
-      // Another design may leave an idle connection for a later search. One that stays fills the table in the end.
+      // Keeping an idle connection until a later scan breaks only a design rule. Keeping it for more than half the idle
+      // time beyond that is a leak, which eventually fills the table.
       silence.leftUs ??= atUs;
       const isLeaked = this.#findsLeaks && 2 * (atUs - silence.leftUs) > this.#idleUs;
       const rule = !found.has(connection) && !isLeaked && { designRule: designRule() };

@@ -1,9 +1,9 @@
-/** The tables of one balancer, as its steps have left them. */
+/** A monitor's copy of one balancer's tables, built by replaying the changes that the balancer reported. */
 import type { StepChange } from "./record.ts";
 
 export class Installed {
   readonly services: Map<string, readonly string[]> = new Map();
-  /** From an endpoint, such as `tcp/11.0.0.1:80`, to its VIP. */
+  /** Maps an endpoint, such as `tcp/11.0.0.1:80`, to its virtual IP (VIP). */
   readonly routes: Map<string, string> = new Map();
   readonly names: Map<string, string> = new Map();
 

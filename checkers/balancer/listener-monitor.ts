@@ -1,9 +1,10 @@
 /**
  * Checks the tables of each balancer against its inputs, also during faults.
  *
- * - Every backend or weight that a table gains or loses was requested by a write to the map. No step is needless.
- * - Within `applyUsMax` of the last change of the node's map, all of it is installed, with routes and names. A lost
- *   notice adds one reconciliation interval.
+ * - A table gains or loses a backend or weight only if a write to the replicated map requested it. No table change is
+ *   redundant.
+ * - Within `applyUsMax` of the last change of the node's map, the whole map is installed, with routes and names. A lost
+ *   change notification adds one reconciliation interval.
  */
 import type { MembershipRecords } from "../membership/record.ts";
 import type { HostRecords, Listeners, Monitor } from "../monitor.ts";
@@ -18,7 +19,7 @@ export type ListenerOptions = {
   readonly clockOf: ClockOf;
   readonly applyUsMax: number;
   readonly reconcileUs: number;
-  /** The addresses for names. */
+  /** The block of IPv4 addresses from which named services get theirs. */
   readonly names: { readonly first: number; readonly count: number };
 };
 
@@ -26,9 +27,12 @@ type Records = BalancerRecords & Pick<MembershipRecords, "membership.kv-taken">;
 
 type State = {
   readonly tables: Installed;
-  /** The VIPs that the current diff removes. */
+  /** The virtual IPs (VIPs) that the table update in progress removes. */
   leaving: readonly string[];
-  /** When the balancer has heard of the last change; null once its tables were checked. */
+  /**
+   * The time, on the node's clock, by which the balancer knows of the map's last change. Null once the tables have been
+   * checked against that change.
+   */
   toldUs: number | null;
   hasStarted: boolean;
 };
@@ -49,7 +53,7 @@ export class ListenerMonitor implements Monitor<Records> {
     "balancer.notice-lost": (record) => this.#expect(record, this.#options.reconcileUs),
     "balancer.reach": (record) => {
       const state = this.#boots.of(record);
-      // The first one is the start of the balancer.
+      // The first reachability record marks the balancer's start, when it must install the whole map.
       if (!state.hasStarted) this.#expect(record, 0);
       state.hasStarted = true;
     },

@@ -12,18 +12,21 @@ import { VIOLATIONS_MAX } from "./violation.ts";
 type Limits = {
   readonly [name in "failuresMax" | "backoffUs" | "decayUs" | "connectTimeoutUs" | "wholeScanMax"]: number;
 } & { readonly tuning: Tuning };
-/** The proxy's tunable values. */
+/** The proxy's tuning constants for choosing a backend. */
 type Tuning = { readonly costUsMin: number; readonly slownessMax: number; readonly excessMax: number };
 type Stats = {
   open: number;
   failures: number;
-  /** The failures in a row since the backend was last missing from the list, when a proxy may forget it. */
+  /**
+   * Consecutive failures since the backend was last absent from the backend list. The proxy may forget earlier failures
+   * of an unlisted backend.
+   */
   listedFailures: number;
-  /** The time of the last failure or probe. */
+  /** The time of the backend's last failure, or of the last probe through its open circuit breaker. */
   lastUs: number;
   costUs: number;
   sampleUs: number;
-  /** The number of turns that the weights owe. */
+  /** The backend's credit in weighted round-robin, in turns. The backend with the most credit is next. */
   credit: number;
 };
 type Client = { tried: string[]; stats: Stats | null; sinceUs: number; hasReply: boolean; closed: Set<Side> };
@@ -44,7 +47,10 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
   readonly violations: Violation[] = [];
   readonly #limits: Limits;
   readonly #boots: Map<string, Boot> = new Map();
-  /** By position among equal weights, over all proxies: one boot makes too few choices for a statistical bound. */
+  /**
+   * Actual and maximum expected numbers of choices for each position in a list of equally weighted candidates. They are
+   * summed over all proxies, because one boot makes too few choices for a statistical bound.
+   */
   readonly #shares: { count: number; expected: number }[] = [];
   #judged = 0;
 
@@ -58,7 +64,8 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
 
   #onList(boot: Boot, list: readonly ListedBackend[]): Broken | null {
     boot.list = list;
-    // A proxy forgets idle backends that are not listed, once they are most of those that it knows.
+    // A proxy discards the statistics of idle, unlisted backends once it tracks more than twice as many backends as are
+    // listed.
     const forgets = boot.stats.size > 2 * list.length;
     for (const [name, stats] of boot.stats) {
       if (list.some(({ backend }) => backend === name)) continue;
@@ -117,11 +124,11 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
       .filter((each) => each.weight > 0 && !client.tried.includes(each.backend))
       .map((each) => this.#candidate(each, boot.stats.get(each.backend) ?? newStats(), atUs));
     const chosen = all.find((each) => each.backend === backend);
-    // ProxyMonitor reports a backend that is no candidate.
+    // ProxyMonitor already reports the choice of a backend that is not a candidate.
     if (chosen === undefined) return null;
     const isWeighted = all.some(({ weight }) => weight !== chosen.weight);
     for (const each of isWeighted ? all : [chosen]) boot.stats.set(each.backend, each.stats);
-    // Of a large set with equal weights, the proxy sees only a random sample.
+    // Skip the checks for a large set with equal weights, because the proxy examines only a random sample of it.
     const broken =
       isWeighted || all.length <= this.#limits.wholeScanMax
         ? (this.#starved(chosen, all, atUs) ?? this.#unfit(chosen, all, atUs) ?? this.#check(chosen, all, isWeighted))
@@ -134,7 +141,10 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
     return broken;
   }
 
-  /** An idle backend must get its probe before a worse one is used. The bound allows a backoff that doubles. */
+  /**
+   * Returns a violation if the proxy chose a worse backend while an idle backend with an open circuit breaker was
+   * overdue for a probe. The bound allows for a backoff that doubles with each failure.
+   */
   #starved(chosen: Candidate, all: readonly Candidate[], atUs: number): Broken | null {
     const { failuresMax, backoffUs } = this.#limits;
     for (const { backend, rank, stats } of all) {
@@ -148,8 +158,8 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
   }
 
   /**
-   * A backend whose breaker is open, or that is unreachable, must yield to one with a closed breaker. The bound allows a
-   * backoff that jitter shortens to half.
+   * Returns a violation if the proxy chose a backend that is unreachable or has an open circuit breaker, although a
+   * healthy backend was available. The bound allows jitter to shorten the breaker's backoff by half.
    */
   #unfit(chosen: Candidate, all: readonly Candidate[], atUs: number): Broken | null {
     const { failuresMax, backoffUs } = this.#limits;
@@ -206,7 +216,9 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
     return { ...listed, stats, rank, costUs, score: (costUs * (stats.open + 1)) / listed.weight };
   }
 
-  /** e^(-elapsed / decay) by repeated squaring, which gives the same result on every engine. */
+  /**
+   * Returns e^(-elapsed / decay), computed by repeated squaring so that every JavaScript engine gives the same result.
+   */
   #fade(elapsedUs: number): number {
     let weight = Math.max(0, 1 - elapsedUs / this.#limits.decayUs / 65_536);
     for (let i = 0; i < 16; i++) weight *= weight;
@@ -225,7 +237,10 @@ export class ProxyChoiceMonitor implements Monitor<ProxyRecords> {
   }
 }
 
-/** The turn belongs to the backend that is owed most. It goes to the best one only if that backend is slow or busy. */
+/**
+ * Checks one turn of weighted round-robin, and updates the credits. The backend with the most credit must be chosen. If
+ * that backend is slow or busy, the backend with the best score takes the turn instead.
+ */
 function checkTurn(chosen: Candidate, pool: readonly Candidate[], tuning: Tuning): Broken | null {
   const weights = pool.reduce((sum, { weight }) => sum + weight, 0);
   const open = pool.reduce((sum, { stats }) => sum + stats.open, 0);

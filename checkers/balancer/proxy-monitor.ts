@@ -1,6 +1,6 @@
 /**
- * Judges a TCP proxy by the events at its sockets: every input has its effect at once, also during faults, and every
- * connection, end and reset has a cause that the monitor has seen.
+ * Checks a TCP proxy against the events at its sockets. Every input must take effect immediately, also during faults.
+ * Every connection attempt, end of stream and reset must have a cause that the monitor has seen.
  */
 import { addViolation, designRule } from "../design-rule.ts";
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../monitor.ts";
@@ -13,7 +13,9 @@ export type ProxyLimits = {
   readonly idleUs: number;
 };
 
-/** One direction, named by the side that it is read from. `excessBytes` were read since its sink became full. */
+/**
+ * One direction of a proxied connection. `excessBytes` counts the bytes read while the destination could accept none.
+ */
 type Flow = {
   owedBytes: number;
   excessBytes: number;
@@ -25,10 +27,12 @@ type Flow = {
 type Pair = {
   readonly flows: { readonly [side in Side]: Flow };
   readonly tried: string[];
-  /** The sides that are connected. */
+  /** The sides (client, backend) whose sockets are open. */
   readonly open: Set<Side>;
   state: "choosing" | "connecting" | "joined";
-  /** A cause for a reset was seen. */
+  /**
+   * True once the monitor has seen a reason to reset the connection, such as a socket error or the connection limit.
+   */
   isDoomed: boolean;
   activeUs: number;
 };
@@ -37,15 +41,18 @@ type Boot = {
   readonly pairs: Map<number, Pair>;
   backends: readonly string[];
   resetFromUs: number;
-  /** The pair of the latest record, which must be settled before time passes. */
+  /**
+   * The connection and time of the latest socket event. The proxy must finish reacting to that event before time
+   * advances.
+   */
   latest: { readonly client: number; readonly timeUs: number } | null;
-  /** True time of the latest resumption, and how long that pause lasted. */
+  /** The start and end of the host's latest pause, in global virtual time. Null if it has not been paused. */
   pause: { readonly startUs: number; readonly endUs: number } | null;
 };
 
-/** How much later than `idleUs` a connection may be reset. */
+/** An idle connection may be reset up to this long after its idle timeout. */
 const IDLE_SLACK_US = 50_000;
-/** A proxy may have a buffer of its own, but not one that grows with the stream. */
+/** Maximum bytes that the proxy may read while their destination is full. Its buffer must not grow with the stream. */
 const EXCESS_BYTES_MAX = 65_536;
 const DRIFT_US = 2_000;
 const OTHER = { client: "backend", backend: "client" } as const;
@@ -83,7 +90,7 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
     return this.#judged;
   }
 
-  /** Names a connection that some proxy still holds; null if there is none. */
+  /** Describes a connection that some proxy still has open, or returns null if there is none. */
   held(): string | null {
     for (const [host, { pairs }] of this.#boots)
       for (const client of pairs.keys()) return `${host} still holds connection ${client}`;
@@ -91,7 +98,7 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
   }
 
   finish(timeUs: number): void {
-    // A run may end between two records of one instant.
+    // Skip a host whose last event is at the final instant, because the run may have ended before the proxy reacted.
     for (const [host, boot] of this.#boots) if (boot.latest?.timeUs !== timeUs) this.#demandSettled(host, boot);
   }
 
@@ -110,7 +117,7 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
     if (pair.open.size === 0) boot.pairs.delete(client);
   }
 
-  /** Applies a record, and returns the rule that it breaks. */
+  /** Applies a socket event to the connection's state. Returns the rule that the event breaks, or null. */
   #step(boot: Boot, pair: Pair, record: ProxyRecord): Broken | null {
     if (!("side" in record)) return this.#stepOfConnect(boot, pair, record);
     const from = pair.flows[record.side];
@@ -132,7 +139,7 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
         return null;
       case "close":
       case "end": {
-        // To its peer, the close of an open socket looks like the end of the stream.
+        // The peer sees the close of a connected socket as the end of the stream, so check it like an "end".
         if (record.type === "close" && !(pair.open.delete(record.side) && pair.state === "joined")) return null;
         const isOwed = into.end !== "open" && into.owedBytes === 0;
         into.end = "passed";
@@ -190,7 +197,8 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
       return silentUs <= idleUs + IDLE_SLACK_US
         ? null
         : ["proxy.idle", `was kept for ${silentUs} us of silence`, designRule()];
-    // Without the pause, the silence would have been too short. The slack allows for the clock's drift.
+    // The reset is premature if it comes just as a pause ends, and the silence without the pause is below the idle
+    // timeout. `DRIFT_US` allows for clock drift.
     const isBlamed = pause.endUs === timeUs && silentUs - (pause.endUs - pause.startUs) < idleUs - DRIFT_US;
     return isBlamed
       ? ["proxy.own-pause", "was reset as idle before the proxy had read anything after its pause"]
@@ -229,7 +237,7 @@ function newPair(isDoomed: boolean): Pair {
   return { flows, tried: [], open: new Set<Side>(["client"]), state: "choosing", isDoomed, activeUs: 0 };
 }
 
-/** What the proxy should have done by the end of an event. */
+/** Returns the rule that the connection breaks once the proxy has finished handling an event, or null. */
 function unsettled({ flows, state, isDoomed }: Pair): Broken | null {
   if (isDoomed) return ["proxy.reset", "failed or was refused, but a side of it was not reset", designRule()];
   if (state === "choosing") return ["proxy.choice", "was neither connected to a backend nor reset", designRule()];

@@ -1,7 +1,9 @@
 /**
- * Checks each publisher against its inputs, also during faults.
+ * Checks each publisher, which writes its node's backends to the replicated map, against its inputs, also during
+ * faults.
  *
- * - After a poll it writes only the difference between its node's entries in the map and what the tasks request.
+ * - After polling the node's tasks, it writes only the difference between the node's entries in the map and the entries
+ *   that the tasks request.
  * - It polls again after `pollUs`, or after a backoff that doubles with each failed poll or refused write.
  */
 import type { HostRecords, Listeners, Monitor } from "../monitor.ts";
@@ -11,7 +13,7 @@ import type { BalancerRecords, MapWriteRecord, PollRecord } from "./record.ts";
 import { entriesOf, isBackend, memoized } from "./texts.ts";
 import type { BalancerViolation } from "./violation.ts";
 
-/** The publisher may wait this many times longer or shorter than its options say. */
+/** The publisher's polling interval may be longer or shorter than configured by this factor. */
 const SLACK = 2;
 
 export type PublisherOptions = {
@@ -21,13 +23,15 @@ export type PublisherOptions = {
 };
 
 type State = {
-  /** The entries that each serving task requests. */
+  /**
+   * The map entries (`vip backend`) that each task requests, by task. The list is empty for a task that is not serving.
+   */
   readonly tasks: Map<string, readonly string[]>;
-  /** What the last poll requires and no write has done, such as `add vip backend`. */
+  /** The changes that the last poll requires and that have not been written yet, such as `add vip backend`. */
   readonly due: Set<string>;
-  /** The last poll with its writes. */
+  /** The end time and outcome of the last poll, including its writes. Null before the first poll. */
   round: { endUs: number; hasFailed: boolean } | null;
-  /** Consecutive failed rounds before it. */
+  /** The number of consecutive failed polling rounds before the current `round`. */
   failures: number;
 };
 

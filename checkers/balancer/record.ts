@@ -1,8 +1,8 @@
 /**
- * What a balancer observes at each step: plain data, which systems/balancer makes and monitors judge. Types alone: both
- * sides import this file.
+ * Types of the observations that systems/balancer publishes and the balancer's monitors check. Both import this file,
+ * so it contains only types.
  *
- * Every record carries the node and its boot: what a boot knew ends with it.
+ * Records carry the node and its boot number, because a node's state does not survive a restart.
  */
 
 /** The record types of the balancer, by observation kind. */
@@ -21,14 +21,14 @@ export type BalancerRecords = {
   readonly "balancer.verified": VerifiedRecord;
   readonly "balancer.received": DatagramRecord;
   readonly "balancer.sent": DatagramRecord;
-  /** The balancer is done with the packet that it received last. */
+  /** The balancer has finished processing the packet that it received last. */
   readonly "balancer.handled": Origin;
   readonly "balancer.poll": PollRecord;
   readonly "balancer.write": MapWriteRecord;
   readonly "balancer.written": MapWrittenRecord;
-  /** The test withheld a notice of the replicated map from this balancer. */
+  /** The test withheld a change notification of the replicated map from this balancer. */
   readonly "balancer.notice-lost": Origin;
-  /** A client has waited long enough for all its activity to end. */
+  /** A client has finished the wait that lets the cluster settle. */
   readonly "balancer.rested": null;
   readonly "membership.reach": BalancerReachRecord;
 };
@@ -44,43 +44,52 @@ export type CandidateRecord = {
   readonly weight: number;
 };
 
-/** "balancer.choice": a new connection got its backend. */
+/** "balancer.choice": the balancer chose a backend for a new connection. */
 export type ChoiceRecord = Origin & {
-  /** On the monotonic clock of the host. */
+  /** The time of the choice, on the host's monotonic clock. */
   readonly atUs: number;
   readonly connection: number;
-  /** Identifies the packets of a client connection. One connection at a time is tracked per flow. */
+  /**
+   * The key that identifies the packets of a client's connection. The balancer tracks one connection at a time per
+   * flow.
+   */
   readonly flow: string;
   readonly vip: string;
   readonly chosen: CandidateRecord;
   readonly other: CandidateRecord | null;
-  /** 0: reachable and admitted by the breaker; 1: admitted; 2: the rest. */
+  /**
+   * The class that the backend was drawn from. 0: reachable and admitted by its circuit breaker; 1: admitted but
+   * unreachable; 2: blocked by its breaker.
+   */
   readonly candidateClass: 0 | 1 | 2;
   /**
-   * The number of backends considered: those that accept connections and whose agents are reachable, or all if there
-   * are none.
+   * The number of backends considered: those with a positive weight on reachable nodes, or on all nodes if none is
+   * reachable.
    */
   readonly candidates: number;
-  /** The number of candidates in the best class, from which the two were drawn. */
+  /** The number of candidates in the best class, from which `chosen` and `other` were drawn. */
   readonly pool: number;
-  /** The candidates that the balancer puts in another class. */
+  /** The candidates whose class differs from `candidateClass`, each with the class that the balancer assigned. */
   readonly passedOver?: readonly { readonly backend: string; readonly candidateClass: 0 | 1 | 2 }[];
 };
 
 /** "balancer.attempt": an attempt began or ended, or a connection was dropped. `pending` is the backend's new count. */
 export type AttemptRecord = Origin & {
-  /** On the monotonic clock of the host. */
+  /** The time of the event, on the host's monotonic clock. */
   readonly atUs: number;
   readonly kind: "begin" | "success" | "failure" | "abandoned" | "forget";
   readonly connection: number;
   readonly backend: string;
   readonly waitsFor: "accept" | "reply" | null;
-  /** The client's request number: that of the response for a success, 0 for an open, null for "forget". */
+  /**
+   * The client's number of the request. For a success, it is the number in the response. It is 0 for an open, and null
+   * for "forget".
+   */
   readonly request: number | null;
-  /** How long the attempt took; 0 for the other kinds. */
+  /** The duration of the attempt that ended, or 0 if the record does not end an attempt. */
   readonly tookUs: number;
   readonly pending: number;
-  /** The backend's breaker after this step. */
+  /** The consecutive failures that the backend's circuit breaker has counted after this event. */
   readonly failures?: number;
   readonly isTripped?: boolean;
 };
@@ -103,7 +112,7 @@ export type PacketRecord = Origin & { readonly atUs: number; readonly connection
 /** "balancer.idle": a scan found these idle connections, which are about to be dropped. */
 export type IdleRecord = Origin & { readonly atUs: number; readonly connections: readonly number[] };
 
-/** "balancer.step": a change of the tables of one node. */
+/** "balancer.step": one change to a node's tables of services, routes or names. */
 export type StepRecord = Origin & StepChange;
 
 export type StepChange =
@@ -114,7 +123,10 @@ export type StepChange =
   | { readonly kind: "remove-route"; readonly endpoint: string }
   | { readonly kind: "show-name" | "hide-name"; readonly name: string; readonly address: string };
 
-/** "balancer.diff": the tables are about to change from `old` to `next` by these steps. */
+/**
+ * "balancer.diff": the service table is about to change from `old` to `next`, by the listed additions, removals and
+ * changes.
+ */
 export type DiffRecord = Origin & {
   readonly old: readonly ServiceRecord[];
   readonly next: readonly ServiceRecord[];
@@ -135,7 +147,10 @@ export type EntriesRecord = Origin & { readonly vip: string; readonly backends: 
 /** "balancer.publish": entries that this node is about to add and remove, each as `vip backend`. */
 export type PublishRecord = Origin & { readonly added: readonly string[]; readonly removed: readonly string[] };
 
-/** "balancer.task": a task on this node changed. Reported by the task runner, not by the publisher. */
+/**
+ * "balancer.task": a task (a backend process) on this node changed state. Reported by the task runner, not by the
+ * publisher.
+ */
 export type TaskRecord = Origin & {
   readonly task: string;
   readonly state: string;
@@ -145,7 +160,7 @@ export type TaskRecord = Origin & {
   readonly protocol: string;
   readonly framework: string;
   readonly labels: readonly string[];
-  /** 0 while it drains. */
+  /** The task's load-balancing weight, which is 0 while it drains. */
   readonly weight: number;
 };
 
@@ -155,7 +170,7 @@ export type TaskRecord = Origin & {
 export type VerifiedRecord = {
   readonly client: string;
   readonly vip: string;
-  /** Empty if every connection received its responses. */
+  /** Why the request failed. Empty if every connection received its responses. */
   readonly error: string;
   /** The names of the tasks that responded. */
   readonly servers: readonly string[];
@@ -182,9 +197,9 @@ export type MapWriteRecord = Origin & {
   readonly vip: string;
   readonly added: readonly string[];
   readonly removed: readonly string[];
-  /** True if another program than the publisher requested it. */
+  /** True if a program other than the node's publisher requested the write. */
   readonly isForeign: boolean;
 };
 
-/** "balancer.written": the map answered the publisher's last write. */
+/** "balancer.written": the replicated map completed or refused the publisher's last write. */
 export type MapWrittenRecord = Origin & { readonly isRefused: boolean };

@@ -1,9 +1,9 @@
 /**
- * Watches the tables of all balancers: diffs are exact, no live VIP goes, and a service stands before its route, a
- * route before its name.
+ * Checks the tables of all balancers. Diffs are exact, and no virtual IP (VIP) that still has entries is removed. A
+ * service is installed before its route, and a route before its name.
  *
- * Names and addresses of the block are a bijection at each node at any time, over the names that are told and the
- * routes to them.
+ * At each node and at all times, service names and their allocated addresses map one to one, both among the published
+ * names and among the routes.
  */
 import type { Difference } from "../differences.ts";
 import type { Listeners, Monitor } from "../monitor.ts";
@@ -14,7 +14,7 @@ import { type BalancerProperty, type BalancerViolation, VIOLATIONS_MAX, violatio
 
 type Tables = {
   readonly incarnation: number;
-  /** The replicated entries as this node has them. */
+  /** The backends of each virtual IP (VIP) in this node's copy of the replicated map. */
   readonly entries: Map<string, readonly string[]>;
   readonly services: Map<string, readonly string[]>;
   readonly routes: Map<string, string>;
@@ -95,7 +95,7 @@ export class TablesMonitor implements Monitor<BalancerRecords> {
     }
   }
 
-  /** The services that are to stand are those of the entries, all of them and nothing else. */
+  /** Checks that the services about to be installed are exactly those that the replicated map's entries require. */
   #checkNext(tables: Tables, record: DiffRecord): void {
     const expected: ServiceRecord[] = [];
     for (const [vip, entries] of tables.entries) {
@@ -171,7 +171,7 @@ export class TablesMonitor implements Monitor<BalancerRecords> {
     this.#checkNames(tables, record);
   }
 
-  /** Whatever name is told, something leads to its address. */
+  /** Checks that the address of every published name has a route. */
   #checkNames(tables: Tables, record: StepRecord): void {
     const led = new Set([...tables.routes.keys()].map(hostOf));
     for (const [name, address] of tables.names) {
@@ -205,7 +205,7 @@ export class TablesMonitor implements Monitor<BalancerRecords> {
   }
 }
 
-/** The table that the steps of a diff lead to, however wrong they are. */
+/** Returns the service table that results from applying the diff to its `old` table, even if the diff is wrong. */
 function applied({ old, added, removed, changed }: DiffRecord): readonly ServiceRecord[] {
   const table = new Map(old.map(({ vip, backends }) => [vip, new Set(backends)]));
   for (const vip of removed) table.delete(vip);

@@ -3,7 +3,7 @@ import type { TaskRecord } from "./record.ts";
 
 const UINT16_MAX = 65_535;
 
-/** Parses each text once. It keeps all results, so it must not outlive a run. */
+/** Returns `parse` with a cache. The cache keeps every result, so it must not outlive a run. */
 export function memoized<T>(parse: (text: string) => T): (text: string) => T {
   const results = new Map<string, T>();
   return (text) => {
@@ -25,7 +25,7 @@ export function ipv4Of(host: string): number | null {
   return parts.reduce((sum, part) => sum * 256 + Number(part), 0);
 }
 
-/** `11.0.0.1` of `tcp/11.0.0.1:80`. */
+/** Returns the host part of a virtual IP (VIP), such as `11.0.0.1` for `tcp/11.0.0.1:80`. */
 export function hostOf(vip: string): string {
   return vip.slice(vip.indexOf("/") + 1, vip.lastIndexOf(":"));
 }
@@ -41,7 +41,10 @@ export function isBackend(text: string): boolean {
   return match !== null && isNumber(match[1]!, 0, UINT16_MAX) && isNumber(match[2]!, 0, UINT16_MAX);
 }
 
-/** `vip backend*weight` for each label of a task that asks for a VIP. */
+/**
+ * Returns the map entries that a task requests: `vip backend*weight` for each of its labels that names a valid virtual
+ * IP.
+ */
 export function entriesOf({ protocol, framework, labels, backend, weight }: TaskRecord): readonly string[] {
   return labels.flatMap((label) => {
     const [, slash, host = "", port] = /^(\/?)([a-z0-9._-]+):(\d{1,5})$/.exec(label) ?? [];

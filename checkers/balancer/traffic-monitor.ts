@@ -1,15 +1,15 @@
 /**
- * Watches the choices and connections of all balancers, one ledger for each node and boot.
+ * Checks the backend choices and connections of all balancers, with separate state for each node and boot.
  *
- * - pending equals the attempts in flight, at every step, and a connection keeps its backend;
- * - an attempt succeeds by the answer to its own request;
- * - two candidates are distinct, the better score wins, and one of which nothing
- *   is known gets one connection until it has answered;
- * - they are drawn from all that may get connections by what the node knows, and from nothing else (candidates.ts);
- * - a tripped backend gets at most one probe in a backoff, unless all are tripped;
- * - a backend that could be chosen is, within a bound; and none gets more than two choices at random can give it.
+ * - A backend's pending count always equals its attempts in flight, and a connection keeps its backend.
+ * - An attempt succeeds only through the response to its own request.
+ * - The two candidates are distinct, and the better score wins. A backend without a latency sample gets only one
+ *   connection until it has responded.
+ * - Candidates are drawn from exactly the backends that are eligible according to the node's knowledge (candidates.ts).
+ * - A backend with an open circuit breaker gets at most one probe per backoff period, unless all breakers are open.
+ * - An eligible backend is chosen within a bound, and none is chosen more often than two random draws allow.
  *
- * Times are those of the host's monotonic clock: a paused or drifting host keeps its promises by its own clock.
+ * Times are on the host's monotonic clock, so a paused or drifting host is held to its own clock.
  */
 import { type AddedObligations, addViolation } from "../design-rule.ts";
 import type { Difference } from "../differences.ts";
@@ -33,48 +33,53 @@ export type TrafficOptions = AddedObligations & {
   readonly decayUs: number;
   readonly failuresMax: number;
   readonly backoffUs: number;
-  /** The longest that an attempt can wait. */
+  /** The maximum time for which an attempt can wait for its backend. */
   readonly attemptUsMax: number;
   /** Backend sets up to this size are scanned completely. */
   readonly wholeScanMax: number;
 };
 
-/** Time constants in which the cost of any backend fades to nothing: ln 2^30. */
+/**
+ * The number of decay time constants after which any backend's latency cost has decayed to zero: ln 2^30, rounded up.
+ */
 const FADES = 21;
-/** So many choices for each backend in the set miss one without cost with a chance of e^-20 at most. */
+/**
+ * A zero-cost backend counts as starved after this many choices per eligible backend have missed it. The probability
+ * that this happens by chance is at most e^-20.
+ */
 const MISSES_FACTOR = 20;
-/** A sample of this length is seen for a time constant. */
+/** A latency sample of at least this length keeps the backend's cost above zero for one decay time constant. */
 const NOTABLE_US = 16;
 
-/** What the monitor knows of one backend as one boot sees it. */
+/** The monitor's copy of the statistics that one boot of a balancer has for one backend. */
 type BackendStats = {
   inFlight: number;
   failures: number;
   isTripped: boolean;
-  /** Of the last failure or probe. */
+  /** The time of the backend's last failure, or of the last probe through its open circuit breaker. */
   lastUs: number;
-  /** The last sample of latency; null: nothing was heard of it, good or bad. */
+  /** The backend's last latency sample, or null if none of its attempts has ended yet. */
   sample: { readonly tookUs: number; readonly atUs: number } | null;
 };
 
-/** How a backend of one service fares. */
+/** Counts how often one backend of one service was chosen or missed, for the checks of starvation and load spread. */
 type Share = { version: number; sinceUs: number; misses: number; count: number; expected: number };
 
-/** `request` is the one under way; null when nothing is. */
+/** A tracked connection. `request` is the number of its pending request, or null if none is pending. */
 type Connection = { readonly backend: string; readonly flow: string | null; request: number | null };
 
 type Ledger = {
   readonly incarnation: number;
   readonly connections: Map<number, Connection>;
-  /** The connection that is tracked for a flow. */
+  /** Maps a flow, which identifies a client's packets, to the number of its tracked connection. */
   readonly flows: Map<string, number>;
   readonly backends: Map<string, BackendStats>;
-  /** By VIP, the entries that have a weight. */
+  /** The backends with a positive weight, by virtual IP (VIP). */
   readonly services: Map<string, readonly Entry[]>;
-  /** By backend, then by VIP. */
+  /** The counts of choices, by backend and then by virtual IP (VIP). */
   readonly shares: Map<string, Map<string, Share>>;
   reachable: ReadonlySet<string>;
-  /** Counts the changes of services and of what is in reach. */
+  /** Incremented whenever the tables or the set of reachable nodes change. */
   version: number;
 };
 
@@ -93,7 +98,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
   readonly #ledgers: Map<string, Ledger> = new Map();
   choices = 0;
   probes = 0;
-  /** Breakers that were tripped. */
+  /** The number of times that a circuit breaker opened. */
   trips = 0;
 
   constructor(options: TrafficOptions) {
@@ -179,7 +184,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
     this.#violate("balancer.pending", record, message);
   }
 
-  /** A client's connection that is tracked needs no choice: it has its backend. */
+  /** Checks that the balancer does not choose a backend again for a client flow that already has a connection. */
   #checkFlow(ledger: Ledger, record: ChoiceRecord): void {
     const tracked = ledger.flows.get(record.flow);
     if (tracked === undefined) return;
@@ -210,7 +215,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
     ledger.flows.set(record.flow, record.connection);
   }
 
-  /** What the choice was told of a candidate is what happened with it. */
+  /** Checks a candidate's pending count against its attempts in flight, and its score against its cost. */
   #checkCandidate(ledger: Ledger, record: ChoiceRecord, candidate: CandidateRecord): void {
     const known = knownOf(ledger, candidate.backend);
     if (candidate.pending !== known.inFlight) {
@@ -231,14 +236,18 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
     const { sample } = knownOf(ledger, other.backend);
     const isOtherKnown =
       sample !== null && sample.tookUs >= NOTABLE_US && record.atUs - sample.atUs <= this.#options.decayUs;
-    // Weights may outdo even the penalty; no scenario draws such ones.
+    // A backend that has never responded gets one attempt at a time. Extreme weights could outweigh its penalty score,
+    // but no scenario generates them.
     if (newcomer.sample === null && newcomer.inFlight > 0 && isOtherKnown) {
       const message = `${chosen.backend} has never responded and has ${newcomer.inFlight} attempts in flight, but was chosen for ${record.vip} over ${other.backend}, which is known`;
       this.#violate("balancer.choice-newcomer", record, message);
     }
   }
 
-  /** Draining, removed and unreachable backends get nothing, and what is tripped or sound here is so for the choice. */
+  /**
+   * Checks that the backend was drawn from the right set: draining, removed and unreachable backends are excluded, and
+   * circuit breakers agree with the observed failures.
+   */
   #checkPool(ledger: Ledger, record: ChoiceRecord): void {
     const { failuresMax, backoffUs, wholeScanMax } = this.#options;
     const knowledge: Knowledge = {
@@ -259,7 +268,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
       return `; ${about} has failed ${failures} times in a row${last} (${failuresMax} failures block it for ${backoffUs} us)`;
     });
     const violation = violationAt("balancer.choice-pool", record, fault + breakers.join(""), differences);
-    // No design may choose a backend that is draining or gone.
+    // Choosing a draining or removed backend is wrong in any design, so it fails the run instead of only warning.
     const isServing = knowledge.service.some(({ backend }) => backend === record.chosen.backend);
     addViolation(this.violations, isServing ? violation : { ...violation, designRule: undefined }, VIOLATIONS_MAX);
   }
@@ -281,7 +290,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
     known.lastUs = record.atUs;
   }
 
-  /** Backends of a service that may get connections as this node sees it. */
+  /** Returns the service's backends that have a positive weight and that this node considers reachable. */
   #eligible({ services, reachable }: Ledger, vip: string): readonly string[] {
     const inReach = (services.get(vip) ?? []).filter(({ agent }) => reachable.size === 0 || reachable.has(agent));
     return inReach.map(({ backend }) => backend);
@@ -302,7 +311,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
       this.#violate("balancer.starvation", record, message);
     }
     restart(ledger, record.chosen.backend, record.atUs);
-    // What takes connections only because nothing is in reach is not a share of anything.
+    // Do not count an unreachable backend that was chosen only because no backend is reachable.
     const share = eligible.includes(record.chosen.backend)
       ? shareOf(ledger, record.vip, record.chosen.backend, record.atUs)
       : null;
@@ -314,7 +323,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
   }
 
   #violate(property: BalancerProperty, origin: Origin, message: string, differences?: readonly Difference[]): void {
-    // Kept of each property: what one rule finds all the time must not hide what another finds late.
+    // Limit violations per property, so that a frequent violation cannot hide a later one of another property.
     const same = this.violations.reduce((count, violation) => count + (violation.property === property ? 1 : 0), 0);
     if (same < VIOLATIONS_MAX) this.violations.push(violationAt(property, origin, message, differences));
   }
@@ -360,7 +369,7 @@ function knownOf(ledger: Ledger, backend: string): BackendStats {
   return known;
 }
 
-/** Something happened with a backend: whether it is starved counts from here. */
+/** Restarts the starvation check of a backend at `atUs`. Called when the backend is chosen or has an attempt. */
 function restart(ledger: Ledger, backend: string, atUs: number): void {
   for (const share of ledger.shares.get(backend)?.values() ?? []) {
     share.sinceUs = atUs;
@@ -376,7 +385,8 @@ function shareOf(ledger: Ledger, vip: string, backend: string, atUs: number): Sh
     share = { version: ledger.version, sinceUs: atUs, misses: 0, count: 0, expected: 0 };
     ofBackend.set(vip, share);
   }
-  // It may have been out of the set or of reach in between.
+  // Restart the starvation check after a change of tables or reachability: the backend may have been ineligible
+  // meanwhile.
   if (share.version !== ledger.version) Object.assign(share, { version: ledger.version, sinceUs: atUs, misses: 0 });
   return share;
 }

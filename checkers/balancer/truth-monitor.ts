@@ -1,14 +1,14 @@
 /**
- * Compares what balancers do with what is true: which tasks run, and which nodes are in reach.
+ * Checks the balancers against the ground truth: which tasks run, and which nodes are reachable.
  *
- * - A publisher takes away no entry of a running task and adds none of another.
- * - A node sends no new connection to a backend longer than `staleUsMax` after its entry was gone at this node, or
- *   after its agent was out of the node's reach while another one was in it.
- * - Once all faults have been over for long enough (`settle`), no connection goes where no task has run for
- *   `deadUsMax`, and what a node has installed is the union of what the tasks of all running nodes ask for; entries of
- *   nodes that are down may stand next to them.
+ * - A publisher never removes the entry of a running task, and adds only entries that a running task requests.
+ * - A node sends no new connection to a backend more than `staleUsMax` after the backend's entry left the node's map,
+ *   or after the backend's node became unreachable while another backend was reachable.
+ * - Once the cluster has settled after the faults (`settle`), no connection goes to a backend where no task has run for
+ *   `deadUsMax`. Each node's tables then hold exactly what the tasks of all running nodes request, plus possibly
+ *   entries of nodes that are down.
  *
- * Staleness is measured in true time while the host ran: `stalled` tells of a host that was paused up to now.
+ * Staleness is measured in global virtual time, and starts again after a pause, which `stalled` reports.
  */
 import type { Mismatch } from "../differences.ts";
 import type { Listeners } from "../monitor.ts";
@@ -32,7 +32,10 @@ export type TruthOptions = {
   readonly staleUsMax: number;
   /** The time that a node may take to learn that a task or node has stopped. */
   readonly deadUsMax: number;
-  /** How long a node has been down, or up without a restart. Peers may never detect the crashes of a flapping node. */
+  /**
+   * Returns how long a node has been down, or up without a restart. Peers may never detect the crashes of a flapping
+   * node.
+   */
   readonly steadyForUs: (node: string) => { readonly isDown: boolean; readonly forUs: number };
 };
 
@@ -52,15 +55,15 @@ export class TruthMonitor {
   readonly violations: BalancerViolation[] = [];
   readonly #options: TruthOptions;
   readonly #views: Map<string, View> = new Map();
-  /** Tasks that serve, by node and boot, then by task. */
+  /** The serving tasks of each node's current boot, by node and then by task. */
   readonly #tasks: Map<string, { readonly incarnation: number; readonly running: Map<string, Running> }> = new Map();
-  /** Since when nothing serves at a backend where something did. */
+  /** The time at which each backend's task stopped serving. A backend is removed from the map when it serves again. */
   readonly #endedUs: Map<string, number> = new Map();
   #settledUs: number | null = null;
   settledChoices = 0;
-  /** Requests that had to succeed. */
+  /** The number of checked requests that had to succeed because the cluster had settled. */
   verified = 0;
-  /** For each bound: whether a choice was made after it had passed. */
+  /** For each rule, true if the run exercised it: a backend was chosen after the rule's time bound had expired. */
   readonly outlasted: { [rule in `traffic-to-${"removed" | "unreachable" | "dead"}`]: boolean } = {
     "traffic-to-removed": false,
     "traffic-to-unreachable": false,
@@ -76,7 +79,7 @@ export class TruthMonitor {
     this.#settledUs ??= nowUs;
   }
 
-  /** Call when this host has been stalled until now. */
+  /** Reports that the host is paused until `nowUs`. The staleness of its tables is measured from that time on. */
   stalled(host: string, nowUs: number): void {
     const view = this.#views.get(host);
     if (view !== undefined) view.stalledUs = nowUs;
@@ -189,7 +192,10 @@ export class TruthMonitor {
       this.#violate("balancer.installed-union", origin, `after the cluster settled, ${message}`, differences);
   }
 
-  /** Where the tables of these nodes differ from what their tasks require. Entries of other nodes are ignored. */
+  /**
+   * Returns the differences between the tables of the given nodes and the entries that their tasks request. Backends on
+   * other nodes are ignored.
+   */
   differences(runningNodes: readonly string[]): readonly (Origin & { readonly message: string } & Mismatch)[] {
     const live = new Set(runningNodes);
     const wanted = new Map<string, string[]>();
@@ -254,7 +260,7 @@ export class TruthMonitor {
     this.#violate("balancer.traffic-to-dead", record, message);
   }
 
-  /** What the tasks of a node ask for. */
+  /** Returns the map entries (`vip backend`) that the node's serving tasks request. */
   #entriesOf(node: string): readonly string[] {
     return [...(this.#tasks.get(node)?.running.values() ?? [])].flatMap(({ entries }) => entries);
   }

@@ -1,17 +1,21 @@
-/** What one boot of a node was told. */
+/** The information that one boot of a balancer has received: map entries, installed services and reachability. */
 export type View = {
   readonly incarnation: number;
   readonly entries: Map<string, readonly string[]>;
   readonly services: Map<string, readonly string[]>;
-  /** Since when a backend is in no entry of a VIP any more, by VIP and backend. */
+  /** The time at which each backend disappeared from a virtual IP's entries, keyed by `vip backend`. */
   readonly goneSince: Map<string, number>;
-  /** Since when an agent is out of reach, and since when in it. */
+  /** The time at which each unreachable node became unreachable. */
   readonly lostSince: Map<string, number>;
+  /** The time at which each reachable node became reachable. */
   readonly foundSince: Map<string, number>;
   stalledUs: number;
 };
 
-/** How long something has been so, as far as the host could have noticed; -1 when it is not so. */
+/**
+ * Returns the time since `sinceUs`, or since the host's last pause ended if that is later. Returns -1 if `sinceUs` is
+ * undefined.
+ */
 export function staleUs(view: View, sinceUs: number | undefined, nowUs: number): number {
   return sinceUs === undefined ? -1 : nowUs - Math.max(sinceUs, view.stalledUs);
 }

@@ -1,10 +1,13 @@
-/** What the monitors of a balancer find: the rules, each with a name of its own. */
+/** The names of the properties that the balancer's monitors check, and the type of their violations. */
 import { designRule } from "../design-rule.ts";
 import type { Difference } from "../differences.ts";
 import type { Violation } from "../monitor.ts";
 import type { Origin } from "./record.ts";
 
-/** The design rules. All other properties are obligations. */
+/**
+ * The properties that describe the current design, and only warn when broken. Breaking any other property fails the
+ * run.
+ */
 const OF_DESIGN = [
   "balancer.choice-distinct",
   "balancer.choice-score",
@@ -20,7 +23,7 @@ const OF_DESIGN = [
 
 export type BalancerProperty =
   | (typeof OF_DESIGN)[number]
-  // No monitor reports these five any more, but stored results may have them.
+  // No monitor reports these five properties, but stored results may contain them.
   | `balancer.${"choice-history" | "forwarding" | "cost" | "publish-exact" | "reach-ignored"}`
   | "balancer.own-pause"
   | "balancer.breaker-cause"
@@ -46,13 +49,13 @@ export type BalancerProperty =
 
 export type BalancerViolation = Violation & Origin & { readonly property: BalancerProperty };
 
-/** What a property is about besides the objects that its messages name. */
+/** Additional subjects of a property's violations, which go into `about` together with the host. */
 const OBJECTS: { readonly [property in BalancerProperty]?: readonly string[] } = {
   "balancer.own-pause": ["packets"],
   "balancer.poll-interval": ["publisher"],
 };
 
-/** The violation of a rule that depends on one node only. */
+/** Creates a violation of a property at one node, and marks it if the property is only a design rule. */
 export function violationAt(
   property: BalancerProperty,
   { host, incarnation }: Origin,
@@ -63,5 +66,5 @@ export function violationAt(
   return { property, host, incarnation, message, about: [...(OBJECTS[property] ?? []), host], differences, ...rule };
 }
 
-/** Kept of one monitor, or of one property; later ones of a broken run say nothing new. */
+/** Maximum number of violations kept per monitor or per property. Later ones in a broken run add no information. */
 export const VIOLATIONS_MAX = 50;

@@ -1,11 +1,11 @@
 /**
- * Failure detection: a crashed node leaves the view of each neighbour that runs within a bound; suspicions of nodes
- * that run are counted, and in a time without faults there must be none (eventual accuracy).
+ * Checks failure detection. Each running neighbour must remove a crashed node from its view within a bound. False
+ * suspicions of running nodes are counted, and there must be none once faults have ended (eventual accuracy).
  *
- * The bound of one neighbour: a last answer may still be on its way when the node crashes (one way); the next ping
- * goes out after at most one turn of the neighbour's whole view; it stays without an answer for its expiry. A false
- * suspicion is not a failure: after a lost ping nobody can tell; it is a figure of the detector's quality. But once
- * nothing is lost any more, a node that goes on being taken for dead is one that can never come back.
+ * The bound is the sum of three delays: a last response may still be in flight at the crash (one-way latency); the next
+ * ping is sent after at most one round over the neighbour's view; and that ping must expire. During faults a false
+ * suspicion only measures the detector's quality, because a lost ping looks like a crash. Without message loss, a node
+ * that is still declared dead could never rejoin.
  */
 import type { HostRecords, Listeners, Monitor } from "../monitor.ts";
 import type { DownRecord, MembershipRecords, ViewRecord } from "./record.ts";
@@ -13,13 +13,14 @@ import { VIOLATIONS_MAX, type ViewViolation } from "./views.ts";
 
 export type DetectionBound = {
   readonly activeViewMax: number;
-  /** The maximum interval between probes of a node, and the maximum wait for a response. */
+  /** The maximum interval between two consecutive probes that a node sends. */
   readonly probeUsMax: number;
+  /** The maximum time for which a node waits for the response to a probe. */
   readonly expiryUsMax: number;
   readonly oneWayUsMax: number;
   /** Allowance for clock drift and timer rounding. */
   readonly slackUs: number;
-  /** Probes begin this long after a boot at the latest. */
+  /** The maximum delay between a node's boot and its first probe. */
   readonly startUsMax: number;
 };
 
@@ -38,16 +39,16 @@ export class DetectionMonitor implements Monitor<MembershipRecords> {
     "host.resumed": (host, { timeUs }) => this.resumed(timeUs, host),
   };
   readonly violations: ViewViolation[] = [];
-  /** Crashes that were detected, at most once per observer and crash. */
+  /** The crashes that neighbours detected, at most once per observer and crash. */
   readonly detections: Detection[] = [];
-  /** Running neighbours that were declared dead. */
+  /** The number of times that a running neighbour was declared dead. */
   falseSuspicions = 0;
-  /** A detected crash has lasted beyond the bound, so the run would have failed without that detection. */
+  /** True if a crash lasted longer than the detection bound, so that a missed detection would have failed the run. */
   isOutlasted = false;
-  /** By crashed node: when each of those who have dropped it did so. */
+  /** The time at which each observer declared a crashed node dead, by crashed node and then by observer. */
   readonly #detectedUs: Map<string, Map<string, number>> = new Map();
   readonly #bound: DetectionBound;
-  /** Nodes that are up. */
+  /** The state of each node that is up, by name. */
   readonly #runners: Map<string, Runner> = new Map();
   readonly #downSinceUs: Map<string, number> = new Map();
   #quietUs = Number.POSITIVE_INFINITY;
@@ -68,7 +69,7 @@ export class DetectionMonitor implements Monitor<MembershipRecords> {
     this.#runners.set(host, { isPaused: false, since: timeUs, bootUs: timeUs, neighbours: new Map() });
   }
 
-  /** The node has crashed. */
+  /** Call when a node crashes. */
   down(timeUs: number, host: string): void {
     this.#checkAll(timeUs, host);
     this.#runners.delete(host);
@@ -123,7 +124,7 @@ export class DetectionMonitor implements Monitor<MembershipRecords> {
     for (const peer of this.#downSinceUs.keys()) this.#check(timeUs, host, peer);
   }
 
-  /** The observer has the peer for a neighbour up to now: is that too long? */
+  /** Reports a violation if the observer has kept a crashed peer as a neighbour for longer than the bound. */
   #check(timeUs: number, observer: string, peer: string): void {
     const runner = this.#runners.get(observer);
     const downUs = this.#downSinceUs.get(peer);

@@ -1,15 +1,17 @@
 /**
- * What failure detectors take for true, at every node and at every moment, against what the node had heard before.
+ * Checks each belief of a failure detector against the information that its node had received before.
  *
- * - News of a peer is accepted only when it is newer: a higher incarnation of the peer, or a worse condition in the
- *   same one (SWIM, section 4.2). No conclusion of the node itself is older than what it holds.
- * - Only the peer raises its incarnation: nobody holds one that the peer has not told. Each boot, and each refutation,
- *   tells a higher one than all before, except after the disk was lost or harmed (`forgive`).
- * - A peer is concluded to be dead only when it was accused in this incarnation for as long as a suspect may refute.
- * - The numbers of answers that end a wait for a peer grow: an answer to an earlier probe, or to an earlier boot, is no
- *   evidence.
+ * - An update about a peer is accepted only if it is newer: it has a higher incarnation, or a worse condition in the
+ *   same incarnation (SWIM, section 4.2). A node's own conclusion is never older than the state that it holds.
+ * - Only the peer raises its incarnation, so no node holds an incarnation that the peer has not announced. Each boot
+ *   and each refutation announces a higher incarnation than all before, unless the disk was lost or damaged
+ *   (`forgive`).
+ * - A peer is declared dead only after it has been suspected in its current incarnation for the whole refutation
+ *   period.
+ * - The sequence numbers of accepted responses from a peer increase. A response to an earlier probe or boot is not
+ *   evidence of life.
  *
- * What a node heard lives in memory, so one that boots begins again.
+ * A detector's state is in memory, so it starts empty at each boot.
  */
 import type { Listeners, Monitor } from "../monitor.ts";
 import type { DetectorRecord, MembershipRecords } from "./record.ts";
@@ -19,10 +21,13 @@ type News = Extract<DetectorRecord, { readonly kind: "heard" | "concluded" }>;
 type Own = Extract<DetectorRecord, { readonly kind: "own" }>;
 type Answer = Extract<DetectorRecord, { readonly kind: "answered" }>;
 
-/** What one boot of an observer holds of a peer. */
+/** The state that one boot of a failure detector holds for one peer. */
 type Held = {
   news: Pick<News, "condition" | "version"> | null;
-  /** Since when the peer is accused in the incarnation that is held; null while it is not. */
+  /**
+   * The time since which the peer has been suspect or dead in its current incarnation. Null while it is considered
+   * alive.
+   */
   accusedUs: number | null;
   sequence: number;
 };
@@ -38,10 +43,11 @@ export class DetectorFactMonitor implements Monitor<MembershipRecords> {
   readonly violations: ViewViolation[] = [];
   readonly #suspectUs: number;
   readonly #observers: Map<string, Observer> = new Map();
-  /** The highest incarnation that a node ever told. */
+  /** The highest incarnation number that each node has ever announced. */
   readonly #told: Map<string, number> = new Map();
-  /** The last one that a node is bound to go above, and the boot in which its disk was wiped or harmed. */
+  /** The incarnation number that each node announced last. Its next announcement must be higher. */
   readonly #own: Map<string, number> = new Map();
+  /** For each node whose disk was wiped or damaged, the boot in which that happened. */
   readonly #harmed: Map<string, number> = new Map();
 
   /** `suspectUs` is the time that a suspect has to refute the suspicion. */
@@ -49,7 +55,10 @@ export class DetectorFactMonitor implements Monitor<MembershipRecords> {
     this.#suspectUs = suspectUs;
   }
 
-  /** The node's disk was wiped or damaged in or after this boot, so it may reuse incarnation numbers. */
+  /**
+   * Call when the node's disk was wiped or damaged in or after boot `incarnation`. It may then reuse incarnation
+   * numbers.
+   */
   forgive(host: string, incarnation: number): void {
     this.#own.delete(host);
     this.#harmed.set(host, incarnation);
@@ -92,7 +101,7 @@ export class DetectorFactMonitor implements Monitor<MembershipRecords> {
     const before = held.news;
     const order = before === null ? 1 : version - before.version || RANK[condition] - RANK[before.condition];
     if (order < 0 || (order === 0 && kind === "heard")) {
-      const found = `${condition} in ${version} after ${before!.condition} in ${before!.version}`; // null is in order
+      const found = `${condition} in ${version} after ${before!.condition} in ${before!.version}`; // null gives order 1
       this.#violate(
         timeUs,
         host,

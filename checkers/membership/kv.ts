@@ -1,14 +1,14 @@
 /**
- * The KV of membership: what nodes hold durably, against what they acknowledged and against each other.
+ * Checks membership's replicated map: the nodes' durable values against their acknowledgements, and against each other.
  *
- * - What a node holds of a key never goes back, also over its boots, while its disk is kept.
- * - One clock of a key stands for one value, whoever holds it.
- * - An acknowledged operation is durable at the node that acknowledged it. So it survives as long as one node that came
- *   to hold it keeps its disk.
- * - An operation that was to happen only to what had been read has seen exactly that.
- * - Each operation has a clock of its own: no two are acknowledged with the same.
- * - What a node takes another one to have, and will not send it again, that one has.
- * - After healing all running nodes come to hold the same, with every operation that one of them has.
+ * - A node's version of a key never regresses, even across boots, as long as it keeps its disk.
+ * - A key's vector clock determines its value, on every node.
+ * - An acknowledged operation is durable at the node that acknowledged it. So it survives as long as one node that has
+ *   stored it keeps its disk.
+ * - A conditional operation applies to exactly the version that the caller read.
+ * - No two operations are acknowledged with the same clock.
+ * - If a node believes that a peer has a version, and so will not send it again, then the peer has it.
+ * - After healing, all running nodes converge to the same values, which include every operation that any of them has.
  */
 import { bootNames } from "../boot-names.ts";
 import type { Difference } from "../differences.ts";
@@ -29,12 +29,12 @@ export type KvAck = {
 
 type Held = { readonly clock: KvClock; readonly hash: number };
 
-/** One boot of a node. */
+/** The versions of keys that one boot of a node has reported. */
 type Boot = {
   readonly incarnation: number;
-  /** What it told that it holds, by key. */
+  /** The version that the node has reported as durable, by key. */
   readonly held: Map<string, Held>;
-  /** What it has in memory, by key: that, or more. */
+  /** The clock of the version in the node's memory, by key. It is at least as new as the durable version. */
   readonly taken: Map<string, KvClock>;
 };
 
@@ -50,22 +50,28 @@ export class KvMonitor implements Monitor<MembershipRecords> {
   };
   readonly violations: ViewViolation[] = [];
   readonly #boots: Map<string, Boot> = new Map();
-  /** What a node must find on its disk when it boots: by host, by key. */
+  /** The versions that a node must find on its disk at its next boot, by host and then by key. */
   readonly #promised: Map<string, Map<string, KvClock>> = new Map();
   /**
-   * Nodes whose disk was wiped or harmed, and in which boot: until a later one has read what is left, and written it
-   * again, they promise nothing.
+   * For each node whose disk was wiped or damaged, the boot in which that happened. The node's writes do not count as
+   * durable until a later boot has read and rewritten the remaining data.
    */
   readonly #harmed: Map<string, number> = new Map();
   readonly #forgivenUs: Map<string, number> = new Map();
-  /** What such nodes have written since the harm. An answer for it may arrive after they have booted again. */
+  /**
+   * The records that each node has written since its disk was wiped or damaged. A client may receive their
+   * acknowledgements after the node has rebooted.
+   */
   readonly #unpromised: Map<string, KvRecord[]> = new Map();
-  /** Key and clock of what was acknowledged. */
+  /** The key and clock of every acknowledged operation, as text. */
   readonly #acknowledged: Set<string> = new Set();
-  /** The first record of each clock, by key and number of operations. */
+  /** The first record seen with each vector clock, indexed by key and by the clock's total number of operations. */
   readonly #firsts: Map<string, Map<number, KvRecord[]>> = new Map();
 
-  /** The host's disk was wiped or damaged in or after this boot, so it may have lost durable values. */
+  /**
+   * Call when the host's disk was wiped or damaged in or after boot `incarnation`. It may then have lost durable
+   * values.
+   */
   forgive(timeUs: number, host: string, incarnation: number): void;
   forgive(host: string, incarnation: number, timeUs: number): void;
   forgive(...args: [number, string, number] | [string, number, number]): void {
@@ -111,7 +117,7 @@ export class KvMonitor implements Monitor<MembershipRecords> {
 
   taken({ host, incarnation, key, clock }: KvTaken): void {
     const { taken } = this.#bootOf(host, incarnation);
-    // What becomes durable may be older than what has come since.
+    // Keep the newer clock: a version that becomes durable may be older than the version now in memory.
     if (covers(clock, taken.get(key) ?? {})) taken.set(key, clock);
   }
 
@@ -126,7 +132,7 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     }
   }
 
-  /** The node has booted and reported everything on its disk. */
+  /** Call when the node has booted and reported everything on its disk. Checks that no durable key is missing. */
   ready(timeUs: number, { host, incarnation }: KvReady): void {
     const boot = this.#bootOf(host, incarnation);
     for (const [key, clock] of this.#promised.get(host) ?? []) {
@@ -141,7 +147,7 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     }
   }
 
-  /** Call when the client receives the response. */
+  /** Checks an acknowledged operation. Call when the client receives the response. */
   acknowledge(timeUs: number, ack: KvAck): void {
     const { host, key, clock, expected, invokedUs } = ack;
     const name = `${JSON.stringify(key)} ${told(clock)}`;
@@ -162,7 +168,7 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     this.#violate(timeUs, host, message);
   }
 
-  /** Describes how the given running nodes disagree, or returns null. */
+  /** Describes how the replicated maps of the given running nodes differ, or returns null if they are equal. */
   fault(running: readonly string[]): string | null {
     const [first, ...others] = running;
     if (first === undefined) return null;
@@ -179,13 +185,13 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     return null;
   }
 
-  /** The first record with the same key and clock, which may be this one. */
+  /** Returns the first record seen with the same key and clock as `record`, or `record` itself if it is the first. */
   #firstLike(record: KvRecord): KvRecord {
     const { key, clock } = record;
     let byCount = this.#firsts.get(key);
     if (byCount === undefined) this.#firsts.set(key, (byCount = new Map()));
     const records = byCount.get(countOf(clock)) ?? [];
-    // Of two clocks with as many operations, one covers the other only if they are equal.
+    // If two clocks count the same number of operations, one covers the other only if they are equal.
     const first = records.find((other) => covers(other.clock, clock));
     if (first === undefined) byCount.set(countOf(clock), [...records, record]);
     return first ?? record;
@@ -209,7 +215,10 @@ export class KvMonitor implements Monitor<MembershipRecords> {
     return promised;
   }
 
-  /** An answer may come after a crash: then what an earlier boot had on its disk counts. */
+  /**
+   * True if the host has stored the key at `clock` or later. Earlier boots count too, because a response may arrive
+   * after a crash.
+   */
   #holds(host: string, key: string, clock: KvClock): boolean {
     const held = this.#boots.get(host)?.held.get(key)?.clock;
     const promised = this.#promised.get(host)?.get(key);
@@ -228,7 +237,7 @@ function covers(a: KvClock, b: KvClock): boolean {
   return true;
 }
 
-/** One operation on exactly that. */
+/** True if the clock `after` is `before` plus exactly one operation. */
 function isNext(before: KvClock, after: KvClock): boolean {
   return covers(after, before) && countOf(after) === countOf(before) + 1;
 }

@@ -1,8 +1,8 @@
 /**
- * Multicast: nobody is handed more copies than there may be, nor what nobody sent; and in a time without faults a
- * message reaches everyone.
+ * Checks multicast. No subscriber receives more copies of a message than allowed, or a message that was never sent.
+ * Without faults, every subscriber receives every message.
  *
- * Copies are counted for each boot of a receiver. The origin's own subscribers are never called.
+ * Copies are counted per boot of a receiver. A message is never delivered on the node that sent it.
  */
 import type { Listeners, Monitor, Violation } from "../monitor.ts";
 import type { MembershipRecords, MulticastRecord } from "./record.ts";
@@ -16,7 +16,7 @@ export type MulticastOptions = {
   readonly subscribers?: () => readonly Subscriber[];
 };
 
-/** A node that subscribes and has run without a pause since then. */
+/** A subscribed node that has run without a pause since `sinceUs`. */
 export type Subscriber = { readonly host: string; readonly sinceUs: number };
 
 type Sent = { readonly origin: string; readonly timeUs: number; readonly receivers: Set<string> };
@@ -29,7 +29,7 @@ export class MulticastMonitor implements Monitor<MembershipRecords> {
   readonly violations: Violation[] = [];
   readonly #options: MulticastOptions;
   readonly #sent: Map<string, Sent> = new Map();
-  /** By receiver and boot, by id. */
+  /** The number of copies delivered, by receiver (`host#boot`) and then by message id. */
   readonly #copies: Map<string, Map<string, number>> = new Map();
   #quietUs = Number.POSITIVE_INFINITY;
 

@@ -1,7 +1,10 @@
-/** The objects of membership, as violations and the sentences of explanations both name them. */
+/**
+ * Names the parts of the membership system that a violation concerns. Explanations of failures use the same names, so
+ * that they can select the relevant events.
+ */
 import type { Layer } from "./protocol/boundary.ts";
 
-/** The layers whose messages a property is about, and the parts of a node's state. */
+/** The subjects of a property: the protocol layers whose messages it concerns, then the parts of a node's state. */
 type Subjects = readonly [layers: readonly Layer[], ...state: string[]];
 
 const SUBJECTS: { readonly [property: string]: Subjects } = {
@@ -18,15 +21,18 @@ const SUBJECTS: { readonly [property: string]: Subjects } = {
 
 const NONE: Subjects = [[]];
 
-/** The probes between two nodes, in either direction. */
+/** Returns the name of the probes between two nodes. It is the same for both directions. */
 export function probesOf(one: string, other: string): string {
   return `probes between ${[one, other].sort().join(" and ")}`;
 }
 
-/** "swim n2" stands for the messages of that layer to and from n2. `host`: the node that broke a local rule. */
+/**
+ * Returns the names of the messages and state that a violation of `property` concerns. For example, "swim n2" means
+ * that layer's messages to and from n2. `host` is the node that broke a local rule.
+ */
 export function objectsOf(property: string, peers: readonly string[], host?: string): string[] {
   const [layers, ...state] = SUBJECTS[property] ?? NONE;
-  // What other nodes hear from a peer says nothing about this node's probes.
+  // Name only this node's probes of each peer. The peer's exchanges with other nodes are irrelevant to them.
   if (host !== undefined && peers.length > 0 && layers.includes("ping"))
     return [...peers.flatMap((peer) => [probesOf(host, peer), `status of ${peer}`]), ...state];
   const ofPeer = (peer: string): string[] => [

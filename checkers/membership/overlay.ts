@@ -1,9 +1,9 @@
 /**
- * The graph of all active views: one strongly connected component, and symmetric.
+ * Checks that the active views of all nodes form a symmetric, strongly connected graph.
  *
- * `overlayFault` judges one moment. Between changes a link may be held by one end only, for as long as a message
- * travels; HalfLinkMonitor judges how long that lasts in a time without faults. A protocol that repairs half links by
- * its pings alone, because it forgot to tell a neighbour that it was let go, passes the first and fails the second.
+ * `overlayFault` checks one moment. While views change, a link may be one-sided for as long as a message travels, and
+ * HalfLinkMonitor checks how long that lasts without faults. A protocol that fails to notify a dropped neighbour, and
+ * relies on pings to repair the link, passes the first check but fails the second.
  */
 import type { HostRecords, Listeners, Monitor } from "../monitor.ts";
 import type { MembershipRecords, ViewRecord } from "./record.ts";
@@ -20,7 +20,7 @@ export function overlayFault(nodes: readonly OverlayNode[]): string | null {
   for (const { host, active } of nodes) {
     const gone = active.find((peer) => !views.has(peer));
     if (gone !== undefined) return `${host} has neighbour ${gone}, which is not running`;
-    const half = active.find((peer) => !views.get(peer)!.has(host)); // all of them have views
+    const half = active.find((peer) => !views.get(peer)!.has(host)); // every peer has a view, as checked above
     if (half !== undefined) return `${host} has neighbour ${half}, but the link is one-way`;
   }
   return connectionFault(nodes);
@@ -45,7 +45,7 @@ export function connectionFault(nodes: readonly OverlayNode[]): string | null {
 
 function reach(from: string, edges: ReadonlyMap<string, readonly string[]>): Set<string> {
   const seen = new Set([from]);
-  // A set goes on over what is added while it is walked.
+  // Breadth-first search: iterating a Set also visits the elements added during the loop.
   for (const host of seen) for (const peer of edges.get(host) ?? []) if (edges.has(peer)) seen.add(peer);
   return seen;
 }
@@ -61,8 +61,8 @@ export type HalfLinkOptions = {
 };
 
 /**
- * Checks that no link stays one-sided, from the call of `quiet` on. Pass it every view record. A new incarnation
- * implies an earlier crash.
+ * Checks that no overlay link stays one-sided after `quiet` is called. Pass it every view record. A record from a new
+ * boot implies that the node crashed.
  */
 export class HalfLinkMonitor implements Monitor<MembershipRecords> {
   readonly name = "membership-half-links";
@@ -73,10 +73,13 @@ export class HalfLinkMonitor implements Monitor<MembershipRecords> {
   };
   readonly violations: ViewViolation[] = [];
   readonly #options: HalfLinkOptions;
-  /** The neighbours of the nodes that run. */
+  /** The neighbours of each running node. */
   readonly #views: Map<string, ReadonlySet<string>> = new Map();
   readonly #incarnations: Map<string, number> = new Map();
-  /** Since when a node has a neighbour that runs and has it not, by node and neighbour. */
+  /**
+   * The time at which each one-sided link began, by the node that holds the link and then by the running neighbour that
+   * lacks it.
+   */
   readonly #half: Map<string, Map<string, number>> = new Map();
   #quietUs = Number.POSITIVE_INFINITY;
 
@@ -97,7 +100,7 @@ export class HalfLinkMonitor implements Monitor<MembershipRecords> {
     const after = new Set(record.active);
     this.#views.set(host, after);
     if (before === undefined) {
-      // It has just booted: whoever has it for a neighbour from before holds half a link now.
+      // The host has just booted, so any node that still lists it as a neighbour now holds a one-sided link.
       for (const [other, view] of this.#views) if (view.has(host)) this.#judge(timeUs, other, host);
     }
     for (const peer of new Set([...(before ?? []), ...after])) {
@@ -106,7 +109,7 @@ export class HalfLinkMonitor implements Monitor<MembershipRecords> {
     }
   }
 
-  /** The node has crashed or paused, so its links are not checked. */
+  /** Call when a node crashes or pauses. Its links are not checked until it reports a view again. */
   down(timeUs: number, host: string): void {
     const view = this.#views.get(host);
     if (view === undefined) return;

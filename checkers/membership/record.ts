@@ -1,15 +1,15 @@
 /**
- * What the layers of membership observe: plain data, which systems/membership makes and monitors judge. Types alone:
- * both sides import this file.
+ * Types of the observations that systems/membership publishes and the membership monitors check. Both import this file,
+ * so it contains only types.
  */
 
 /** The record types of the membership system, by observation kind. */
 export type MembershipRecords = {
   readonly "membership.view": ViewRecord;
   readonly "membership.view-file": ViewFileRecord;
-  /** The probe recommends this unreachable node to the overlay. */
+  /** The name of an unreachable node that the periodic probe recommends to the overlay as a neighbour. */
   readonly "membership.recommended": string;
-  /** SWIM: the disk refused this incarnation number. */
+  /** SWIM: the node could not write this incarnation number to disk. */
   readonly "membership.incarnation-refused": number;
   readonly "membership.down": DownRecord;
   readonly "membership.detector": DetectorRecord;
@@ -21,12 +21,12 @@ export type MembershipRecords = {
   readonly "membership.kv-unreadable": { readonly key: string; readonly error: string };
   readonly "membership.kv-known": KvKnown;
   readonly "membership.multicast": MulticastRecord;
-  /** A client requests a change from a node. The record is the request number. */
+  /** A client requests a change of the replicated map from a node. The value is the client's request number. */
   readonly "membership.asked": number;
   readonly "membership.acknowledged": AcknowledgedRecord;
 };
 
-/** "membership.view": after each change of either view, and at the boot. */
+/** "membership.view": a node's active and passive views, reported at boot and after each change of either. */
 export type ViewRecord = {
   readonly host: string;
   readonly incarnation: number;
@@ -34,9 +34,12 @@ export type ViewRecord = {
   readonly passive: readonly string[];
 };
 
-/** "membership.view-file": the views were read at boot, or a write of them began or ended. */
+/** "membership.view-file": the node read its saved views at boot, or began or finished writing them. */
 export type ViewFileRecord = {
-  /** `unreadable` and `failed` stand for disk errors. A missing or damaged file is `loaded` without names. */
+  /**
+   * The stage of the file operation. `unreadable` and `failed` mean disk errors. A missing or damaged file is `loaded`
+   * without names.
+   */
   readonly step: "loaded" | "unreadable" | "saving" | "saved" | "failed";
   readonly names: readonly string[];
 };
@@ -51,39 +54,42 @@ export type DownRecord = {
   readonly sinceUs: number;
 };
 
-/** "membership.record": this node accepted or trimmed a record, possibly its own. */
+/** "membership.record": this node accepted or trimmed (expired) a membership record, possibly its own. */
 export type MembershipRecord = {
   readonly host: string;
   readonly incarnation: number;
-  /** On the monotonic clock of the host. */
+  /** The time of the event, on the host's monotonic clock. */
   readonly atUs: number;
   readonly about: string;
   readonly epoch: number;
   readonly clock: number;
-  /** Absent for a trimmed record. */
+  /** The neighbours that the membership record lists. Absent if the record was trimmed. */
   readonly activeView?: readonly string[];
   readonly removed?: true;
 };
 
-/** "membership.reach": the set of nodes that this one reaches has changed, itself included, sorted. */
+/**
+ * "membership.reach": the set of nodes that this node can reach has changed. `reachable` is sorted, and includes the
+ * node itself.
+ */
 export type ReachRecord = {
   readonly host: string;
   readonly incarnation: number;
   readonly reachable: readonly string[];
 };
 
-/** Operations on a key that a value has seen, by actor. */
+/** The vector clock of a key: for each writer (actor), the number of its operations that the value includes. */
 export type KvClock = { readonly [actor: string]: number };
 
-/** "membership.kv": this value of a key is durable at this node; at a boot, what was found on the disk. */
+/** "membership.kv": this value of a key is durable at this node. At boot, it reports a value found on disk. */
 export type KvRecord = {
   readonly host: string;
   readonly incarnation: number;
   readonly key: string;
   readonly clock: KvClock;
-  /** Of key, clock and value. */
+  /** A hash of the key, clock and value. */
   readonly hash: number;
-  /** Decodes the value, to show it. */
+  /** Decodes the value for display in a violation. */
   readonly value?: () => unknown;
 };
 
@@ -96,22 +102,25 @@ export type DetectorRecord = {
 } & DetectorFact;
 
 export type DetectorFact =
-  /** SWIM: news of the peer was accepted from a message (`heard`), or the peer did not refute in time (`concluded`). */
+  /**
+   * SWIM: the node accepted a status of the peer from a message (`heard`), or the peer did not refute a suspicion in
+   * time (`concluded`).
+   */
   | {
       readonly kind: "heard" | "concluded";
       readonly condition: "alive" | "suspect" | "dead";
-      /** The peer's incarnation in SWIM's sense. */
+      /** The peer's SWIM incarnation number, which is distinct from its boot number. */
       readonly version: number;
     }
-  /** SWIM: from now on others may hear of this incarnation of the node itself, which is the peer here. */
+  /** SWIM: the node may announce this incarnation number of its own from now on. `peer` is the node itself. */
   | { readonly kind: "own"; readonly version: number }
-  /** An answer to this probe, or a later one, ended the wait for the peer. */
+  /** The node accepted the peer's response to the probe `sequence` as a sign of life. */
   | { readonly kind: "answered"; readonly sequence: number };
 
 /** "membership.kv-ready": the node has reported everything on its disk. */
 export type KvReady = { readonly host: string; readonly incarnation: number };
 
-/** "membership.kv-taken": this node has the value in memory, but not yet on disk. */
+/** "membership.kv-taken": this node has applied a version of a key in memory, but not yet written it to disk. */
 export type KvTaken = Pick<KvRecord, "host" | "incarnation" | "key" | "clock">;
 
 /** "membership.kv-known": this node now assumes that a peer, in the given boot, has these values. */
@@ -132,12 +141,12 @@ export type MulticastRecord = {
   readonly topic: string;
 };
 
-/** "membership.acknowledged": a client has the answer to the change that it asked a node for. */
+/** "membership.acknowledged": a client received a node's acknowledgement of a change to the replicated map. */
 export type AcknowledgedRecord = {
   readonly ask: number;
   readonly node: string;
   readonly key: string;
   readonly clock: KvClock;
-  /** What a compare-and-set was to find. */
+  /** For a compare-and-set, the clock that the client expected the key to have. */
   readonly expected?: KvClock;
 };

@@ -1,11 +1,11 @@
 /**
- * Records of global membership, at every observer and at every moment: only newer ones are accepted, and a node's
- * epochs grow over its boots.
+ * Checks the records of global membership at every node: a node accepts only newer records, and its epoch increases
+ * with each boot.
  *
- * Records live in memory, so an observer that boots begins again. One that it trimmed comes back only as a newer one,
- * for as long as other nodes may still hold the old one (`trimAfterUs`): else the dead would go round forever. The
- * epoch of a node is on its disk: it grows with every boot, except after the disk was lost or harmed (`forgive`), when
- * the node needs the others to find its way.
+ * Records are kept in memory, so a node starts empty at each boot. After a node trims a record, it may accept only a
+ * newer version for as long as other nodes may still hold the old one (`trimAfterUs`). Otherwise the records of dead
+ * nodes would circulate forever. A node's epoch is stored on its disk. If the disk was lost or damaged (`forgive`), the
+ * node may reuse an epoch until other nodes correct it.
  */
 import type { Listeners, Monitor } from "../monitor.ts";
 import type { MembershipRecord, MembershipRecords } from "./record.ts";
@@ -15,7 +15,7 @@ type Version = { readonly epoch: number; readonly clock: number };
 type Observer = {
   readonly incarnation: number;
   readonly versions: Map<string, Version>;
-  /** What it trimmed, and when. */
+  /** The version of each record that the node has trimmed, with the time of trimming. */
   readonly trimmed: Map<string, Version & { readonly atUs: number }>;
 };
 
@@ -26,23 +26,23 @@ export class RecordMonitor implements Monitor<MembershipRecords> {
   };
   readonly violations: ViewViolation[] = [];
   readonly #observers: Map<string, Observer> = new Map();
-  /** By node: the last epoch that it told of itself, and in which boot. */
+  /** For each node, the last epoch in its own record, and the boot that used it. */
   readonly #own: Map<string, { readonly incarnation: number; readonly epoch: number }> = new Map();
 
   /**
-   * By node: the boot in which its disk was wiped or harmed. What that boot wrote may be lost, what a later one writes
-   * is not.
+   * For each node whose disk was wiped or damaged, the boot in which that happened. The writes of that boot may be
+   * lost, but not those of later boots.
    */
   readonly #harmed: Map<string, number> = new Map();
 
   readonly #trimAfterUs: number;
 
-  /** `trimAfterUs` is how long a trimmed record must not return, on the observer's clock. */
+  /** For `trimAfterUs` on its own clock, a node must not accept a record again that it has trimmed (expired). */
   constructor({ trimAfterUs }: { readonly trimAfterUs: number } = { trimAfterUs: 0 }) {
     this.#trimAfterUs = trimAfterUs;
   }
 
-  /** The node's disk was wiped or damaged in or after this boot, so it may reuse epochs. */
+  /** Call when the node's disk was wiped or damaged in or after boot `incarnation`. It may then reuse epochs. */
   forgive(host: string, incarnation: number): void {
     this.#own.delete(host);
     this.#harmed.set(host, incarnation);

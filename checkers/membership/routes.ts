@@ -1,12 +1,9 @@
-/**
- * Reachability as the nodes themselves see it: after healing every running node reaches every running node, and no
- * other.
- */
+/** Checks reachability as the nodes report it: after healing, every running node reaches exactly the running nodes. */
 import type { HostRecords, Listeners, Monitor } from "../monitor.ts";
 import type { MembershipRecords, ReachRecord } from "./record.ts";
 import type { ViewViolation } from "./views.ts";
 
-/** A crashed node went out of an observer's reach. */
+/** An observer stopped considering a crashed peer reachable, `latencyUs` after the crash. */
 export type ReachLoss = { readonly observer: string; readonly peer: string; readonly latencyUs: number };
 
 const NAMES_SHOWN_MAX = 6;
@@ -18,7 +15,7 @@ export class ReachMonitor implements Monitor<MembershipRecords> {
     "host.up": (host) => this.up(host),
     "host.down": (host, { timeUs }) => this.down(timeUs, host),
   };
-  /** Violations that a single record shows. */
+  /** The violations that are evident from a single observation. `fault` checks the state after healing. */
   readonly violations: ViewViolation[] = [];
   /** How long each observer took to detect each crash. */
   readonly losses: ReachLoss[] = [];

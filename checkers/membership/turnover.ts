@@ -1,6 +1,6 @@
 /**
- * The promises of the member list, of tags and of a directory, while nodes leave, are forgotten and are replaced.
- * The monitor checks them during faults. `fault` describes what must still come true after healing.
+ * Checks the guarantees of the member list, tags and service directory while nodes leave, are forgotten and are
+ * replaced. The monitor checks safety during faults. Its `fault` method checks convergence after healing.
  */
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../monitor.ts";
 import type { MembershipRecord, MembershipRecords } from "./record.ts";
@@ -9,16 +9,22 @@ export type Listed = {
   readonly name: string;
   readonly status: string;
   readonly epoch: number;
-  /** The tags as JSON, and their place among all tags of that name. The place of no tags is 0. */
+  /**
+   * The member's tags as JSON. `place` is their position in the sequence of tags set under that name, or 0 if there are
+   * none.
+   */
   readonly tags: string;
   readonly place: number;
 };
 
-/** One boot of a machine, which may have a new name. */
+/** The monitor's access to one boot of a machine. Each boot may use a new node name. */
 export type Instance = {
   readonly name: string;
   members(): readonly Listed[];
-  /** Null without a directory. Backends are written as `node port`; `stored` are all that its map has. */
+  /**
+   * Returns backends as `node port`: this node's `own`, those that its directory offers, and all those `stored` in its
+   * map. Returns null if the node has no service directory.
+   */
   backends(): { readonly own: string; readonly offered: readonly string[]; readonly stored: readonly string[] } | null;
 };
 
@@ -28,7 +34,10 @@ export type TurnoverRecords = Pick<MembershipRecords, "membership.record"> & {
   readonly "turnover.forgot": string;
   readonly "turnover.notified": readonly Listed[];
   readonly "turnover.called": "leave" | "withdraw";
-  /** `isPremature`: it returned before its deadline, although another member might still have confirmed it. */
+  /**
+   * A call of `leave` or `withdraw` returned. `isPremature` is true if it returned before its deadline, although
+   * another member might still have confirmed it.
+   */
   readonly "turnover.returned": { readonly call: string; readonly isConfirmed: boolean; readonly isPremature: boolean };
 };
 
@@ -38,21 +47,26 @@ type Boot = {
   openCalls: number;
   tags: string;
   notified: readonly Listed[];
-  /** By name, the latest tags that it has listed since that name last expired. */
+  /**
+   * For each member, the position of the newest tags that this boot has listed since the member's record last expired.
+   */
   readonly places: Map<string, number>;
-  /** By version: when this boot accepted the record, and when it trimmed it. */
+  /**
+   * For each version of a membership record, when this boot accepted it and when it trimmed it (infinity if it has
+   * not).
+   */
   readonly heard: Map<string, { readonly about: string; readonly atUs: number; trimmedUs: number }>;
-  /** By name, the version that it holds. */
+  /** The version of each member's record that this boot holds, by member name. */
   readonly held: Map<string, string>;
 };
 
 const LEFT_CLOCK = Number.MAX_SAFE_INTEGER;
 
 export type TurnoverLimits = {
-  /** The age at which a record expires, and how much later a node may notice that. */
+  /** The age at which a membership record expires. A node may notice the expiry up to `lateUs` later. */
   readonly dayUs: number;
   readonly lateUs: number;
-  /** In this time without faults, the age of a record reaches every node. */
+  /** The time without faults that every node needs to learn the age of a membership record. */
   readonly calmUs: number;
 };
 
@@ -83,11 +97,13 @@ export class TurnoverMonitor implements Monitor<TurnoverRecords> {
   };
   readonly violations: Violation[] = [];
   readonly #limits: TurnoverLimits;
-  /** By machine. */
+  /** The current boot of each running machine. */
   readonly #boots: Map<string, Boot> = new Map();
-  /** When each name first left or was forgotten. */
+  /** The time at which each node name first left the cluster or was forgotten. */
   readonly #goneUs: Map<string, number> = new Map();
-  /** The last records, by version, that a node has accepted while it was staying itself. */
+  /**
+   * The versions of leave records (a node's final record) that another node accepted while it was not leaving itself.
+   */
   readonly #handedOver: Set<string> = new Set();
   /** The machines that have lost data, and may therefore reuse epochs. */
   readonly #damaged: Set<string> = new Set();
@@ -102,7 +118,7 @@ export class TurnoverMonitor implements Monitor<TurnoverRecords> {
     this.#damaged.add(host);
   }
 
-  /** Describes why the lists of these machines are not yet right, or returns null. */
+  /** Describes why the member lists or backends of the given machines have not converged yet, or returns null. */
   fault(machines: readonly string[], timeUs: number): string | null {
     const absent = machines.find((machine) => !this.#boots.has(machine));
     if (absent !== undefined) return `${absent} has not started`;
@@ -160,15 +176,15 @@ export class TurnoverMonitor implements Monitor<TurnoverRecords> {
     if (!isConfirmed) return;
     if (call === "leave" && !this.#handedOver.has(boot.held.get(boot.instance.name) ?? ""))
       this.#violate(moment, "leave-is-known", "reported its leave as confirmed, but no node that stayed has it");
-    // The node that confirmed it may have crashed since.
+    // Skip the check of a withdrawal if any node has crashed since the call: it may be the node that confirmed it.
     if (call !== "withdraw" || this.#lastDownUs >= boot.calls.get(call)!) return;
     const others = [...this.#boots.values()].filter((other) => other !== boot);
-    const { own } = boot.instance.backends()!; // it has a directory
+    const { own } = boot.instance.backends()!; // a node that withdraws has a directory
     if (others.length > 0 && others.every(({ instance }) => instance.backends()!.stored.includes(own)))
       this.#violate(moment, "withdrawal-is-known", "reported its withdrawal as confirmed, but no other node has it");
   }
 
-  /** No node may still hold a record of which another one knows that it is older than a day. */
+  /** Checks that no node still holds a membership record that some node knows to be older than `dayUs`. */
   #checkExpiry(boots: readonly Boot[], timeUs: number): void {
     const { dayUs, lateUs } = this.#limits;
     for (const [version, { about, atUs, trimmedUs }] of boots.flatMap(({ heard }) => [...heard])) {
@@ -186,14 +202,19 @@ export class TurnoverMonitor implements Monitor<TurnoverRecords> {
   }
 }
 
-/** Each boot has this many places for its tags. */
+/**
+ * The size of each boot's range of positions in a node's sequence of tags. Dividing a position by it gives the boot.
+ */
 export const PLACES_PER_BOOT = 1_000_000;
 
 function bootOf(place: number): number {
   return Math.floor(place / PLACES_PER_BOOT);
 }
 
-/** Exactly the running nodes are alive, with their latest tags, and the listener knows it. */
+/**
+ * Describes what is wrong with a node's member list, or returns null. Exactly the running nodes must be alive, with
+ * their latest tags, and the listener must have received the current list.
+ */
 function listFault({ instance, notified }: Boot, boots: readonly Boot[]): string | null {
   const members = instance.members();
   const alive = members.filter(({ status }) => status === "alive").map(({ name, tags }) => `${name} ${tags}`);
@@ -205,7 +226,10 @@ function listFault({ instance, notified }: Boot, boots: readonly Boot[]): string
   );
 }
 
-/** Exactly the backends that were not withdrawn are offered, and the map has none of a node that has left. */
+/**
+ * Describes what is wrong with a node's directory, or returns null. It must offer exactly the running backends that
+ * were not withdrawn, and its map must have no backend of a node that has left.
+ */
 function backendFault({ instance }: Boot, boots: readonly Boot[]): string | null {
   const backends = instance.backends();
   if (backends === null) return null;
@@ -216,7 +240,10 @@ function backendFault({ instance }: Boot, boots: readonly Boot[]): string | null
   return difference(`the backends of ${instance.name}`, backends.offered, serving);
 }
 
-/** All nodes agree on which names have failed and which have left. If a day can pass, all of them expire. */
+/**
+ * Describes a disagreement about which members have failed or left, or returns null. With `mustExpire`, no node may
+ * still list such a member.
+ */
 function departedFault(boots: readonly Boot[], mustExpire: boolean): string | null {
   const departed = boots.map(({ instance }) =>
     instance.members().flatMap(({ name, status }) => (status === "alive" ? [] : `${name} ${status}`)),

@@ -1,6 +1,6 @@
 /**
- * The views of single nodes, in every state that they tell of: disjoint, bounded, without the node itself, nobody
- * twice.
+ * Checks every reported state of a node's active and passive views: they are disjoint, within their size limits, free
+ * of duplicates, and exclude the node itself.
  */
 import type { Listeners, Monitor } from "../monitor.ts";
 import type { MembershipRecords, ViewRecord } from "./record.ts";
@@ -9,7 +9,7 @@ export type ViewLimits = { readonly activeViewMax: number; readonly passiveViewM
 
 export type ViewViolation = { readonly host: string; readonly timeUs: number; readonly message: string };
 
-/** Violations kept; later ones of a broken run say nothing new. */
+/** Maximum number of violations kept per monitor. Later ones in a broken run add no information. */
 export const VIOLATIONS_MAX = 50;
 
 /** Describes a defect in a node's views, or returns null. */

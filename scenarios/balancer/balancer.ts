@@ -1,4 +1,7 @@
-/** The load balancer on membership: under every kind of fault, and with backends that are slow but alive. */
+/**
+ * Scenarios of the load balancer on top of membership: one with every kind of fault, and one with grey failures
+ * (backends and links that are slow but alive).
+ */
 import type { Sentences } from "../../run/definition/sentences.ts";
 import { countMax } from "../../checkers/balancer/load.ts";
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
@@ -18,12 +21,15 @@ import { withOldClocks } from "../untidy.ts";
 import { floorsOf } from "../floors.ts";
 import { core } from "../listed.ts";
 
-/** Longer than two rounds of anti-entropy after the longest way back into an overlay. */
+/**
+ * How long clients wait before their final requests. It exceeds the longest time to rejoin the overlay plus two rounds
+ * of anti-entropy.
+ */
 const REST_US = 3_500_000;
 
 const TRANSFERS = ["kv-page", "kv-answer", "kv-entry"];
 
-/** A slow task needs others that can take its share. */
+/** The cluster sizes for the optional features. A slow backend needs enough other backends to take over its share. */
 const SIZES = { nodes: [3, 4, 5, 6], clients: [2, 3, 4] };
 
 const GREY_KINDS: readonly FaultKind[] = [
@@ -72,7 +78,8 @@ function balancerScenario(variant: {
       kinds: variant.kinds,
       variant: (settings) => (isGrey(settings) ? { kinds: GREY_KINDS } : {}),
       lastingHarmMax: ({ nodes }) => Math.floor((nodes - 1) / 2),
-      // Entries are facts of the node that wrote them: what its disk loses or makes up, its publisher puts right.
+      // No node needs a quarantine after undetectable disk damage: its publisher rewrites any of its entries that the
+      // disk loses or corrupts.
       selfQuarantined: UNDETECTABLE_KINDS,
       intensityPerMille: 1_500,
       points: {
@@ -104,7 +111,7 @@ function balancerScenario(variant: {
   });
 }
 
-/** A client that got an address from a name never meets an address with nothing behind it. */
+/** Checks that a client that resolves a service name never gets an address without a service. */
 function serviceBeforeName(history: readonly HistoryEvent[]): Verdict {
   const bad = history.find(({ type, error }) => type === "fail" && String(error ?? "").includes("no-service"));
   if (bad === undefined) return validVerdict("service-before-name", history.length);
@@ -113,10 +120,10 @@ function serviceBeforeName(history: readonly HistoryEvent[]): Verdict {
 }
 
 /**
- * All answers that came over one connection of a balancer come from one task; on what has no connections, from one
- * address, whatever runs there. What a client takes for one connection is one connection of one boot of its balancer,
- * too, unless it is udp: there the first packet after a reboot of the balancer, or after what the client did not hear
- * of (a reset, an idle time), makes another.
+ * Checks that all responses on one balancer connection come from the same task, or for UDP from the same address,
+ * whatever task runs there. Over TCP, a client's connection must also remain one connection of one boot of its
+ * balancer. Over UDP it need not: the first packet after a reboot of the balancer, or after a reset or idle timeout
+ * that the client did not notice, creates a new connection.
  */
 export function keepsBackend(history: readonly HistoryEvent[]): Verdict {
   const backends = new Map<string, string>();
@@ -144,8 +151,8 @@ export function keepsBackend(history: readonly HistoryEvent[]): Verdict {
 }
 
 /**
- * While one of n web tasks is an order slower than the others it answers less than half of one n-th of the requests,
- * luck apart.
+ * Checks that a web task that is an order of magnitude slower than the others serves at most half of its fair share of
+ * requests, with a statistical margin.
  */
 function slowGetsLittle(run: RunData<typeof BALANCER_SETTINGS>): Verdict {
   const { history, nodes, settings } = run;

@@ -1,4 +1,7 @@
-/** Membership for runs of a few seconds: lashup's layers with all times scaled down by settings. */
+/**
+ * Membership options for runs of a few seconds: all intervals and timeouts are scaled down, some according to the run's
+ * settings.
+ */
 import { PING_DEFAULTS } from "../../systems/membership/detector/options.ts";
 import { type MembershipOptions, membershipOptions } from "../../systems/membership/options.ts";
 import type { BalancerContext } from "./settings.ts";
@@ -14,7 +17,7 @@ export function scaledMembership({ nodes, settings }: BalancerContext): Membersh
         startUs: 100_000,
         roundUs: pingUs,
         lateUs: 3 * pingUs,
-        // Up to a round trip of 100 ms the wait is ln(100) / ln(base) ms, at most detectMs.
+        // Up to a round trip of 100 ms, the ping timeout is ln(100) / ln(base) ms, capped at detectMs.
         patience: [{ aboveNodes: 0, maxMs: detectMs, baseMillionths: 1_030_000 }],
       },
     },

@@ -1,9 +1,9 @@
 /**
- * Nodes and clients of the balancer's scenarios: which tasks run where, and every parameter scaled down to a run of
- * seconds.
+ * The programs of the nodes and clients in the balancer's scenarios: which tasks run where, with all parameters scaled
+ * down to a run of seconds.
  *
- * Each node runs membership, a balancer and an agent with tasks. Clients sit at a node each and ask for VIPs through
- * its balancer.
+ * Each node runs membership, a balancer and an agent that runs tasks (backend processes). Each client has a home node,
+ * and sends requests for virtual IPs (VIPs) through its balancer.
  */
 import type { VerifiedRecord } from "../../checkers/balancer/record.ts";
 import type { Host, Program } from "../../sim/host.ts";
@@ -23,16 +23,19 @@ const AGENT_PORT = 9200;
 const CLIENT_PORT = 9300;
 const FRAMEWORK = "shop";
 
-/** Runs at every node, and no operation ends it. */
+/** The virtual IP of the web service. Its task runs on every node, and the workload never stops it. */
 export const WEB = "tcp/web.shop:80";
-/** With fewer addresses than this, any name may be left without one. */
+/**
+ * The smallest address block that is large enough for all service names. With a smaller block, any name may lack an
+ * address.
+ */
 const NAMES_MAX = 16;
 const WEB_ADDRESS = "10.1.2.4";
 const API = "tcp/api.shop:80";
 const LOG = "udp/log.shop:514";
 const FIXED = "tcp/10.1.2.3:443";
 
-/** Names that tasks are launched for while a run goes on; more than a small block has addresses for. */
+/** The names of the services whose tasks the workload launches during a run. They exhaust a small address block. */
 export const LAUNCHED: readonly string[] = ["cart", "mail", "pay", "stock", "user"];
 
 export function vipOfLaunched(name: string): string {
@@ -41,7 +44,10 @@ export function vipOfLaunched(name: string): string {
 
 export const VIPS: readonly string[] = [WEB, API, LOG, FIXED, ...LAUNCHED.map(vipOfLaunched)];
 
-/** A VIP of the web tasks, for which requests must succeed once all is well. */
+/**
+ * Returns a virtual IP of the web service that must work after healing. It is a literal address if the block is too
+ * small for every name.
+ */
 export function sureWeb({ addresses }: BalancerContext["settings"], port: 80 | 8080 = 80): string {
   return `tcp/${addresses < NAMES_MAX ? WEB_ADDRESS : "web.shop"}:${port}`;
 }
@@ -51,7 +57,7 @@ export function taskSpec(name: string, port: number, more: Partial<TaskSpec["por
   return { name, framework: FRAMEWORK, port: { ...base, ...more }, serviceUs: 400 };
 }
 
-/** What every boot of a node runs. */
+/** Returns the tasks that the node starts at every boot. */
 export function tasksOf(node: string, { nodes, settings }: BalancerContext): readonly TaskSpec[] {
   const place = nodes.indexOf(node);
   const serviceUs = settings.serviceUs;
@@ -102,7 +108,7 @@ export function balancerNode(name: string, context: BalancerContext): Program {
   };
 }
 
-/** What an operation of the workload says in its value. */
+/** The value of a "task" operation: a command for one task on one node. */
 export type TaskValue = { readonly node: string; readonly task: string; readonly command: Command };
 
 export function balancerClient(host: Host, context: BalancerContext): Client {
@@ -153,7 +159,10 @@ async function commandOf(client: BalancerClient, operation: PlannedOperation): P
   return client.command({ host: node, port: AGENT_PORT }, task, command);
 }
 
-/** `ok` with what each connection came to, if all went well; requests have no effects, so else it is a `fail`. */
+/**
+ * Returns `ok` with each connection's responses if all connections succeeded. Otherwise returns `fail`, not `info`,
+ * because requests have no side effects.
+ */
 function outcomeOf(exchanges: readonly Exchange[]): Outcome {
   const reasons = new Set<string>();
   const connections: ConnectionResult[] = [];
@@ -165,5 +174,8 @@ function outcomeOf(exchanges: readonly Exchange[]): Outcome {
   return { type: "ok", result: connections };
 }
 
-/** One connection in the result of a request: by whom it was accepted (null on udp), and its answers in order. */
+/**
+ * The result of one connection of a request: the balancer connection that accepted it (null for UDP), and its responses
+ * in order.
+ */
 export type ConnectionResult = { readonly accepted: string | null; readonly answers: readonly Answer[] };

@@ -1,4 +1,4 @@
-/** Labels and map entries that are malformed, or just within the limits. No client asks for their VIPs. */
+/** Task labels and map entries that are malformed, or just within the limits. No client requests their virtual IPs. */
 import type { Host } from "../../sim/host.ts";
 import type { AddressBlock } from "../../systems/balancer/names.ts";
 import type { MembershipKv } from "../../systems/membership/membership.ts";
@@ -24,7 +24,7 @@ export function oddLabels({ first, count }: AddressBlock): readonly string[] {
   return [...edges, ...valid, ...ports, ...hosts];
 }
 
-/** The agent `x` is no node of the cluster. */
+/** A well-formed backend entry. Its agent `x` is not a node of the cluster. */
 const SOUND = "x/x:1*1";
 const ENTRIES: { readonly [vip: string]: readonly string[] } = {
   "udp/10.9.9.9:9": [
@@ -38,10 +38,10 @@ const ENTRIES: { readonly [vip: string]: readonly string[] } = {
   "sctp/10.9.9.9:9": [SOUND],
 };
 
-/** No node owns these, although a careless comparison of names would say so. */
+/** Backend entries that belong to no node, although a prefix or substring match on node names would suggest so. */
 const LOOK_ALIKES = ["n10/x:1*1", "xn1/x:2*1", "n/x:3*1", "x/n1:4*1"];
 
-/** Writes what another program, or another version of the balancer, might leave in the map. */
+/** Writes entries that another program, or another version of the balancer, might leave in the replicated map. */
 export async function writeOddEntries(host: Host, kv: MembershipKv): Promise<void> {
   if (!host.boot.isClusterFirst) return;
   const write = (key: string, field: string, members: readonly string[]): Promise<unknown> => {

@@ -1,4 +1,4 @@
-/** The observations of the balancer and of its TCP proxy in explanations. */
+/** Turns the observations of the balancer and its TCP proxy into sentences for the explanation of a failure. */
 import { splitBackend } from "../../checkers/balancer/backends.ts";
 import { CLASS_NAMES } from "../../checkers/balancer/candidates.ts";
 import type { ProxyRecord, ProxyRecords } from "../../checkers/balancer/proxy-record.ts";
@@ -181,7 +181,7 @@ function proxyText(record: ProxyRecord): string {
   }[record.type];
 }
 
-/** The cost is an average of latencies, in 256ths of a microsecond. */
+/** Describes a candidate backend. `costQ8` is its average latency in 256ths of a microsecond. */
 function candidateText({ backend, costQ8, pending, weight }: CandidateRecord): string {
   return `${backend} (latency ${Math.round(costQ8 / 256)} us, ${pending} pending, weight ${weight})`;
 }

@@ -1,6 +1,6 @@
 /**
- * Observes a balancer from outside: the packets at its socket, its polls, and its writes to the map. The monitors then
- * see what it was offered, and not only what it reports.
+ * Observes a balancer from outside: the packets at its socket, its polls of tasks, and its writes to the replicated
+ * map. The monitors then see the balancer's inputs, and not only what it reports.
  */
 import type {
   DatagramRecord,
@@ -14,13 +14,16 @@ import type { Address, Codec, DatagramOptions, DatagramSocket, Host } from "../.
 import { type Balancer, type BalancerParts, startBalancer } from "../../systems/balancer/balancer.ts";
 import type { KvUpdate, MembershipKv } from "../../systems/membership/membership.ts";
 
-/** Where VIPs lie in the map. Nodes of different versions must agree on it. */
+/** The prefix of the virtual IPs' keys in the replicated map. Nodes of different versions must agree on it. */
 export const KEY_PREFIX = "vip/";
 export const FIELD = "backends";
 
 type Fields = DatagramRecord["packet"];
 
-/** Until `faultyUs` of the first boot, `buggify` makes the map refuse writes and lose notices. */
+/**
+ * Starts a balancer with its inputs and outputs observed. Until `faultyUs` of the cluster's first boot, `buggify` makes
+ * the replicated map refuse some writes and lose some notifications.
+ */
 export function startTapped(host: Host, parts: BalancerParts, faultyUs: number): void {
   const { kv, routes } = parts.membership;
   const recordOf = pollRecorder(host, kv);
@@ -53,8 +56,8 @@ export function observeWrite(host: Host, key: string, updates: readonly KvUpdate
 }
 
 /**
- * The simulated network encodes a packet only to corrupt it. This host also encodes the first packet of each type that
- * it sends or receives, which must have its stated size and decode to itself.
+ * Wraps a host to check the codec on the first packet of each type that it sends or receives: the packet must have its
+ * stated size and survive a round trip. The simulated network would otherwise encode a packet only to corrupt it.
  */
 export function withCheckedPackets(host: Host): Host {
   const checked = new Set<unknown>();
@@ -93,7 +96,10 @@ function withObservedPackets(host: Host): Host {
 type PacketListener = (peer: Address, packet: Fields, codec: Codec<Fields>) => void;
 type SocketListeners = { readonly received: PacketListener; readonly sent: PacketListener; handled?(): void };
 
-/** Reports each packet of the host's sockets, whose handlers must be synchronous. */
+/**
+ * Wraps a host so that the listeners see each packet at its datagram sockets. The sockets' handlers must be
+ * synchronous.
+ */
 function withSockets(host: Host, { received, sent, handled }: SocketListeners): Host {
   const open = (options: DatagramOptions<Fields>): DatagramSocket<Fields> => {
     const { codec } = options;

@@ -1,6 +1,7 @@
 /**
- * The clients and backends behind the proxy. A client sends a header and an upload, and the backend a download. Every
- * byte follows from the exchange's id and its offset, so the receiver sees lost, repeated and foreign bytes.
+ * The clients and backends on either side of the TCP proxy. In one exchange, a client sends a header and an upload, and
+ * the backend sends a download. Every byte is derived from the exchange's id and its offset, so the receiver detects
+ * lost, repeated and misdirected bytes.
  */
 import type { ExchangeRecord, Side } from "../../checkers/balancer/proxy-record.ts";
 import type { Outcome } from "../../run/scenario.ts";
@@ -9,9 +10,10 @@ import { ByteReader, ByteWriter, concatenate } from "../../systems/kit/bytes.ts"
 import { crc32 } from "../../systems/kit/checksum.ts";
 
 /**
- * - `after-end`: the backend answers once the client has ended its stream.
+ * The ways in which a client and a backend can behave in one exchange:
+ * - `after-end`: the backend responds once the client has ended its stream.
  * - `at-once`: both send at the same time, and the client ends after the backend.
- * - `silent`: the backend never answers, and the client leaves the connection open.
+ * - `silent`: the backend never responds, and the client leaves the connection open.
  * - `client-resets`, `backend-resets`: that side resets when it receives bytes.
  */
 export const MODES = ["after-end", "at-once", "silent", "client-resets", "backend-resets"] as const;
@@ -21,14 +23,17 @@ export type Exchange = {
   readonly mode: (typeof MODES)[number];
   readonly upBytes: number;
   readonly downBytes: number;
-  /** How long each side stops reading after its first bytes. */
+  /** How long the client stops reading after the first bytes arrive. `backendStallUs` is the same for the backend. */
   readonly clientStallUs: number;
   readonly backendStallUs: number;
 };
 
 const HEADER_BYTES = 24;
 const EXCHANGE_US_MAX = 1_500_000;
-/** A proxy that loses power, or whose reset is lost, leaves both ends open. The wait is far above its idle timeout. */
+/**
+ * TCP keep-alive for clients and backends, whose sockets stay open if the proxy loses power or its reset is lost. The
+ * wait is far longer than the proxy's idle timeout.
+ */
 const KEEP_ALIVE = { idleUs: 6_000_000, intervalUs: 1_000_000, probesMax: 5 };
 
 function byteAt(stream: number, offset: number): number {
@@ -41,7 +46,7 @@ function streamOf(stream: number, length: number): Uint8Array {
   return bytes;
 }
 
-/** Checks a stream as it arrives. */
+/** Checks the bytes of a stream against their expected values as they arrive. */
 class Reader {
   readonly #host: Host;
   readonly #stream: number;
@@ -58,7 +63,7 @@ class Reader {
     return this.#offset === this.#length;
   }
 
-  /** No more bytes will come. */
+  /** Call when the connection closes. Reports the stream to the monitor if it is incomplete. */
   finish(id: number, side: Side): void {
     if (!this.isComplete) report(this.#host, { type: "short", id, side, bytes: this.#offset, dueBytes: this.#length });
   }
@@ -92,7 +97,7 @@ function headerOf({ id, mode, upBytes, downBytes, backendStallUs }: Exchange): U
   return concatenate([fields, checksum.finish()]);
 }
 
-/** Null if the bytes are not a header. */
+/** Parses the header of an exchange. Returns null if its checksum is wrong. */
 function readHeader(bytes: Uint8Array): Exchange | null {
   const reader = new ByteReader(bytes);
   const next = (): number => reader.u32("a field");
@@ -131,14 +136,18 @@ export function serveExchanges(host: Host, port: number): void {
       onEnd: () => {
         if (known?.upload.isComplete !== true) connection.reset();
         else if (known.exchange.mode === "after-end") answer(known.exchange);
-        // The kernel of a killed proxy goes on answering probes.
+        // Reset a silent exchange after a delay. Keep-alive cannot end it, because the kernel of a killed proxy still
+        // responds to probes.
         else if (known.exchange.mode === "silent") host.timers.after(KEEP_ALIVE.idleUs, () => connection.reset());
       },
     };
   });
 }
 
-/** `ok` if the exchange went as its mode says. */
+/**
+ * Runs one exchange through the proxy as a client. The outcome is `ok` if the whole download arrived and the connection
+ * closed without an error.
+ */
 export function exchangeWith(host: Host, proxy: Address, exchange: Exchange): Promise<Outcome> {
   const { id, mode, upBytes, downBytes } = exchange;
   return new Promise((resolve) => {

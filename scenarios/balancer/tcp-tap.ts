@@ -1,4 +1,4 @@
-/** Reports the events at a proxy's sockets to the monitor, and the client of each backend connection. */
+/** Reports the events at a proxy's sockets to the monitors, and attributes each backend connection to its client. */
 import { ProxyChoiceMonitor } from "../../checkers/balancer/proxy-choice-monitor.ts";
 import type { ListedBackend, ProxyEvent, ProxyRecord, Side } from "../../checkers/balancer/proxy-record.ts";
 import type { Connection, ConnectionHandlers, Host, Net } from "../../sim/host.ts";
@@ -10,7 +10,10 @@ import { type ProxyParts, startProxy, type TcpProxy } from "../../systems/balanc
 
 type Accept = (connection: Connection) => ConnectionHandlers;
 
-/** Starts a proxy whose `backends` callback also calls back into it, for the status of each backend. */
+/**
+ * Starts a proxy whose sockets are observed. Each call of its `backends` callback is reported too, with the proxy's
+ * status of each backend.
+ */
 export function startTappedProxy(host: Host, parts: ProxyParts): TcpProxy {
   const listed = (each: ProxyBackend): ListedBackend => {
     const { weight = 1, isReachable = true } = each;
@@ -38,7 +41,10 @@ export function choiceMonitor(options: ProxyOptions): ProxyChoiceMonitor {
 export function tapped(host: Host): Host {
   const channel = host.channel<ProxyRecord>("proxy.socket");
   let accepted = 0;
-  /** A proxy connects in the event in which it accepts a client, or hears that an attempt for it has failed. */
+  /**
+   * The number of the client connection that the proxy is serving. The proxy connects to a backend in the same event in
+   * which it accepts a client or learns that an attempt failed, so a new backend connection belongs to this client.
+   */
   let current = 0;
   const tell = (client: number, event: ProxyEvent): void => {
     if (channel.hasSubscribers) channel.publish({ ...event, client, atUs: host.clock.monotonicUs() });
@@ -64,7 +70,7 @@ export function tapped(host: Host): Host {
       throw error;
     });
   };
-  // A retry after a delay is still for the same client.
+  // Timers restore the current client, so that a delayed retry is attributed to the client that it is for.
   const after: Host["timers"]["after"] = (delayUs, callback, options) => {
     const client = current;
     const resume = (): void | Promise<void> => {
@@ -86,7 +92,8 @@ function watch(
     tell({ type, side });
     real[type]();
   };
-  // Nothing is spread, so that a new method of `Connection` does not compile without a record.
+  // List every member instead of spreading `real`, so that a new method of `Connection` fails to compile until it is
+  // observed too.
   const connection: Required<Connection> = {
     local: real.local,
     remote: real.remote,

@@ -1,4 +1,7 @@
-/** The TCP proxy. Every node runs a proxy and a backend, and an operator who changes the proxy's list of backends. */
+/**
+ * The scenario of the TCP proxy. Every node runs a proxy, a backend, and a simulated operator who changes the proxy's
+ * list of backends.
+ */
 import { CORE_STORMS } from "../../run/definition/storm-settings.ts";
 import type { Sentences } from "../../run/definition/sentences.ts";
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
@@ -41,7 +44,7 @@ type Context = ScenarioContext<typeof SETTINGS>;
 
 const PROXY_PORT = 80;
 const BACKEND_PORT = 9001;
-/** Nothing listens on it. */
+/** A port on which nothing listens, so connections to it are refused. */
 const CLOSED_PORT = 9002;
 const DRAIN_US = 200_000;
 
@@ -94,7 +97,10 @@ export const balancerTcp: Scenario = scenario({
   floors: floorsOf(20),
 });
 
-/** It is checked at the end, when the periods of all faults are known. */
+/**
+ * Returns the check that streams unaffected by faults arrive complete. It runs at the end, when the periods of all
+ * faults are known.
+ */
 function wholeStreams(control: Control, nodes: readonly string[], idleUs: number): MonitorWatch["monitors"] {
   const name = "proxy-streams-whole";
   const log = new ExchangeLog(idleUs);
@@ -134,7 +140,10 @@ function startNode(host: Host, context: Context): void {
   });
 }
 
-/** For up to 600 ms at a time, backends are drained, removed or unreachable, or the callback throws. */
+/**
+ * Simulates an operator, and returns the proxy's `backends` callback. Every 20 to 600 ms, it redraws which backends are
+ * drained, removed or unreachable, and whether the callback throws.
+ */
 function operate(host: Host, { nodes }: Context): () => readonly ProxyBackend[] {
   let backends: readonly ProxyBackend[] | null = null;
   const change = (): void => {

@@ -1,4 +1,7 @@
-/** Watches balancers from inside: monitors, whom faults may aim at, and the numbers that floors are stated in. */
+/**
+ * Observes the balancers during a run: attaches the monitors, resolves the targets of faults, and collects the run's
+ * counts.
+ */
 import { ForwardingMonitor } from "../../checkers/balancer/forwarding-monitor.ts";
 import { HistoryMonitor } from "../../checkers/balancer/history-monitor.ts";
 import { ListenerMonitor } from "../../checkers/balancer/listener-monitor.ts";
@@ -17,27 +20,42 @@ import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import type { BalancerContext } from "./settings.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 
-/** The node that chose last, the agent of the backend that it chose, and an agent whose task changed last. */
+/**
+ * The nodes that a fault can target: the node that last chose a backend, the node of that backend, and the node whose
+ * task changed last.
+ */
 export const BALANCER_TARGETS = ["chooser", "backend", "publisher"] as const;
 
-/** States that triggers may wait for. */
+/** The balancer states that the trigger of a fault can wait for. */
 export const BALANCER_STATES = ["service-added", "name-shown", "published", "task-started"] as const;
 
-/** A host that stands still is noticed within this. */
+/** The interval at which the nodes' states are sampled, to notice pauses, crashes and restarts. */
 const SAMPLE_US = 20_000;
 /**
- * Detection of a node that went down, and the way of an entry that goes: polls with their pauses after failures, and
- * anti-entropy.
+ * The time allowed for traffic to stop going to a dead backend. It covers failure detection, or the removal of a map
+ * entry: polling with backoff, and anti-entropy.
  */
 export const DEAD_US_MAX = 1_500_000;
-/** A node that cannot read its disk boots again and again; one that has run this long is a member as any other. */
+/**
+ * A node's tables are checked only once its balancer has run this long, because a node with an unreadable disk reboots
+ * in a loop.
+ */
 const SETTLE_US = 3_000_000;
-/** Steps of a plan, the notices of the map, and events that waited for the disk. */
+/**
+ * The time allowed for a balancer to act on a change of its map or reachability. It covers the map's notifications, the
+ * table updates, and events that waited for the disk.
+ */
 const STALE_US_MAX = 250_000;
-/** By a node's own clock: the delay of the map's notices, and the steps of two plans. */
+/**
+ * The time allowed, on a node's own clock, to install a change of the map: the delay of its notification, plus two
+ * table updates.
+ */
 const APPLY_US_MAX = 50_000;
 const APPLY_STEPS_MAX = 500;
-/** The longest that a task lingers, a run of failed polls, and anti-entropy over a mended overlay. */
+/**
+ * The time allowed for the tables to converge after healing. It covers the longest transition of a task, a series of
+ * failed polls, and anti-entropy over a repaired overlay.
+ */
 const CONVERGE_US_MAX = 10_000_000;
 
 export function watchBalancer(control: Control, context: BalancerContext, options: WatchOptions): Watch {
@@ -90,7 +108,7 @@ export function watchBalancer(control: Control, context: BalancerContext, option
   };
 }
 
-/** Those that run, and whose balancers have done so for long enough. */
+/** Returns the nodes that are up and whose balancers have run for at least `SETTLE_US` in their current boot. */
 function settledNodes(control: Control, nodes: readonly string[], started: Progress["started"]): readonly string[] {
   return nodes.filter((node) => {
     const start = started.get(node);
@@ -99,7 +117,10 @@ function settledNodes(control: Control, nodes: readonly string[], started: Progr
   });
 }
 
-/** Why the tables of the running nodes do not match their tasks yet. A node with a damaged disk may never start. */
+/**
+ * Describes why the tables of the running nodes do not match their tasks yet, or returns null. A node with a damaged
+ * disk is not required to start.
+ */
 function divergence(
   control: Control,
   nodes: readonly string[],
@@ -118,11 +139,14 @@ function divergence(
 type Progress = {
   readonly last: { chooser: string; backend: string; publisher: string };
   readonly counts: { namesShown: number; servicesRemoved: number; taskChanges: number };
-  /** When the balancer of the latest boot of a node began. */
+  /** For each node, the boot in which its balancer last started, and the time of that start. */
   readonly started: Map<string, { readonly incarnation: number; readonly atUs: number }>;
 };
 
-/** What plans aim at, and what floors are stated in. */
+/**
+ * Follows the balancers' observations to track fault targets, counts and start times, and to report the states that
+ * triggers wait for.
+ */
 function follow(control: Control): Progress {
   const { world } = control;
   const last = { chooser: "", backend: "", publisher: "" };
@@ -191,7 +215,7 @@ function makeMonitors(
   };
 }
 
-/** The monitors that compare a balancer with its inputs. */
+/** Returns the monitors that check a balancer's behaviour against its inputs. */
 function inputMonitors(
   control: Control,
   { settings }: BalancerContext,
@@ -201,17 +225,17 @@ function inputMonitors(
   const balancer = balancerOptions(settings);
   const applyUsMax = Math.max(APPLY_US_MAX, APPLY_STEPS_MAX * balancer.stepUs);
   const options = { ...balancer, clockOf, applyUsMax };
-  // This one has no obligations, and a verdict about nothing must not count as a pass.
+  // Omit HistoryMonitor when design rules are off. It checks nothing else, and an empty check must not count as a pass.
   const ofDesign = watch.designRules === "off" ? [] : [new HistoryMonitor(options)];
   return [new ForwardingMonitor(options), ...ofDesign, new PublisherMonitor(options), new ListenerMonitor(options)];
 }
 
-/** Since when a node is down, or runs this boot. */
+/** A node's current state, and the time since which it has been down or running the same boot. */
 type Steady = { readonly isDown: boolean; readonly incarnation: number; readonly sinceUs: number };
 
 type Samples = { readonly truth: TruthMonitor; readonly steadySince: Map<string, Steady> };
 
-/** Looks at every node now and then: what a paused one could not notice is not a fault of its own. */
+/** Samples every node's state periodically, so that the truth monitor can allow for pauses, crashes and restarts. */
 function sampleStates(control: Control, { nodes }: BalancerContext, { truth, steadySince }: Samples): void {
   const sample = (): void => {
     for (const node of nodes) {

@@ -1,8 +1,8 @@
 /**
- * The workload of the balancer's scenarios: bursts of connections, and tasks that come, go, drain, slow down and fall
- * silent.
+ * The workload of the balancer's scenarios: bursts of connections, and tasks that start, stop, drain, slow down and
+ * stop responding.
  *
- * Tasks are launched at few ports for few names, so that ports get new tenants and a small block of addresses runs out.
+ * Tasks are launched on few ports and for few names, so that ports are reused and a small address block runs out.
  * Operators leave tasks in intermediate states (staging, starting, draining, unreachable, out of service) for longer
  * than the polling and reconciliation intervals, and clients stall for longer than the idle timeout.
  */
@@ -15,14 +15,14 @@ import type { BalancerContext } from "./settings.ts";
 import type { PlannedOperation } from "../../run/scenario.ts";
 
 const OPERATIONS_PER_PROCESS = 110;
-/** A burst of some requests, roughly. */
+/** The approximate duration of one operation, which is a burst of a few requests. */
 const OPERATION_US = 15_000;
 const ONE_REQUEST = { threads: 1, requests: 1 };
-/** Bursts whose client goes away without ending its connections. */
+/** The share of request bursts whose client disappears without closing its connections. */
 const SILENT_PER_MILLION = 150_000;
 const STALLED_PER_MILLION = 20_000;
 const CONFUSED_PER_MILLION = 50_000;
-/** Bursts that fill a small connection table. */
+/** The share of request bursts that open enough connections to fill a small connection table. */
 const FLOOD_PER_MILLION = 20_000;
 const FLOOD_THREADS_MAX = 50;
 const LINGERING_PER_MILLION = 300_000;
@@ -39,7 +39,9 @@ const ENDS: readonly TaskState[] = [
 
 type Kind = "request" | "launch" | "end" | "drain" | "slow" | "mute" | "well" | "weigh" | "lose" | "hush";
 
-/** Usual weights; a run doubles, keeps or drops each but requests. */
+/**
+ * The base weight of each kind of operation. Each run doubles, keeps or zeroes every weight except that of requests.
+ */
 const WEIGHTS: { readonly [kind in Kind]: number } = {
   request: 80,
   launch: 8,
@@ -74,7 +76,7 @@ export function balancerOperations(random: Random, context: BalancerContext): Pl
   }
   return paced(operations, random, context.settings, {
     operationUs: OPERATION_US,
-    // Requests change nothing: tasks stay as they are.
+    // The read-only form of an operation: a request is kept, and a task command is replaced by a request.
     asRead: (operation) =>
       operation.f === "request" ? operation : { f: "request", key: sureWeb(context.settings), value: ONE_REQUEST },
   });
@@ -97,7 +99,7 @@ function drawRequest(random: Random, settings: BalancerContext["settings"]): Req
   return { f: "request", key, value };
 }
 
-/** A task and where it should be by the plan. */
+/** A task, and the node on which the planned operations launch it. */
 type TaskPlace = { readonly node: string; readonly task: string };
 
 type Launches = { readonly id: string; readonly launched: TaskPlace[] };
@@ -111,7 +113,7 @@ function drawTask(
   const node = random.pick(context.nodes);
   if (kind === "launch") {
     const name = random.pick(LAUNCHED);
-    // A second port lets one service of a name go while another stays.
+    // Sometimes use a second port, so that one service of a name can be removed while another remains.
     const labels = [`/${name}:${random.pick([80, 80, 80, 81])}`];
     const spec = taskSpec(name, random.between(9_005, 9_007), { labels, weight: random.between(1, 2) });
     const linger = random.chance(LINGERING_PER_MILLION) ? { lingerUs: random.between(50_000, 500_000) } : {};
@@ -124,7 +126,7 @@ function drawTask(
     const own = tasksOf(node, context).map(({ name }) => name);
     return taskOperation({ node, task: random.chance(600_000) ? "web" : random.pick(own), command });
   }
-  // web is never ended or taken out of service: it is what must always work.
+  // Exclude the web task: it must always work, so it is never ended or taken out of service.
   const others = tasksOf(node, context).flatMap(({ name }) => (name === "web" ? [] : [{ node, task: name }]));
   const recent = launched.slice(-8);
   const isLaunched = recent.length > 0 && (others.length === 0 || random.chance(700_000));
@@ -168,12 +170,15 @@ function pickKind(random: Random, weights: { readonly [kind in Kind]: number }):
 }
 
 /**
- * In grey runs the web task of the last node takes this long for a request, from healing on: clients and balancers
- * would wait far longer.
+ * In runs with grey failures, the time that the last node's web task takes per request after healing. It is far below
+ * the timeouts of clients and balancers.
  */
 const SLOW_US = 20_000;
 
-/** This process's share of making every task well that always runs, but for the slow one of grey runs. */
+/**
+ * Returns this client process's share of the commands that restore the permanent tasks to health. With `isGrey`, one
+ * web task is then made slow.
+ */
 function wellOperations(process: number, context: BalancerContext, isGrey: boolean): PlannedOperation[] {
   const operations: PlannedOperation[] = [];
   const command = (node: string, task: string, told: Command): void => {
@@ -188,9 +193,10 @@ function wellOperations(process: number, context: BalancerContext, isGrey: boole
 }
 
 /**
- * After healing: every task that always runs is made well, then requests for long enough that what had failed is probed
- * and used again: a trickle over the time in which costs fade, then many at once. In grey runs one task stays slow
- * meanwhile. This takes more events than the chaos phase, so most other runs have only the start of the trickle.
+ * Returns a client's operations after healing. They restore the permanent tasks, then send requests for long enough
+ * that failed backends are probed and used again: a trickle while latency costs decay, then large bursts. With
+ * `isGrey`, one task stays slow meanwhile. This takes more events than the chaos phase, so most other runs include only
+ * the start of the trickle.
  */
 export function balancerLiveness(process: number, context: BalancerContext, isGrey: boolean): PlannedOperation[] {
   const operations = wellOperations(process, context, isGrey);
@@ -206,18 +212,18 @@ export function balancerLiveness(process: number, context: BalancerContext, isGr
   const isLong = isGrey || context.settings.hasLongRecovery;
   for (let i = 0; i < (isLong ? 30 : 12); i += 1) {
     request(60_000, process < 2 ? 2 : 1);
-    // Again: a command of the chaos phase may have been on its way for long.
+    // Restore the tasks again, because a delayed command from the chaos phase may have arrived since.
     if (i === 10) operations.push(...wellOperations(process, context, isGrey));
   }
-  // Enough for the bound on how often a backend may be passed over, which grows with their number; at two nodes, for
-  // time's sake. Of many at once a slow task gets its share before it has answered any, so there are fewer of them in
-  // grey runs.
+  // Send enough connections to exceed the starvation bound, which grows with the number of backends. Only two clients
+  // do so, to save time. With a slow task, bursts are smaller, because it gets its full share of a burst before its
+  // first response.
   const [bursts, threads] = isGrey ? [3 * context.nodes.length, 6] : [context.nodes.length + 2, 20];
   for (let i = 0; i < bursts && process < 2 && isLong; i += 1) request(5_000, threads);
   return operations;
 }
 
-/** Where a task stays slow in grey runs. */
+/** Returns the node whose web task stays slow in runs with grey failures. */
 export function slowNode({ nodes }: Pick<BalancerContext, "nodes">): string {
   return nodes.at(-1)!;
 }
@@ -227,9 +233,9 @@ function slowFactor({ settings }: BalancerContext): number {
 }
 
 /**
- * Rest until all that was going on has come to its end, then requests that must not fail. In grey runs one at a time:
- * whatever was known of the slow task has faded by then, and a handful of requests at once would wait longer for it
- * than clients do.
+ * Returns the final operations: clients wait for the cluster to settle, then send requests that must not fail. With
+ * `isGrey` they use one connection at a time: the slow task's latency cost has decayed by then, and several requests
+ * queued at that task would exceed the clients' timeout.
  */
 export function balancerFinal(
   context: BalancerContext,

@@ -1,11 +1,15 @@
-/** Who has ever known the name of whom: no protocol brings nodes together that nobody has introduced. */
+/**
+ * Tracks which nodes have ever known each other's names. No protocol can reconnect groups of nodes that have never
+ * heard of each other.
+ */
 import type { MembershipRecords } from "../../checkers/membership/record.ts";
 import { listenTo } from "../../run/monitors.ts";
 import type { Control } from "../../sim/control.ts";
 
 /**
- * Returns a test of whether some nodes are connected by the names that their views have ever held, contacts among them.
- * What a node has forgotten still counts: to forget the last way to the others is a mistake of the system.
+ * Returns a function that tests whether the given nodes are connected through the names that their views have ever
+ * held, including contacts. Forgotten names still count, because forgetting the last link to the other nodes is a bug
+ * of the system.
  */
 export function watchAcquaintance(control: Control): (nodes: readonly string[]) => boolean {
   const known = new Map<string, Set<string>>();

@@ -1,9 +1,10 @@
 /**
- * Membership as a scenario: what membership, membership-partitions, membership-churn and membership-wipe share.
+ * The definition that the membership scenarios share (membership, membership-partitions, membership-churn,
+ * membership-wipe and membership-large).
  *
- * Clients change the map through any node and multicast texts. lashup's slow timers (joins, shuffles, anti-entropy,
- * probes) are divided by the setting `pace`, so that minutes of its life fit into seconds; pings keep times of their
- * own, because the bound of detection is made of them.
+ * Clients change the replicated map through any node, and multicast texts. The slow timers taken from lashup (joins,
+ * shuffles, anti-entropy, probes) are divided by the setting `pace`, so that minutes of cluster time fit into seconds.
+ * Pings have their own settings, because the bound on failure detection is computed from them.
  */
 import type { Sentences } from "../../run/definition/sentences.ts";
 import type { FaultChains } from "../../nemesis/draw/chains.ts";
@@ -40,25 +41,31 @@ import { floorsOf } from "../floors.ts";
 import { lastLoss } from "../last-losses.ts";
 import { BUILT_IN, core } from "../listed.ts";
 
-/** The protocol monitor sees every datagram, which is slow, so it watches only a sample of the larger clusters. */
+/**
+ * True if the run uses the protocol monitor. It sees every datagram, which is slow, so it watches only a sample of the
+ * larger clusters.
+ */
 function isObserved({ settings }: MembershipContext): boolean {
   return settings.nodes <= 6 || settings.isObserved;
 }
 
-/** The way there and back, in the tail of the network without faults, twice. */
+/** The time allowed for a SWIM refutation to travel: two round trips at the network's worst latency without faults. */
 const REFUTE_US = 400_000;
-/** Longer, and suspicions outlast the chaos phase. */
+/** The maximum SWIM suspicion timeout. With a longer one, suspicions would outlast the chaos phase. */
 const SUSPECT_US_MAX = 2_500_000;
 
 const FORGETFUL = { refreshUs: 500_000, trimAfterUs: 2_500_000, trimEveryUs: 300_000 };
-/** Longer than a probe with its suspicion, and than a forgetful node keeps a record. */
+/**
+ * The minimum length of a long partition. It exceeds a probe plus its suspicion timeout, and the lifetime of a record
+ * with `isForgetful`.
+ */
 const CUT_US = SUSPECT_US_MAX + 1_000_000;
 const TRANSFERS = ["gm-digest", "gm-records", "kv-page", "kv-answer", "kv-entry", "multicast-packet"];
 
 /**
- * Bound after healing. Two groups of nodes that are all content with their neighbours meet only by the de-partition
- * probe, which sweeps everything out of reach once in `sweepUs`; then two rounds of anti-entropy bring the map, each
- * after once or twice its period.
+ * Returns the time allowed for convergence after healing. Two groups whose nodes all have enough neighbours reconnect
+ * only through the probe of unreachable nodes, which tries each of them once per `sweepUs`. The map then needs two
+ * rounds of anti-entropy, each of which waits up to twice its period.
  */
 export function healUsOf({ probe, kv }: MembershipOptions): number {
   return 5_000_000 + probe.sweepUs + 4 * kv.entropyEveryUs;
@@ -79,7 +86,7 @@ export type MembershipVariant = {
   readonly copyingRunsPerMillion?: number;
   readonly operationsMin?: number;
   readonly limits?: Scenario["limits"];
-  /** False for clusters that take minutes. */
+  /** Whether the scenario runs by default. False for large clusters, whose runs take minutes. */
   readonly default?: boolean;
 };
 
@@ -101,7 +108,8 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
       isObserved(context)
         ? observedNode(optionsOf(context), name === context.nodes.at(-1))
         : plainNode(optionsOf(context), (host, membership) => {
-            // Only here, because the protocol monitor would take a listener's write for that of the current request.
+            // Add reentrant listeners only without the protocol monitor, which would attribute a listener's write to
+            // the current client request.
             if (variant.hasReentrantListeners) listenReentrantly(host, membership, optionsOf(context).kv.flushUs);
             // In a large cluster, comparing all records would dominate the cost of a run.
             if (context.nodes.length <= 20) mirror(host, membership);
@@ -113,7 +121,7 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
     faults: {
       kinds: variant.kinds,
       variant: (settings) => ({ kinds: kindsOf(settings) }),
-      // A replica of a map without quorums: any node may lose its disk, and what it alone had.
+      // The map has no quorums, so any number of nodes may lose their disks, along with the data that only they had.
       lastingHarmMax: ({ nodes }) => nodes,
       selfQuarantined: variant.kinds,
       intensityPerMille: variant.intensityPerMille ?? 1000,
@@ -132,7 +140,8 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
         healUs: healUsOf(optionsOf(context)),
         judgesDetection: !kindsOf(context.settings).includes("clock-rho"),
         judgesProtocol: isObserved(context),
-        // A small passive view may displace the last name of a running node. Then only the contacts are left.
+        // A small passive view may evict the last running node that it knows. The node can then rejoin only through the
+        // contacts.
         needsContacts: context.settings.isTight,
       }),
     checks: [],
@@ -157,14 +166,15 @@ function chainsOf(variant: MembershipVariant, settings: Settings): FaultChains {
   };
 }
 
-/** lashup's, with a base of its own. */
+/** Returns lashup's table of ping timeouts, with the logarithm base replaced by the setting `patienceBase`. */
 function patienceOf({ patienceBase }: MembershipContext["settings"]): PingOptions["patience"] {
   return PING_DEFAULTS.patience.map((step) => ({ ...step, baseMillionths: patienceBase }));
 }
 
 /**
- * Times of SWIM that end a suspicion within a run. A neighbour is probed once in a turn of the view, so a refutation
- * takes a turn to come by, and another way for the accusation to go there.
+ * Returns SWIM timeouts that are short enough for a suspicion to end within a run. Each neighbour is probed once per
+ * cycle over the view, so the suspicion timeout allows whole cycles, plus the travel time of the suspicion and its
+ * refutation.
  */
 function suspicionOf({
   directUs,
@@ -215,7 +225,8 @@ export function optionsOf({ nodes, settings }: MembershipContext): MembershipOpt
     probe: { probeUsMin: paced(PROBE_DEFAULTS.probeUsMin), sweepUs: paced(PROBE_DEFAULTS.sweepUs) },
     multicast: {
       isDeduplicated: settings.isDeduplicated,
-      // Packets that a new neighbour is told of would do the work of the map's anti-entropy.
+      // Shorten the retention of packets. Otherwise, announcing them to new neighbours would mask failures of the map's
+      // anti-entropy.
       keepUs: Math.max(1_000_000, paced(MULTICAST_DEFAULTS.keepUs)),
     },
     kv: {

@@ -1,6 +1,7 @@
 /**
- * Most built-in runs pass messages by reference, so they would not use the codecs. This check encodes a sample of
- * the messages that a node sends, and decodes them both intact and with one wrong byte under a valid checksum.
+ * Checks the message codecs, which most built-in runs would not use because they pass messages by reference. It encodes
+ * a sample of the messages that a node sends, and decodes them both intact and with one wrong byte under a valid
+ * checksum.
  */
 import { compare } from "../../checkers/differences.ts";
 import { differenceOf, matches } from "../../checkers/membership/protocol/values.ts";
@@ -10,7 +11,10 @@ import { DecodeError } from "../../systems/kit/decode-error.ts";
 
 const PROPERTY = "membership-codec";
 
-/** Checks the 1st, 4th, 16th, … message of each type. It draws nothing. */
+/**
+ * Returns a function to call with each sent message. It checks the codec on the 1st, 4th, 16th, … message of each type,
+ * and uses no random numbers.
+ */
 export function codecChecker<M>(host: Host, codec: Codec<M>): (message: M) => void {
   const counts = new Map<string, { count: number; next: number }>();
   return (message) => {
@@ -31,7 +35,10 @@ export function codecChecker<M>(host: Host, codec: Codec<M>): (message: M) => vo
   };
 }
 
-/** Describes a defect of the codec, or returns null. `damage` selects the wrong byte and its value. */
+/**
+ * Describes a defect of the codec, or returns null. `damage` selects a byte to corrupt and its new value; null skips
+ * the corruption test.
+ */
 export function codecFault<M>(codec: Codec<M>, message: M, damage: number | null): string | null {
   const bytes = codec.encode(message);
   const { kind, type = kind } = message as { readonly kind?: string; readonly type?: string };
@@ -43,7 +50,7 @@ export function codecFault<M>(codec: Codec<M>, message: M, damage: number | null
   const wrong = bytes.slice();
   const length = bytes.length - CHECKSUM_BYTES;
   const at = CHECKSUM_BYTES + (damage % length);
-  wrong[at] = wrong[at]! ^ (1 + (Math.floor(damage / length) % 15)); // within the message
+  wrong[at] = wrong[at]! ^ (1 + (Math.floor(damage / length) % 15)); // `at` is within the message
   sealChecksum(wrong);
   try {
     return equalBytes(codec.encode(codec.decode(wrong)), wrong) ? null : `byte ${at} may be wrong unnoticed`;

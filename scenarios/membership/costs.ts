@@ -1,6 +1,6 @@
 /**
- * Counts work that is too small a share of any message type for the costs to show it. The counts are marks of the run,
- * but not of a node, so they trigger no fault and change no digest.
+ * Counts protocol work that is too small a share of any message type to show in the measured costs. The counts are
+ * marks of the whole run rather than of a node, so they trigger no fault and do not change the run's digest.
  */
 import type { ProtocolRecords } from "../../checkers/membership/protocol/monitor.ts";
 import { listenTo } from "../../run/monitors.ts";

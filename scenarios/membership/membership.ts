@@ -1,4 +1,4 @@
-/** The scenarios of membership; see membership-base.ts. */
+/** The scenarios of membership. base.ts has the definition that they share. */
 import { FAULT_KINDS, kindsOfFamily } from "../../nemesis/kinds/registry.ts";
 import type { Random } from "../../sim/random.ts";
 import { feature, withOtherProgram, withOutsiders, withStorms } from "../features.ts";
@@ -12,8 +12,9 @@ import { LOSSES } from "../../nemesis/draw/last-loss.ts";
 import { lossFeatures, lossesInModes } from "../last-losses.ts";
 
 /**
- * Everything at once. Where clocks may break their bound, how soon a crash is detected is only counted. An unreadable
- * sector ends every boot of its node (docs/systems/membership.md), and of such a node nothing can be said after healing.
+ * The main membership scenario, with all features and fault kinds but one. If clocks may exceed their drift bound, the
+ * time to detect a crash is measured but not checked. `disk-latent` is excluded: an unreadable sector makes every boot
+ * of its node fail (docs/systems/membership.md), so nothing could be checked after healing.
  */
 const withAllFeatures = withOtherProgram(
   membershipScenario({
@@ -60,14 +61,17 @@ const withServed = withOutsiders(withAllFeatures, { name: "servesWithOutsiders",
 
 export const membership: Scenario = withStorms(withOldClocks(withTurnover(withServed, { hasDirectory: false })));
 
-/** Halves that are apart for long enough to forget each other as neighbours must find each other again. */
+/**
+ * Splits the cluster in two for long enough that the sides drop each other as neighbours. They must reconnect
+ * afterwards.
+ */
 export const membershipPartitions: Scenario = membershipScenario({
   ...listed("membership-partitions"),
   kinds: kindsOfFamily("network"),
   settings: { nodes: { kind: "integer", min: 6, max: 14, about: "nodes" } },
   plan: (random, { nodes, settings }: ScenarioContext) => {
     const chaosUs = settings.chaosUs;
-    // From the very start they may not have met at all.
+    // Sometimes partition the cluster from the start, so that the two sides have never met.
     const atUs = random.chance(300_000) ? 1_000 : random.between(600_000, 2_000_000);
     const shuffled = random.shuffle(nodes);
     const cut = random.between(1, nodes.length - 1);
@@ -110,9 +114,9 @@ export const membershipWipe: Scenario = membershipScenario({
 });
 
 /**
- * One node loses its disk, late: what it had is old by then, and its neighbours know that it had it. Its clock may run
- * backwards as well, so that it begins with an epoch that it used before. Nodes that crash forget what others have, so
- * the rest is drawn sparsely.
+ * Returns a fault plan in which one node loses its disk late in the run, when its data is old and its neighbours
+ * believe that it has that data. Its clock may also go backwards, so that it reuses an epoch. Other faults are rare,
+ * because a node that crashes forgets what it believed about its neighbours.
  */
 function wipePlan(random: Random, { nodes, settings }: ScenarioContext): unknown {
   const startUs = 600_000;
@@ -141,12 +145,12 @@ function wipePlan(random: Random, { nodes, settings }: ScenarioContext): unknown
 }
 
 /**
- * lashup's aim is 1,000 nodes: `--set nodes=1000`. Its slow timers run at a tenth of their times, its pings at their
- * own.
+ * A large cluster, up to lashup's design target of 1,000 nodes (`--set nodes=1000`). The slow timers are shortened to a
+ * tenth, but pings keep their default times.
  */
 export const membershipLarge: Scenario = membershipScenario({
   ...listed("membership-large"),
-  // With copies, one process would hold a million member records.
+  // Never copy messages in this scenario: one process would then hold a million member records.
   copyingRunsPerMillion: 0,
   kinds: ["kill", "power-loss", "pause", "group-crash", "partition", "loss", "delay"],
   settings: {

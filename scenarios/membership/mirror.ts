@@ -1,4 +1,7 @@
-/** Rebuilds a node's neighbours, records, reachable nodes and map from notifications alone, and compares them. */
+/**
+ * Checks membership's listeners: rebuilds a node's neighbours, records, reachable nodes and map from notifications
+ * alone, and compares the result with the node's actual state.
+ */
 import type { Host } from "../../sim/host.ts";
 import type { Membership } from "../../systems/membership/membership.ts";
 import { isEqual } from "../equal.ts";
@@ -6,7 +9,10 @@ import { isEqual } from "../equal.ts";
 type Table = Map<string, unknown>;
 
 const PROPERTY = "membership-listeners";
-/** Far longer than the time for which the map gathers changes. */
+/**
+ * The interval between full comparisons of the rebuilt and actual state. It is far longer than the time for which the
+ * map batches notifications.
+ */
 const COMPARE_US = 250_000;
 
 export function mirror(host: Host, { overlay, gm, routes, kv }: Membership): void {
@@ -32,7 +38,7 @@ export function mirror(host: Host, { overlay, gm, routes, kv }: Membership): voi
   const realRecords = (): Table => new Map(gm.records().map((record) => [record.node, record]));
   const records = realRecords();
   gm.onChange(({ before, after }) => {
-    const { node } = after ?? before!; // one of them is there
+    const { node } = after ?? before!; // a change has `before` or `after`
     compare("gm.onChange", records, new Map(before === null ? [] : [[node, before]]), [node]);
     if (after === null) records.delete(node);
     else records.set(node, after);
@@ -49,7 +55,8 @@ export function mirror(host: Host, { overlay, gm, routes, kv }: Membership): voi
     compare("overlay.onChange", neighbours, named(overlay.activeView()));
     compare("gm.onChange", records, realRecords());
     compare("onReach", reached, named(routes.advertisedNodes()));
-    // Without a notice, the map cannot have changed until two turns ago. A pause makes one turn too short.
+    // Without a notification, the rebuilt map must equal the actual map of two comparisons ago. One comparison is not
+    // enough, because a pause can shorten the interval.
     if (earlier.push(realReadings()) > 2) compare("kv.subscribe", readings, earlier.shift()!);
     host.timers.after(COMPARE_US, compareAll, { sync: true });
   };

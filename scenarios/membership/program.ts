@@ -1,4 +1,7 @@
-/** The program of a node: it serves clients, uses the rest of the stack's interface, and reports what it gets. */
+/**
+ * The program of a membership node in scenarios. It serves clients, exercises the rest of membership's API, and reports
+ * the results to the monitors.
+ */
 import type { KeyClock, Layer } from "../../checkers/membership/protocol/boundary.ts";
 import type { Host, Program } from "../../sim/host.ts";
 import { plainClock, readEntry } from "../../systems/membership/kv/entry.ts";
@@ -12,13 +15,16 @@ import { type Report, reporter, tapped } from "./tap.ts";
 export const SERVICE_PORT = 7200;
 export const MEMBERSHIP_TOPIC = "news";
 
-/** Routes are queried after one record in this many. */
+/** The node queries its routes once per this many changes of membership records. */
 const QUERY_EVERY = 16;
-/** A subscription is replaced after this many notices. */
+/** After this many notifications, a subscription to the map replaces the node's other subscription. */
 const NOTICES_MAX = 7;
 const PREFIXES = ["", "k0", "k1", "k"];
 
-/** A node that serves clients, and runs what `onStart` starts on top of membership. */
+/**
+ * Returns the program of a node that serves clients without being observed. `onStart` can start more on top of
+ * membership.
+ */
 export function plainNode(options: MembershipOptions, onStart?: (host: Host, membership: Membership) => void): Program {
   return async (host) => {
     const membership = await startMembership(host, options);
@@ -28,7 +34,7 @@ export function plainNode(options: MembershipOptions, onStart?: (host: Host, mem
   };
 }
 
-/** A node whose inputs and outputs go to the protocol monitor. */
+/** Returns the program of a node that reports its inputs and outputs to the protocol monitor. */
 export function observedNode(options: MembershipOptions, isSubscriber: boolean): Program {
   const { overlay, detector, gm, multicast, kv } = options;
   const layers = new Map<number, Layer>([
@@ -83,13 +89,16 @@ function queryRoutes({ self, gm, routes }: Membership, report: Report): void {
   });
 }
 
-/** Keeps two subscriptions. Each in turn cancels the other, which may have a notice pending. */
+/**
+ * Keeps two subscriptions to the map. Each periodically cancels and replaces the other, which may have a notification
+ * pending.
+ */
 function subscribe(kv: MembershipKv, report: Report): void {
   const cancels: (() => void)[] = [];
   let ids = 0;
   const add = (slot: number): void => {
     const id = ids++;
-    const prefix = PREFIXES[id % PREFIXES.length]!; // within the list
+    const prefix = PREFIXES[id % PREFIXES.length]!; // the index is in range
     let notices = 0;
     report("subscribed", { id, prefix });
     const cancel = kv.subscribe(prefix, ({ kind, entries }) => {

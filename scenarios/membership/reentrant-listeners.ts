@@ -1,12 +1,15 @@
 /**
- * Listeners that call back into membership. Those of mirror.ts come after them, and check the effect. They do not throw,
- * because that crashes the node like any uncaught error.
+ * Listeners that call back into membership. The listeners of mirror.ts are registered later, and check the effect. The
+ * listeners here never throw, because that would crash the node like any uncaught error.
  */
 import type { Host } from "../../sim/host.ts";
 import type { Membership } from "../../systems/membership/membership.ts";
 import { MEMBERSHIP_TOPIC } from "./program.ts";
 
-/** For each listener and boot. A call notifies further listeners, so the cluster would otherwise never be quiet. */
+/**
+ * Maximum number of reentrant calls per listener and boot. Each call notifies further listeners, so without a limit the
+ * cluster would never become quiet.
+ */
 const CALLS_MAX = 3;
 const PROPERTY = "membership-listeners";
 
@@ -37,7 +40,7 @@ export function listenReentrantly(host: Host, membership: Membership, flushUs: n
   const write = async (member: string): Promise<void> => {
     const before = notices;
     const { kind } = await kv.requestOp(key, null, [{ kind: "add", field: "writers", members: [member] }]);
-    // Twice, because the timers that a pause has delayed become due together.
+    // Wait for two flush intervals in separate sleeps, because timers that a pause has delayed fire together.
     for (let i = 0; i < 2; i++) await host.timers.sleep(flushUs + 1);
     host.always(kind !== "ok" || notices > before, PROPERTY, () => "a subscriber was not notified of its own write");
   };

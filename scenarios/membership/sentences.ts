@@ -1,4 +1,4 @@
-/** The observations of membership in explanations. */
+/** Turns membership's observations into sentences for the explanation of a failure. */
 import { showCompactly } from "../../checkers/differences.ts";
 import { probesOf } from "../../checkers/membership/objects.ts";
 import type { BoundaryRecord, Datagram, Layer, News, Wires } from "../../checkers/membership/protocol/boundary.ts";
@@ -23,7 +23,7 @@ const LOSSES = { ping: "it did not answer a ping", disconnect: "it disconnected"
 
 export function membershipSentences(): Sentences<ProtocolRecords> & Sentences {
   const views = new Map<string, ViewRecord>();
-  /** By host and peer: the first ping since the last accepted answer. */
+  /** The sequence number of the first ping sent since the last accepted response, keyed by `host peer`. */
   const unanswered = new Map<string, number>();
   return {
     "membership.boundary": (record, host) => {

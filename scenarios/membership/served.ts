@@ -29,7 +29,7 @@ const SETTINGS = {
 
 type Context = ScenarioContext<typeof SETTINGS>;
 
-/** Adds a member of `bytes` characters to the set of a key. */
+/** A client operation that adds a member of `bytes` characters to the set of a key. */
 type Addition = { readonly id: number; readonly key: string; readonly bytes: number };
 type Message = Addition & { readonly type: "add" | "added" };
 
@@ -44,7 +44,10 @@ const KEYS = ["a", "b", "c", "d", "e", "f"];
 const PEER_PORT = 7100;
 const CLIENT_PORT = 7180;
 
-/** As a part of `membership`, which draws the outsiders itself. */
+/**
+ * The served scenario without the setting `hasOutsiders`, for embedding in the `membership` scenario. That scenario
+ * decides itself whether a minority stays down after healing.
+ */
 export const servedPart: Scenario = scenario({
   ...listed("membership-served"),
   checksLeaks: { files: 1, sockets: 3, timers: 16 },
@@ -67,7 +70,7 @@ export const servedPart: Scenario = scenario({
       ...(["kill", "power-loss", "pause", "disk-torn", "disk-stall", "disk-full"] as const),
     ],
     points: { disk: CORE_DISK_POINTS, message: ["envelope"], mark: ["pieces.repeated"] },
-    // Long enough for SWIM to declare a node dead.
+    // Declare a timeout for faults to outlast, long enough for SWIM to declare a node dead.
     timing: () => ({ timeoutsUs: [3_000_000] }),
     episodes: ({ healing }) => ({
       recovery: { message: ["envelope"] },
@@ -161,7 +164,7 @@ function watch(control: Control, { nodes }: Context): Watch {
     }
     return null;
   };
-  // One sweep of the probe and two periods of anti-entropy.
+  // The deadline covers one sweep of the probe for unreachable nodes, and two periods of anti-entropy.
   const condition = { withinUs: 30_000_000, pending };
   return {
     silently: [{ name: "served-converges", ...condition }],

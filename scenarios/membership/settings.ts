@@ -104,5 +104,5 @@ export const MEMBERSHIP_SETTINGS: typeof OWN_SETTINGS & { readonly clientPace: t
 
 export type MembershipContext = ScenarioContext<typeof MEMBERSHIP_SETTINGS>;
 
-/** What a scenario of its own narrows. */
+/** The settings that a specialized membership scenario overrides. */
 export type MembershipSettingsOverride = SettingsOverride<typeof MEMBERSHIP_SETTINGS>;

@@ -7,7 +7,10 @@ import { codecChecker } from "./codec-check.ts";
 
 export type Report = <Name extends keyof BoundaryEvents>(name: Name, data: BoundaryEvents[Name]) => void;
 
-/** Explanations leave out the fields of class instances, and list datagrams already. */
+/**
+ * An event at a node's boundary. It is a class because explanations of failures omit the fields of class instances, and
+ * already list the datagrams.
+ */
 class BoundaryEvent {
   readonly name: string;
   readonly data: unknown;
@@ -23,7 +26,10 @@ export function reporter(host: Host): Report {
   return (name, data) => channel.publish({ event: new BoundaryEvent(name, data) as BoundaryRecord["event"] });
 }
 
-/** The host with tapped sockets. `layers` names the layer of each port. */
+/**
+ * Wraps a host so that its sockets report every datagram to the protocol monitor. `layers` gives the protocol layer of
+ * each port.
+ */
 export function tapped(host: Host, layers: ReadonlyMap<number, Layer>): Host {
   const report = reporter(host);
   const open = <M>(options: DatagramOptions<M>): DatagramSocket<M> => {

@@ -1,9 +1,13 @@
-/** Small limits, so that a dozen nodes reach the paging, overflow and eviction paths of a large cluster. */
+/**
+ * Returns the options with small limits, so that a dozen nodes reach the paging, overflow and eviction paths of a large
+ * cluster.
+ */
 import type { MembershipOptions } from "../../systems/membership/options.ts";
 
 export function tightened(options: MembershipOptions, nodes: number): MembershipOptions {
   const { overlay, detector, gm, routes, multicast, kv } = options;
-  // Repair and sync must cover the last hops, within the bounds that hold for the usual time to live.
+  // Shorten the time to live, so that repair and synchronization must cover the last hops. The usual time bounds still
+  // apply.
   const ttl = Math.max(2, nodes - 3);
   const activeViewMax = Math.min(overlay.activeViewMax, Math.max(2, nodes - 2));
   const largeClusters = { aboveNodes: 4, maxMs: 700, baseMillionths: 1_010_000 };

@@ -1,4 +1,7 @@
-/** A node that tags itself, forgets others, withdraws and leaves on request, and reports all of it to the monitor. */
+/**
+ * The node program of the turnover scenario. On request it sets its tags, forgets other nodes, withdraws its backends
+ * or leaves, and reports each action to the monitor.
+ */
 import { type Listed, PLACES_PER_BOOT, type TurnoverRecords } from "../../checkers/membership/turnover.ts";
 import type { DatagramSocket, Host } from "../../sim/host.ts";
 import { type Directory, startDirectory } from "../../systems/balancer/directory.ts";
@@ -17,11 +20,15 @@ export type Request = { readonly type: string; readonly id: number };
 export const CLIENT_PORT = 7080;
 const PEER_PORT = 7100;
 export const CONTACT: string = `n1:${PEER_PORT}`;
-/** Longer than all faults and the time to recover from them, so that such a call must be confirmed. */
+/**
+ * A time limit for `leave` and `withdraw` that outlasts all faults and the recovery from them, so that the call must be
+ * confirmed.
+ */
 const PATIENT_US = 600_000_000;
 
 export async function startNode(real: Host, options: MembershipOptions, hasDirectory: boolean): Promise<void> {
-  // A new port is a new name. Its old name stays dead, as in a rolling deployment.
+  // Half of the boots use a new port, and therefore a new node name. The old name stays dead, as in a rolling
+  // deployment.
   const isReplaced = real.name !== "n1" && real.random.chance(500_000);
   const port = PEER_PORT + (isReplaced ? real.boot.incarnation : 0);
   const host = onSinglePort(real, { port, name: `${real.name}:${port}`, cluster: "turnover" });
@@ -32,7 +39,7 @@ export async function startNode(real: Host, options: MembershipOptions, hasDirec
   new Operator(host, membership, directory).start(real, tags);
 }
 
-/** The names are sorted, as membership returns them. */
+/** Returns random tags, with a `place` tag that orders them. The keys are sorted, as membership returns them. */
 function tagsOf({ boot, random }: Host, count: number): Tags {
   const name = random.pick(UNTIDY_TEXTS);
   const entries = [
@@ -55,7 +62,10 @@ class Operator {
     this.#directory = directory;
   }
 
-  /** Clients reach the node on the `real` host, which keeps its name. */
+  /**
+   * Starts reporting to the monitor and serving clients. Clients connect to the `real` host, whose name is the same in
+   * every boot.
+   */
   start(real: Host, tags: Tags): void {
     const host = this.#host;
     const { members, onMembers } = this.#membership;
@@ -121,7 +131,10 @@ class Operator {
     if (this.#directory !== null && !this.#hasLeft) await this.#call("withdraw", this.#directory.withdraw);
   }
 
-  /** The node stays for a while, so that further calls reach it. Its supervisor then restarts it. */
+  /**
+   * Leaves the cluster and exits, after which the supervisor restarts the node. It sometimes lingers first, so that
+   * further requests reach a node that has left.
+   */
   async #leave(): Promise<void> {
     const { random, timers } = this.#host;
     if (random.chance(500_000)) await this.#withdraw();
@@ -134,7 +147,7 @@ class Operator {
 
   async #call(call: "leave" | "withdraw", perform: (withinUs: number) => Promise<boolean>): Promise<void> {
     const { clock, name, random } = this.#host;
-    // The contact is never patient, because the others may all be waiting for its restart.
+    // The contact node never uses the long time limit, because all other nodes may be waiting for it to restart.
     const withinUs = name !== CONTACT && random.chance(500_000) ? PATIENT_US : random.pick([0, 30_000, 500_000]);
     const endUs = clock.monotonicUs() + withinUs;
     this.#report("turnover.called", call);

@@ -31,13 +31,19 @@ type Context = ScenarioContext<typeof SETTINGS>;
 
 const SHORT_DAY_US = 4_000_000;
 const TRIM_EVERY_US = 250_000;
-/** Several sweeps of the probe over all dead names, and then a short day. */
+/**
+ * The time allowed for convergence after healing: several sweeps of the probe over all dead names, plus the shortened
+ * expiry time of records.
+ */
 const HEAL_US = 40_000_000;
 const MARKS = ["turnover.leaving", "gm.epoch-lost"];
-/** Of twenty operations, one is a leave. A `list` only shows that the node responds. */
+/** The relative frequencies of the client operations. A `list` only shows that the node responds. */
 const WEIGHTS = { leave: 1, withdraw: 1, forget: 3, tag: 8, list: 7 };
 
-/** For each node. A campaign would report more exits as a crash loop. The fault `stop` causes further leaves. */
+/**
+ * Maximum number of leave operations per node, because a campaign would report more exits as a crash loop. The `stop`
+ * fault causes further leaves.
+ */
 const LEAVES_MAX = 2;
 
 const SENTENCES: Sentences<TurnoverRecords> = {
@@ -49,7 +55,7 @@ const SENTENCES: Sentences<TurnoverRecords> = {
   "turnover.notified": (list) => `lists ${list.map(({ name, status }) => `${name} as ${status}`).join(", ")}`,
 };
 
-/** `main`, with a share of its runs given to the turnover. */
+/** Returns `main` with the feature `hasTurnover`, whose runs execute the turnover scenario instead. */
 export function withTurnover(main: Scenario, { hasDirectory }: { readonly hasDirectory: boolean }): Scenario {
   const about = "nodes leave, are forgotten, change tags and return under new names, with the settings turnover.*";
   const sizes = { nodes: [5, 3, 4, 6], clients: [2], chaosUs: [6_000_000], healing: ["all"] };
@@ -75,7 +81,8 @@ function turnover(hasDirectory: boolean): Scenario {
       ],
       intensityPerMille: 1_500,
       points: { disk: CORE_DISK_POINTS, message: ["envelope"], mark: MARKS },
-      // Long enough for SWIM to declare a node dead, so that a live one can be forgotten.
+      // Declare a timeout for faults to outlast, long enough for SWIM to declare a node dead, so that a live node can
+      // be forgotten.
       timing: () => ({ timeoutsUs: [1_500_000] }),
       episodes: () => ({ recovery: { mark: MARKS }, damage: ["wipe"], lateCopiesUs: 1_000_000 }),
     },
@@ -92,7 +99,7 @@ function turnover(hasDirectory: boolean): Scenario {
   });
 }
 
-/** The production options, with shorter times. */
+/** Returns membership's production options, with shorter intervals and timeouts. */
 function optionsOf({ settings }: Context): MembershipOptions {
   const { overlay, gm, probe, kv, ...rest } = productionOptions([CONTACT]);
   const activeViewMax = settings.hasTinyViews ? 2 : settings.hasSmallViews ? 3 : 7;

@@ -1,4 +1,4 @@
-/** Watches a cluster of membership from inside, layer by layer, and says what must come true after healing. */
+/** Attaches the monitors of each membership layer to a run, and defines the conditions that must hold after healing. */
 import { type DetectionBound, DetectionMonitor } from "../../checkers/membership/detection.ts";
 import { DetectorFactMonitor } from "../../checkers/membership/detector-facts.ts";
 import { KvMonitor } from "../../checkers/membership/kv.ts";
@@ -20,30 +20,36 @@ import { listenTo, type MonitorWatch, watchMonitors } from "../../run/monitors.t
 import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
 
 /**
- * What plans may name: the node that most others have for a neighbour, one that few have, and the one that knows the
+ * The nodes that a fault can target: `hub` has the most neighbours, `loner` has the fewest, and `stranger` knows the
  * fewest nodes.
  */
 export const MEMBERSHIP_TARGETS = ["hub", "loner", "stranger"] as const;
 
 export type MembershipWatchOptions = WatchOptions & {
   readonly membership: MembershipOptions;
-  /** Bound after healing, microseconds. */
+  /** The time allowed for convergence after healing, in microseconds. */
   readonly healUs: number;
-  /** False where faults break the bound of the clocks, which the bound of detection is made of. */
+  /**
+   * Whether to check the time to detect a crash. False if faults may exceed the bound on clock drift that the check
+   * assumes.
+   */
   readonly judgesDetection: boolean;
-  /** True if the nodes report their inputs and outputs. */
+  /** Whether to run the protocol monitor, which needs nodes that report their inputs and outputs. */
   readonly judgesProtocol: boolean;
   /** True if a majority cannot recover without the contacts, so that all nodes must be healed. */
   readonly needsContacts: boolean;
 };
 
-/** Once the overlay is whole, changes of it are watched for this long without faults. */
+/** After the overlay has healed, the run continues this long without faults, to check that the overlay stays stable. */
 const QUIET_US = 2_000_000;
-/** A message of the simulated network takes at most 100 ms without faults (its tail). */
+/** The maximum one-way latency of the simulated network without faults. */
 const ONE_WAY_US_MAX = 100_000;
-/** Faults that delay messages are over after this: what they held is delivered by then. */
+/** The time allowed after faults end for delayed messages to be delivered. */
 const SETTLE_US = 1_000_000;
-/** In quiet times: announcements and grafts over the longest way, with the overlay changing below. */
+/**
+ * The time allowed for a multicast to reach every node without faults. It covers announcements and grafts along the
+ * longest path, while the overlay changes.
+ */
 export const MULTICAST_US_MAX = 3_000_000;
 
 export function watchMembership(control: Control, context: ScenarioContext, options: MembershipWatchOptions): Watch {
@@ -66,9 +72,9 @@ class MembershipWatch {
   readonly #watched: MonitorWatch;
   readonly #active: Map<string, readonly string[]> = new Map();
   readonly #passiveSize: Map<string, number> = new Map();
-  /** Since when each node runs without a pause. */
+  /** For each running node, the time of its last boot or resumption from a pause. */
   readonly #runsSinceUs: Map<string, number> = new Map();
-  /** When each process asked for what it waits for. */
+  /** The time at which each update was invoked, keyed by `client/request number`. */
   readonly #askedUs: Map<string, number> = new Map();
   #quietUs: number | null = null;
 
@@ -103,11 +109,11 @@ class MembershipWatch {
     if (options.judgesDetection) monitors.push(this.#detection);
     if (options.judgesProtocol && options.hasMonitors) monitors.push(this.#protocol);
     this.#watched = watchMonitors(control, this.#nodes, options, monitors);
-    // Its figures are counted in any case.
+    // Feed the detection monitor even when it gives no verdict, because its counts are still reported.
     if (!options.judgesDetection) listenTo(control, this.#detection.listens, this.#nodes);
     this.#follow();
     countMembershipWork(control);
-    // The first boots precede the watch.
+    // The nodes have already booted once, before these monitors were attached, so report those boots now.
     for (const node of this.#running()) {
       this.#detection.up(control.nowUs, node);
       this.#protocol.up(node, control.host(node).incarnationNumber);
@@ -149,7 +155,10 @@ class MembershipWatch {
     };
   }
 
-  /** The monitor of the map, which also judges what clients were answered, by what the node holds at that moment. */
+  /**
+   * Returns the map's monitor, extended to check each acknowledgement that a client receives against what the node has
+   * stored.
+   */
   #kvWithAnswers(): Monitor<MembershipRecords> {
     const kv = this.#kv;
     return {
@@ -160,14 +169,16 @@ class MembershipWatch {
         ...kv.listens,
         "membership.acknowledged": ({ ask, node, ...answer }, { host, timeUs }) => {
           this.#watched.noticeHarm(node);
-          const invokedUs = this.#askedUs.get(`${host}/${ask}`)!; // it was asked before it was answered
+          const invokedUs = this.#askedUs.get(`${host}/${ask}`)!; // a request precedes its acknowledgement
           kv.acknowledge(timeUs, { host: node, ...answer, invokedUs });
         },
       },
     };
   }
 
-  /** What faults may aim at, and since when each node runs. */
+  /**
+   * Tracks the nodes' views (for fault targets), how long each node has been running, and when clients invoke updates.
+   */
   #follow(): void {
     const runs = (host: string, { timeUs }: Moment): void => void this.#runsSinceUs.set(host, timeUs);
     const stands = (host: string): void => void this.#runsSinceUs.delete(host);
@@ -195,7 +206,7 @@ class MembershipWatch {
     return this.#nodes.filter((node) => this.#control.stateOf(node) === "up");
   }
 
-  /** In the order in which a reader wants them told: what is deepest first. */
+  /** Returns the conditions of convergence, lowest layer first, so that a failure reports the root cause first. */
   #converged(): Eventually[] {
     const withinUs = this.#options.healUs;
     const condition = (name: string, layer: string, pending: () => string | null): Eventually => {
@@ -217,7 +228,10 @@ class MembershipWatch {
     return overlayFault(this.#running().map((host) => ({ host, active: active.get(host) ?? [] })));
   }
 
-  /** The first time that everything holds begins the quiet time, in which links and suspicions are judged. */
+  /**
+   * Starts the quiet period once the overlay has healed. One-sided links, suspicions and multicasts are checked
+   * strictly during it. Returns why the period is not over yet, or null.
+   */
   #quiet(): string | null {
     const { nowUs } = this.#control;
     this.#protocol.calm();
@@ -232,10 +246,10 @@ class MembershipWatch {
   }
 
   #subscribers(): Subscriber[] {
-    return this.#running().map((host) => ({ host, sinceUs: this.#runsSinceUs.get(host)! })); // it runs: it came up
+    return this.#running().map((host) => ({ host, sinceUs: this.#runsSinceUs.get(host)! })); // set at boot
   }
 
-  /** The live nodes with the most (sign -1) or fewest neighbours: one of them. */
+  /** Returns one running node with the most neighbours (sign -1) or the fewest (sign 1). */
   #byDegree(sign: 1 | -1): string[] {
     const degree = (node: string): number => this.#active.get(node)?.length ?? 0;
     const ranked = this.#running().sort((a, b) => sign * (degree(a) - degree(b)) || (a < b ? -1 : 1));
@@ -259,12 +273,13 @@ function detectionBound(options: MembershipWatchOptions): DetectionBound {
       : detector.swim.directUs + detector.swim.indirectUs + detector.swim.suspectUs;
   return {
     activeViewMax: overlay.activeViewMax,
-    // Neighbours that are probed in another order, as in the paper on SWIM, may wait for two turns of the view.
+    // Twice the longest probe interval, because with a shuffled probe order, as in the SWIM paper, a neighbour may wait
+    // for two cycles.
     probeUsMax: 4 * round.roundUs,
     expiryUsMax,
-    // An answer that comes later than the expiry finds its neighbour gone.
+    // The expiry also bounds the relevant latency: a later response arrives after the neighbour has been dropped.
     oneWayUsMax: expiryUsMax,
-    // Drift of 200 ppm, and the timers of one round.
+    // Allows for a clock drift of 200 ppm, and for the rounding of one round's timers.
     slackUs: 10_000,
     startUsMax: 2 * round.startUs + SETTLE_US,
   };

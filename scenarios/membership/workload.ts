@@ -1,4 +1,7 @@
-/** What clients do with membership: change and read a replicated map through any node, and multicast. */
+/**
+ * The workload of the membership scenarios: clients update and read the replicated map through any node, and send
+ * multicasts.
+ */
 import type { AcknowledgedRecord } from "../../checkers/membership/record.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
@@ -11,28 +14,28 @@ import { UNTIDY_TEXTS } from "../untidy.ts";
 import type { MembershipContext } from "./settings.ts";
 import type { Client, Outcome, PlannedOperation } from "../../run/scenario.ts";
 
-/** Nodes refuse larger values. Only the operation `oversize` makes one. */
+/** The maximum size of a value that nodes accept. Only the operation `oversize` exceeds it. */
 export const VALUE_BYTES_MAX = 16_384;
 
 const ATTEMPT_TIMEOUT_US = 300_000;
 const READ_ATTEMPTS = 3;
-/** More than a chaos phase can hold; what does not fit is left. */
+/** The number of operations planned per client. It is more than fit into a chaos phase; the rest are not run. */
 const OPERATIONS_PER_PROCESS = 60;
-/** A way there and back, and the disk, roughly. */
+/** The approximate duration of one operation: a round trip and a disk write. */
 const OPERATION_US = 10_000;
 
-/** Few, so that removes meet adds. */
+/** The number of distinct set members. It is small so that removals often match additions. */
 const ITEMS = 6;
 
 /**
- * `add` and `remove` change a set, `increment` a counter, `assign` a register, `swap` the same as compare-and-set,
- * `send` multicasts.
+ * The common operations. `add` and `remove` change a set, `increment` a counter, and `assign` a register. `swap`
+ * assigns with compare-and-set, and `send` multicasts.
  */
 const FUNCTIONS = ["add", "add", "add", "remove", "increment", "assign", "swap", "read", "send"] as const;
 
 /**
- * These replace one operation in four. `drop` removes a field, and `batch` has several updates. Nodes must refuse
- * `oversize` and `fraction`.
+ * The rare operations, which replace one operation in four. `drop` removes a field, and `batch` has several updates.
+ * Nodes must refuse `oversize` and `fraction`.
  */
 const RARE_FUNCTIONS = [
   "enable",
@@ -45,7 +48,10 @@ const RARE_FUNCTIONS = [
   "oversize",
   "fraction",
 ] as const;
-/** `leap` adds almost 2^31 to a counter. Nodes must refuse `numbers`, whose members are no strings. */
+/**
+ * The rare operations in runs with `hasUntidyData`. `leap` adds almost 2^31 to a counter. Nodes must refuse `numbers`,
+ * whose members are not strings.
+ */
 const UNTIDY_FUNCTIONS = [...RARE_FUNCTIONS, "leap", "leap", "leap", "numbers"] as const;
 const FIELDS = [
   { of: "set", field: "members" },
@@ -74,7 +80,7 @@ export function membershipOperations(random: Random, context: MembershipContext)
       });
     }
   }
-  // The setting `pace` divides the timers of the system here.
+  // Use `clientPace` for the workload, because in this scenario the setting `pace` scales the system's timers.
   const clientPace = { pace: settings.clientPace, chaosUs: settings.chaosUs };
   return paced(operations, random, clientPace, {
     operationUs: OPERATION_US,
@@ -82,21 +88,26 @@ export function membershipOperations(random: Random, context: MembershipContext)
   });
 }
 
-/** Where keys drift, a key is as old as the operations on it: only anti-entropy can bring it to a node that lost it. */
+/**
+ * Returns the index of the key for a client's `i`th operation. With `keysDrift`, keys are used in sequence, so early
+ * keys stop changing and only anti-entropy can restore them to a node that lost them.
+ */
 function keyOf(random: Random, i: number, { keys, keysDrift }: MembershipContext["settings"]): number {
   return keysDrift ? Math.floor((i * keys) / OPERATIONS_PER_PROCESS) : random.below(keys);
 }
 
 /**
- * Every process changes and reads through a node of its own; with `healing: core` it tries others when that one is
- * down.
+ * Returns a client's operations after healing: an update and a read through its own node. With `healing: core`, the
+ * client tries other nodes if that node is down.
  */
 export function livenessOperations(process: number, { nodes }: MembershipContext): PlannedOperation[] {
   const value = { node: nodes[process % nodes.length]!, item: `live.${process}` };
   return (["add", "read"] as const).map((f) => ({ process, afterUs: 0, f, key: "k0", value }));
 }
 
-/** After everything has healed: a message from every process, and the time that it may take. */
+/**
+ * Returns the final operations: each client sends a multicast, then waits for the delivery bound before a last read.
+ */
 export function membershipFinalOperations({ nodes, clients }: MembershipContext): PlannedOperation[] {
   return clients.flatMap((_, process): PlannedOperation[] => {
     const value = { node: nodes[process % nodes.length]!, item: `last.${process}` };
@@ -109,7 +120,10 @@ export function membershipFinalOperations({ nodes, clients }: MembershipContext)
 
 type Request = { readonly node: string; readonly item: string };
 
-/** A process of Jepsen's kind. Where its node does not answer, its next operation goes to another one. */
+/**
+ * Creates a client process, which runs one operation at a time. If a node does not respond, the next operation goes to
+ * another node.
+ */
 export function createProcess(
   host: Host,
   options: { readonly port: number; readonly nodes: readonly string[] },
@@ -126,9 +140,11 @@ class Process implements Client {
   readonly #host: Host;
   readonly #client: MembershipClient;
   readonly #nodes: readonly string[];
-  /** What was read last of each key, for compare-and-set. */
+  /** The vector clock last seen for each key, which a compare-and-set passes as its context. */
   readonly #contexts: Map<string, PlainContext> = new Map();
-  /** Added to the place of the node that is asked for: grows when a node is silent. */
+  /**
+   * An offset added to the index of each operation's planned node. It is incremented whenever a node does not respond.
+   */
   #shift = 0;
   #asks = 0;
   #invokedUs = 0;
@@ -141,7 +157,7 @@ class Process implements Client {
 
   async invoke({ f, key, value }: PlannedOperation): Promise<Outcome> {
     const { node: wanted, item } = value as Request;
-    const node = this.#nodes[(this.#nodes.indexOf(wanted) + this.#shift) % this.#nodes.length]!; // indexOf: it is one of them
+    const node = this.#nodes[(this.#nodes.indexOf(wanted) + this.#shift) % this.#nodes.length]!; // a valid index
     this.#invokedUs = this.#host.clock.monotonicUs();
     if (f === "send") return this.#send(node, item);
     if (f === "read") return this.#read(node, key!); // reads have a key
@@ -167,7 +183,8 @@ class Process implements Client {
     this.#host.observe("membership.asked", () => ask);
     const request = { key, updates: updatesOf(f, item), ...(context === undefined ? {} : { context }) };
     const answer = await this.#client.update(node, request);
-    // A copy of the request may have happened in the boot before, which could not answer any more.
+    // A refusal leaves the outcome unknown: a duplicate of the request may have taken effect in an earlier boot that
+    // crashed before responding.
     if (answer?.type === "refused") return { type: "info", error: answer.error };
     if (answer?.type !== "value") return this.#unanswered("info");
     const { context: clock } = answer;
@@ -205,7 +222,7 @@ function updateOf(f: string, item: string): KvUpdate {
       return {
         kind: f,
         ...FIELDS[(UNTIDY_TEXTS.indexOf(item) + 1 || item.charCodeAt(item.length - 1)) % FIELDS.length]!,
-      }; // within the list
+      }; // the index is in range
     case "oversize":
       return { kind: "assign", field: "last", value: "x".repeat(VALUE_BYTES_MAX + 1) };
     case "numbers":

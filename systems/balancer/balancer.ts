@@ -1,11 +1,12 @@
 /**
- * The balancer of one node: every node holds all VIPs and decides locally.
+ * The balancer of one node. Every node knows all virtual IPs (VIPs), and chooses backends locally.
  *
- * It stands on membership alone: entries of the replicated map become services, routes and names, in an order that is
- * safe at each step; nodes that are out of reach lose their backends' share. Each change is applied as the difference
- * to what stands; now and then all is computed again, so that nothing depends on a single notice.
+ * It depends only on membership. Entries of the replicated map become services, routes and names, in an order that is
+ * safe at each step. Backends on unreachable nodes get no connections while others are reachable. Each change is
+ * applied as a diff against the installed tables. Everything is also recomputed periodically, so that a lost
+ * notification does no lasting damage.
  *
- * The reachable set is always read from `advertisedNodes`, the set that notifications are differences of.
+ * The reachable set is always read from `advertisedNodes`, because change notifications are relative to that set.
  */
 import type { Address, Host } from "../../sim/host.ts";
 import { compareText } from "../kit/text.ts";
@@ -22,21 +23,24 @@ import { type Backend, readVip } from "./vip.ts";
 
 export type BalancerParts = {
   readonly membership: Pick<Membership, "kv" | "routes">;
-  /** The tasks of this node. */
+  /** The source of the tasks (backend processes) that run on this node. */
   readonly tasks: TaskSource;
   readonly options: BalancerOptions;
-  /** Where the node of a backend takes its packets. */
+  /** Returns the address at which a backend's node receives packets. */
   readonly addressOf: (backend: Backend) => Address;
 };
 
 export type Balancer = {
-  /** What stands now. */
+  /** Returns the services that are currently installed. */
   services(): Services;
-  /** The address that a name has here; null for none. */
+  /** Returns the address that this node has assigned to a service name, or null if it has none. */
   resolve(name: string): string | null;
 };
 
-/** Starts publishing, listening and forwarding; they end with the host. */
+/**
+ * Starts publishing this node's backends, following the replicated map, and forwarding packets. All three run until the
+ * host stops.
+ */
 export function startBalancer(host: Host, parts: BalancerParts): Balancer {
   const { options, membership } = parts;
   const tables = new Tables(options.names);
@@ -56,7 +60,7 @@ export function startBalancer(host: Host, parts: BalancerParts): Balancer {
     host,
     options,
     tables,
-    // Before anything is known of the nodes all of them count.
+    // Until any reachability is known, treat all nodes as reachable.
     isReachable: (agent) => reachable.size === 0 || reachable.has(agent),
     addressOf: parts.addressOf,
   });
@@ -85,12 +89,15 @@ type ListenerParts = {
   readonly stepUs: number;
 };
 
-/** From entries to tables. One plan is carried out at a time, to its end; what comes meanwhile is in the next. */
+/**
+ * Applies the replicated map's entries to the tables. One update runs to completion at a time; changes that arrive
+ * meanwhile go into the next.
+ */
 class Listener {
   readonly #host: Host;
   readonly #parts: ListenerParts;
   readonly #services: Map<string, Service> = new Map();
-  /** By VIP, the entries that #services was computed from. */
+  /** The map entries from which #services was computed, by virtual IP. */
   readonly #entries: Map<string, readonly string[]> = new Map();
   #isDirty = false;
   #isApplying = false;
@@ -100,7 +107,7 @@ class Listener {
     this.#parts = parts;
   }
 
-  /** Entries of these keys as they are now. */
+  /** Records the current values of the given keys of the map, and schedules an update of the tables. */
   take(readings: readonly KvReading[]): void {
     for (const { key, value } of readings) {
       const vip = vipOfKey(key);
@@ -115,7 +122,7 @@ class Listener {
     this.#applySoon();
   }
 
-  /** Everything, as the map has it now. The map never removes a key. */
+  /** Rereads every virtual IP from the map. The map never removes a key, so no deletion can be missed. */
   takeAll(): void {
     const { kv } = this.#parts.membership;
     this.take(kv.keys(VIP_PREFIX).map((key) => kv.read(key)));
@@ -142,7 +149,7 @@ class Listener {
         tables.perform(step);
         this.#host.observe("balancer.step", (): StepRecord => ({ ...this.#origin(), ...step }));
       }
-      // Whoever waited for an address gets it now.
+      // If addresses were freed, plan again, so that names waiting for an address can get one.
       if (tables.releaseNames()) this.#isDirty = true;
     }
     this.#isApplying = false;

@@ -1,15 +1,14 @@
 /**
- * The circuit breaker of one backend: after five failures in a row it gets no connections for a while, then one probe
- * at a time.
+ * The circuit breaker of one backend. After `failuresMax` consecutive failures it opens, and blocks connections until
+ * the backoff has passed since the last failure.
  *
- * It is tripped until the backoff has passed since the last failure. From then on one connection in each backoff is let
- * through as a probe: success resets it, failure starts the backoff again, and a probe of which nothing is ever heard
- * is replaced after another backoff.
+ * It then admits one connection per backoff period as a probe. A success resets the breaker, and a failure restarts the
+ * backoff. A probe that never completes is replaced after another backoff.
  */
 
 export type Breaker = {
   readonly failures: number;
-  /** Of the last failure or probe. */
+  /** The time of the last failure, or of the last probe through the open breaker. */
   readonly lastUs: number;
 };
 
@@ -21,12 +20,15 @@ export function isTripped(breaker: Breaker, options: BreakerOptions): boolean {
   return breaker.failures >= options.failuresMax;
 }
 
-/** True when a connection may be given to the backend now. */
+/** True if the circuit breaker admits a connection now: it is closed, or its backoff has passed. */
 export function admits(breaker: Breaker, nowUs: number, options: BreakerOptions): boolean {
   return !isTripped(breaker, options) || nowUs - breaker.lastUs >= options.backoffUs;
 }
 
-/** A connection is given to the backend: on a tripped one this is the probe, and the next has to wait. */
+/**
+ * Returns the breaker's state after its backend is chosen. If the breaker is open, this connection is the probe, so the
+ * backoff restarts.
+ */
 export function onChosen(breaker: Breaker, nowUs: number, options: BreakerOptions): Breaker {
   return isTripped(breaker, options) ? { failures: breaker.failures, lastUs: nowUs } : breaker;
 }

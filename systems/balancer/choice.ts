@@ -1,43 +1,49 @@
 /**
- * The choice of a backend: two distinct candidates at random, the better one takes the connection.
+ * Chooses a backend: draws two distinct candidates at random, and gives the connection to the better one.
  *
- * The power of two choices (Mitzenmacher, "The Power of Two Choices in Randomized Load Balancing", IEEE TPDS 12(10),
- * 2001). Candidates come from the best class that has any: reachable and admitted by the breaker, then admitted, then
- * the rest, so that a set of which nothing good is known is still used. Small sets are looked at whole; from large ones
- * a bounded random scan takes the first good two.
+ * This is the power of two choices (Mitzenmacher, "The Power of Two Choices in Randomized Load Balancing", IEEE TPDS
+ * 12(10), 2001). Candidates come from the best non-empty class: reachable and admitted by the circuit breaker, then
+ * admitted, then the rest. So a set without any healthy backend is still used. Small sets are scanned completely. In
+ * large sets, a bounded random scan takes the first two candidates of the best class.
  */
 
-/** 0: reachable and admitted; 1: admitted; 2: the rest. */
+/**
+ * A backend's priority class, best first. 0: reachable and admitted by its circuit breaker; 1: admitted but
+ * unreachable; 2: blocked by its breaker.
+ */
 export type CandidateClass = 0 | 1 | 2;
 
 export type Candidates = {
   readonly count: number;
   classOf(index: number): CandidateClass;
-  /** Lower is better; below 2^37. */
+  /** Returns a candidate's load score, which is below 2^37. Lower is better. */
   scoreOf(index: number): number;
-  /** From 1 on: how much of the load it takes next to one of weight 1. */
+  /** Returns a candidate's weight, at least 1: its share of the load relative to a backend of weight 1. */
   weightOf(index: number): number;
 };
 
 export type ChoiceOptions = {
-  /** Sets up to this size are looked at whole. */
+  /** Sets of up to this many candidates are scanned completely. */
   readonly wholeScanMax: number;
-  /** Draws from a larger set. */
+  /** Maximum number of random draws from a set that is too large to scan completely. */
   readonly probesMax: number;
 };
 
 export type Choice = {
   readonly index: number;
-  /** The other candidate; null when the best class had one member only. */
+  /** The index of the candidate that lost the comparison, or null if the best class had only one member. */
   readonly other: number | null;
   readonly candidateClass: CandidateClass;
-  /** How many there were to draw the two from. */
+  /** The number of candidates found in the best class, from which the two were drawn. */
   readonly pool: number;
 };
 
 type Below = (bound: number) => number;
 
-/** Null when there is no candidate. `below(n)` draws from 0 to n - 1. */
+/**
+ * Chooses the better of two random candidates, or returns null if there are no candidates. `below(n)` must return a
+ * random integer from 0 to n - 1.
+ */
 export function choose(candidates: Candidates, below: Below, options: ChoiceOptions): Choice | null {
   if (candidates.count === 0) return null;
   const pools =
@@ -60,7 +66,10 @@ function classify(candidates: Candidates): number[][] {
   return pools;
 }
 
-/** At most this many draws, each candidate once; enough as soon as two of the best class were met. */
+/**
+ * Classifies a random sample of the candidates, without duplicates. Stops after `probesMax` draws, or once two are in
+ * the best class.
+ */
 function scan(candidates: Candidates, below: Below, probesMax: number): number[][] {
   const met = new Set<number>();
   const pools: number[][] = [[], [], []];

@@ -1,10 +1,11 @@
 /**
- * Connections and what they taught about their backends: which backend each one has, and for each backend its latency,
- * its breaker and how many attempts are under way.
+ * Tracks connections and per-backend statistics: each connection's backend, and each backend's latency, circuit breaker
+ * and number of pending attempts.
  *
- * A connection keeps its backend until it is forgotten. An attempt is an open or a request that waits for its answer; a
- * connection has at most one. Every attempt is concluded exactly once: by an answer, by a failure, or as abandoned when
- * its connection is forgotten first. So `pending` of a backend is at any time the number of its connections that wait.
+ * A connection keeps its backend until it is removed. An attempt is an open or a request that awaits its response, and
+ * a connection has at most one. Every attempt ends exactly once: with a response, with a failure, or as abandoned if
+ * its connection is removed first. So a backend's `pending` always equals the number of its connections that are
+ * waiting.
  */
 import { type Breaker, type BreakerOptions, onChosen, onFailure, onSuccess, SOUND } from "./breaker.ts";
 import { type Ewma, observeLatency } from "./ewma.ts";
@@ -16,26 +17,28 @@ export type History = {
   readonly ewma: Ewma;
   readonly breaker: Breaker;
   readonly pending: number;
-  /** Connections to it that are tracked. */
+  /** The number of tracked connections to this backend. */
   readonly connections: number;
 };
 
 export type Waiting = "accept" | "reply";
 
-/** Where the client's packets come from, and what it calls the connection. */
+/** The client's address, and its own identifier for the connection (`source`). */
 export type Peer = { readonly host: string; readonly port: number; readonly source: number };
 
-/** `request` is the client's number of the request that a reply is awaited for; 0 for an open. */
+/**
+ * An open or a request that awaits the backend's response. `request` is the client's request number, or 0 for an open.
+ */
 export type Attempt = { readonly waitsFor: Waiting; readonly request: number; readonly sinceUs: number };
 
 export type Connection = {
   readonly id: number;
-  /** What the client's packets have in common: where they come from, the protocol and the address. */
+  /** The key that identifies the client's packets: their origin, protocol and destination address. */
   readonly flow: string;
   readonly client: Peer;
   readonly vip: string;
   readonly backend: Backend;
-  /** Null: nothing is under way. */
+  /** The open or request that awaits the backend's response, or null if there is none. */
   readonly attempt: Attempt | null;
   readonly lastUs: number;
 };
@@ -55,14 +58,15 @@ const UNKNOWN: History = { ewma: { costQ8: 0, stampUs: 0 }, breaker: SOUND, pend
 export class ConnectionTable {
   readonly #options: ConnectionOptions;
   readonly #byFlow: Map<string, MutableConnection> = new Map();
-  /** In the order of their last packet, so that those that are idle longest come first. */
+  /** The connections by id, in the order of their last packet, so that the longest idle connection is first. */
   readonly #byId: Map<number, MutableConnection> = new Map();
-  /** In the order in which the attempts began, for each kind of wait. */
+  /** The connections that await an accept or a reply, each in the order in which their attempts began. */
   readonly #waiting: { readonly [waitsFor in Waiting]: Map<number, MutableConnection> } = {
     accept: new Map(),
     reply: new Map(),
   };
-  // Invariant: pending is the number of tracked connections to the backend with an attempt.
+  // The statistics of each backend. Invariant: `pending` is the number of the backend's connections that have an
+  // attempt.
   readonly #histories: Map<string, MutableHistory> = new Map();
   #lastId = 0;
 
@@ -86,7 +90,7 @@ export class ConnectionTable {
     return this.#histories.get(key) ?? UNKNOWN;
   }
 
-  /** Tracks a new connection; it waits for nothing yet. */
+  /** Starts tracking a new connection, which has no pending attempt yet. */
   open(
     { flow, client, vip, backend }: Pick<Connection, "flow" | "client" | "vip" | "backend">,
     nowUs: number,
@@ -108,7 +112,7 @@ export class ConnectionTable {
     return connection;
   }
 
-  /** A packet passed. */
+  /** Records that a packet of the connection was forwarded, which restarts its idle time. */
   touch(id: number, nowUs: number): void {
     const connection = this.#byId.get(id);
     if (connection === undefined) return;
@@ -117,7 +121,10 @@ export class ConnectionTable {
     this.#byId.set(id, connection);
   }
 
-  /** An open or a request is under way, unless one is already. False when it is. */
+  /**
+   * Starts an attempt (an open or a request). Returns false if the connection is unknown or already has a pending
+   * attempt.
+   */
   begin(id: number, { waitsFor, request }: Omit<Attempt, "sinceUs">, nowUs: number): boolean {
     const connection = this.#byId.get(id);
     if (connection === undefined || connection.attempt !== null) return false;
@@ -128,8 +135,9 @@ export class ConnectionTable {
   }
 
   /**
-   * Ends the attempt of a connection, if it waits for this; false when it does not. A reply resets the breaker; an
-   * accept only tells the latency, for a backend that accepts and never replies is not sound.
+   * Ends the connection's attempt if it is waiting for `waitsFor`, and returns whether it was. A reply resets the
+   * circuit breaker. An accept only updates the latency, because a backend that accepts but never replies is not
+   * healthy.
    */
   conclude(id: number, waitsFor: Waiting, conclusion: Conclusion, nowUs: number): boolean {
     const connection = this.#byId.get(id);
@@ -139,14 +147,14 @@ export class ConnectionTable {
     this.#waiting[waitsFor].delete(id);
     const history = this.#history(backendKey(connection.backend));
     history.pending -= 1;
-    // Also of one that was given up: it has cost this much, and would have cost more.
+    // Sample the latency of failed and abandoned attempts too: their duration is a lower bound on the true latency.
     history.ewma = observeLatency(history.ewma, { valueUs: nowUs - sinceUs, nowUs }, this.#options.decayUs);
     if (conclusion === "failure") history.breaker = onFailure(history.breaker, nowUs);
     else if (conclusion === "success" && waitsFor === "reply") history.breaker = onSuccess();
     return true;
   }
 
-  /** Forgets a connection; what it waits for is abandoned. */
+  /** Removes a connection. Its pending attempt, if any, ends as abandoned. */
   forget(id: number, nowUs: number): void {
     const connection = this.#byId.get(id);
     if (connection === undefined) return;
@@ -156,7 +164,7 @@ export class ConnectionTable {
     this.#history(backendKey(connection.backend)).connections -= 1;
   }
 
-  /** Connections whose attempt has waited too long, those that wait longest first. */
+  /** Returns the connections whose attempts have timed out: opens and then requests, each oldest first. */
   overdue(nowUs: number): readonly Connection[] {
     const { connectTimeoutUs, responseTimeoutUs } = this.#options;
     return [
@@ -169,7 +177,10 @@ export class ConnectionTable {
     return headWhile(this.#byId, ({ lastUs }) => nowUs - lastUs >= this.#options.idleUs);
   }
 
-  /** When `overdue` or `idle` can next have something to say; null when nothing is tracked. */
+  /**
+   * Returns the earliest time at which an attempt can time out or a connection become idle. Null if there are no
+   * connections.
+   */
   nextDeadlineUs(): number | null {
     const { connectTimeoutUs, responseTimeoutUs, idleUs } = this.#options;
     const idlest = firstOf(this.#byId);
@@ -182,7 +193,7 @@ export class ConnectionTable {
     return dueUs;
   }
 
-  /** Drops what is known of backends that are in no set and have no connection; returns their keys. */
+  /** Discards the statistics of backends that have no connections and fail `isKept`. Returns their keys. */
   forgetBackends(isKept: (key: string) => boolean): readonly string[] {
     const dropped: string[] = [];
     for (const [key, { connections }] of this.#histories) if (connections === 0 && !isKept(key)) dropped.push(key);

@@ -1,20 +1,20 @@
 /**
- * What has to change to get from one table of services to another: exact, in one pass over two sorted lists.
+ * Computes the exact difference between two tables of services, in one pass over two sorted lists.
  *
- * The law, tested as such: applyServicesDiff(old, diffServices(old, new)) equals new, no entry is named twice, and
- * nothing that both tables hold is touched. A comparison the wrong way round once deleted live services (dcos/minuteman
- * 24b9d3b).
+ * Tests check that applyServicesDiff(old, diffServices(old, new)) equals new, that no entry appears twice, and that
+ * entries common to both tables are untouched. A reversed comparison here deleted live services in dcos/minuteman
+ * (commit 24b9d3b).
  */
 import { compareText } from "../kit/text.ts";
 
-/** A service and the texts of its backends. */
+/** A service: its virtual IP (VIP) and its backends. */
 export type Service = {
   readonly vip: string;
-  /** Sorted, without duplicates. */
+  /** The backends as `agent/host:port*weight`, sorted and without duplicates. */
   readonly backends: readonly string[];
 };
 
-/** Sorted by VIP, each at most once. */
+/** A table of services, sorted by virtual IP, with each virtual IP at most once. */
 export type Services = readonly Service[];
 
 export type ListDiff = { readonly added: readonly string[]; readonly removed: readonly string[] };
@@ -23,13 +23,13 @@ export type ServiceChange = ListDiff & { readonly vip: string };
 
 export type ServicesDiff = {
   readonly added: Services;
-  /** VIPs that go with all their backends. */
+  /** The virtual IPs that are removed with all their backends. */
   readonly removed: readonly string[];
-  /** VIPs that stay, with other backends. */
+  /** The virtual IPs that remain, but whose backends change. */
   readonly changed: readonly ServiceChange[];
 };
 
-/** What `next` has and `old` has not, and the reverse. Both lists are sorted and without duplicates. */
+/** Returns the items that `next` adds to and removes from `old`. Both lists must be sorted and free of duplicates. */
 export function diffSorted(old: readonly string[], next: readonly string[]): ListDiff {
   const added: string[] = [];
   const removed: string[] = [];

@@ -24,21 +24,24 @@ export type Registration = Address & { readonly service: string; readonly weight
 
 /** A backend as the directory lists it. It can be passed to the proxy. */
 export type PublishedBackend = Address & {
-  /** The weight with which it was registered. */
+  /** The weight with which the backend was registered. */
   readonly weight: number;
-  /** The node that published it. */
+  /** The name of the node that published the backend. */
   readonly node: string;
-  /** Whether membership reaches that node. */
+  /** Whether the node that published the backend is reachable from this node. */
   readonly isReachable: boolean;
 };
 
 /** The argument of `startDirectory`. */
 export type DirectoryParts = {
-  /** The result of `startMembership`, whose map holds the registrations. Leave its keys below `vip/` alone. */
+  /**
+   * The result of `startMembership`, whose map holds the registrations. Do not write to its keys that start with
+   * `vip/`.
+   */
   readonly membership: Pick<Membership, "kv" | "routes">;
   /** This node's backends. Polled every `pollUs`. Service names have lower-case letters, digits, `.`, `-` and `_`. */
   readonly own: () => readonly Registration[];
-  /** Default: 200 ms. */
+  /** The interval at which `own` is called, in microseconds. Default: 200 ms. */
   readonly pollUs?: number;
 };
 
@@ -46,7 +49,10 @@ export type DirectoryParts = {
 export type Directory = {
   /** The services that have backends, sorted. */
   services(): readonly string[];
-  /** An address that several nodes publish appears once: with the smallest weight of those that are reachable. */
+  /**
+   * Returns a service's backends from all nodes. An address that several nodes publish appears once, with the smallest
+   * weight among the reachable publishers.
+   */
   backendsOf(service: string): readonly PublishedBackend[];
   /**
    * Removes this node's backends until its next boot; `own` is no longer called. Resolves to true once a neighbour has
@@ -56,20 +62,29 @@ export type Directory = {
   withdraw(withinUs?: number): Promise<boolean>;
 };
 
-/** What `startMembership` returns. A program may pass only the map and the routes, or its own implementation of them. */
+/**
+ * The parts of membership that a directory can use. Only the map and the routes are required, because a program may
+ * pass just those, or its own implementation.
+ */
 type Layers = DirectoryParts["membership"] & Partial<Membership & Forgetting> & { readonly kv: Partial<Receipts> };
 
-/** A service is stored as the named VIP `tcp/<service>.proxy:1`. */
+/** The framework name under which services are stored: each has the named virtual IP `tcp/<service>.proxy:1`. */
 const FRAMEWORK = "proxy";
 const KEY_START = keyOfVip("tcp/");
 const KEY_END = `.${FRAMEWORK}:1`;
 
-/** A lower-case letter, then up to 62 lower-case letters, digits, dots, dashes and underscores. */
+/**
+ * True if the text is a lower-case letter followed by up to 62 lower-case letters, digits, dots, dashes and
+ * underscores.
+ */
 export function isServiceName(text: string): boolean {
   return /^[a-z][a-z0-9._-]{0,62}$/.test(text);
 }
 
-/** Starts publishing. Invalid registrations are logged and left out. Throws RangeError for a second directory. */
+/**
+ * Starts a service directory, which publishes this node's backends and lists those of all nodes. Invalid registrations
+ * are logged and left out. Throws RangeError if the node already has a directory.
+ */
 export function startDirectory(host: Host, { membership, own, pollUs = 200_000, ...rest }: DirectoryParts): Directory {
   demandLike("directory", { membership, own }, { membership: { kv: {}, routes: {} }, own: Function });
   demand(Number.isSafeInteger(pollUs) && pollUs >= 1, "directory.pollUs", "an integer from 1", pollUs);
@@ -80,7 +95,7 @@ export function startDirectory(host: Host, { membership, own, pollUs = 200_000, 
     throw new RangeError("This node already has a directory. List all services in its `own`.");
   claimsOn(kv).add(VIP_PREFIX);
   const usable = usableOnly(host, flawOf);
-  // The text of a backend reserves characters that a node's name may contain.
+  // Escape the node's name, which may contain characters that are separators in a backend's text form.
   const agent = { ...host, name: encodeURIComponent(host.name) };
   const valid = (all: Registration[]): Registration[] => usable(() => all);
   const isLeft = (node: string): boolean => hasLeft(gm?.record(node));
@@ -91,7 +106,7 @@ export function startDirectory(host: Host, { membership, own, pollUs = 200_000, 
   const poll = async (): Promise<Task[]> => {
     sweeper.poll();
     if (isWithdrawn || isLeft(host.name)) return [];
-    // A port is published as text, so it may be given as text.
+    // Accept a port given as a string, since it is published as text anyway.
     return valid(own().map((it) => ({ ...it, port: Number(it?.port) }))).map(taskOf);
   };
   const options = { ...BALANCER_DEFAULTS, pollUs, pollBackoffUsMax: 10 * pollUs };
@@ -124,7 +139,10 @@ export function startDirectory(host: Host, { membership, own, pollUs = 200_000, 
   return { services, backendsOf, withdraw };
 }
 
-/** Returns one attempt to remove this node's entries and to have that confirmed. Its result is null while undecided. */
+/**
+ * Returns a function to call repeatedly, which removes this node's entries from the map. That function returns true
+ * once a neighbour confirms the removal, false if no node can confirm it, and null while waiting.
+ */
 function withdrawal({ kv, routes, gm }: Layers, publisher: Publisher): () => boolean | null {
   let isConfirmed: (() => boolean) | undefined;
   return () => {
@@ -139,7 +157,9 @@ function withdrawal({ kv, routes, gm }: Layers, publisher: Publisher): () => boo
   };
 }
 
-/** An entry that cannot be read back would be written again at every poll. */
+/**
+ * Returns why a registration is invalid, or null. An entry that cannot be parsed back would be rewritten at every poll.
+ */
 function flawOf({ service, host, port, weight = 1 }: Registration): string | null {
   if (typeof service !== "string" || readVipLabel(`/${service}:1`, { protocol: "tcp", framework: FRAMEWORK }) === null)
     return mismatch("service", "lower-case letters, digits, dots, dashes and underscores", service);

@@ -1,4 +1,7 @@
-/** How VIPs lie in the replicated map: a key for each, with the texts of its backends as a set. */
+/**
+ * The layout of virtual IPs (VIPs) in the replicated map: one key for each VIP, whose value holds a set of backends as
+ * text.
+ */
 import { compareText } from "../kit/text.ts";
 import type { KvValue } from "../membership/membership.ts";
 import type { Service } from "./diff.ts";
@@ -7,7 +10,7 @@ import { type Backend, backendKey, backendText, parseBackend, readBackend } from
 export const VIP_PREFIX = "vip/";
 export const BACKENDS_FIELD = "backends";
 
-/** Values are immutable, and every poll reads all of them again. */
+/** Caches the valid backends of each map value. Values are immutable, and every poll reads all of them again. */
 const BACKENDS: WeakMap<KvValue, readonly string[]> = new WeakMap();
 
 export function keyOfVip(vip: string): string {
@@ -18,7 +21,7 @@ export function vipOfKey(key: string): string {
   return key.slice(VIP_PREFIX.length);
 }
 
-/** The well-formed members of a VIP's set, sorted. */
+/** Returns the well-formed backends in the map value of a virtual IP, sorted. */
 export function backendsIn(value: KvValue): readonly string[] {
   let backends = BACKENDS.get(value);
   if (backends === undefined) {
@@ -29,8 +32,8 @@ export function backendsIn(value: KvValue): readonly string[] {
 }
 
 /**
- * The service of a VIP; null when nothing is left of it. A backend that is there with several weights, because of
- * concurrent writes, has the smallest: a drain wins.
+ * Builds a virtual IP's service from its map entries, or returns null if there are none. If concurrent writes gave a
+ * backend several weights, the smallest wins, so that a drain takes effect.
  */
 export function serviceOf(vip: string, entries: readonly string[]): Service | null {
   const byKey = new Map<string, Backend>();

@@ -1,14 +1,18 @@
 /**
- * Peak-EWMA latency in integers: a cost that jumps to any larger sample at once and sinks slowly to smaller ones.
+ * Peak-EWMA latency in integer arithmetic: a cost that jumps to any larger sample immediately, and decays slowly
+ * towards smaller samples.
  *
- * After Finagle's PeakEwma load metric, which minuteman took over. The weight of the past is e^(-elapsed / decay), here
- * in fixed point, so that every engine computes the same: a product over the bits of the exponent, each from a table of
- * e^(-2^k / 4096). The relative error of a weight is below 2^-11, that of cutting the exponent to 12 fractional bits
- * included.
+ * It follows Finagle's PeakEwma load metric, which minuteman adopted. The previous cost has the weight e^(-elapsed /
+ * decay). That is computed in fixed point, so that every JavaScript engine gets the same result: it is a product over
+ * the bits of the exponent, with factors from a table of e^(-2^k / 4096). The relative error of a weight is below
+ * 2^-11, including the truncation of the exponent to 12 fractional bits.
  */
 
 export type Ewma = {
-  /** Microseconds in units of 1/256, so that small costs sink too; 0: nothing is known, or all of it has faded. */
+  /**
+   * The average latency in 256ths of a microsecond, so that small values can decay too. 0 means no sample yet, or fully
+   * decayed.
+   */
   readonly costQ8: number;
   readonly stampUs: number;
 };
@@ -22,14 +26,17 @@ const FADE_Q26: readonly number[] = [
   40703584, 24687971, 9082197, 1229142, 22513, 8,
 ];
 
-/** e^(-elapsed / decay) in units of 2^-26. A decay of 0 forgets at once. */
+/**
+ * Returns the decay factor e^(-elapsed / decay) in units of 2^-26. With a decay of 0, the factor is 0 as soon as any
+ * time has elapsed.
+ */
 export function fadeQ26(elapsedUs: number, decayUs: number): number {
   if (elapsedUs <= 0) return ONE_Q26;
   if (elapsedUs >= 32 * decayUs) return 0;
   let exponent = Math.floor((elapsedUs * 4096) / decayUs);
   let weight = ONE_Q26;
   for (let bit = 0; bit < EXPONENT_BITS && exponent > 0; bit += 1) {
-    // Both factors are below 2^26 + 1, the product is exact in a double.
+    // Both factors are at most 2^26, so their product is exact in a double.
     if (exponent % 2 === 1) weight = Math.floor((weight * FADE_Q26[bit]!) / ONE_Q26);
     exponent = Math.floor(exponent / 2);
   }
@@ -37,7 +44,8 @@ export function fadeQ26(elapsedUs: number, decayUs: number): number {
 }
 
 /**
- * A sample of `valueUs` at `nowUs`: a peak counts at once, anything else by its share of the time since the last one.
+ * Returns the average updated with a latency sample. A sample above the average replaces it. A smaller sample is
+ * blended in, with more weight the longer ago the previous sample was.
  */
 export function observeLatency(
   ewma: Ewma,
@@ -50,25 +58,28 @@ export function observeLatency(
   return { costQ8: timesQ26(ewma.costQ8, weight) + timesQ26(valueQ8, ONE_Q26 - weight), stampUs: sample.nowUs };
 }
 
-/** The cost at a time, had nothing been observed since but zeros. */
+/** Returns the latency cost at `nowUs`, decayed towards zero since the last sample. */
 export function costQ8At(ewma: Ewma, nowUs: number, decayUs: number): number {
   return timesQ26(ewma.costQ8, fadeQ26(nowUs - ewma.stampUs, decayUs));
 }
 
-/** Added for a backend without history while it has not answered its first: larger than any known score. */
+/**
+ * The base score of a backend that has pending attempts but no latency cost yet. It exceeds the score of any backend
+ * with a cost.
+ */
 export const PENALTY: number = 68_719_476_736; // 2^36
 
 /**
- * How bad it is to choose this backend: its cost for every attempt that would be under way. One without history costs
- * nothing until it has an attempt under way, and is then kept from others until it answers: one probe, no stampede.
- * Multiplied by a weight it stays below 2^53.
+ * Returns a backend's load score (lower is better): its latency cost times the number of attempts that would be
+ * pending. A backend without a cost scores 0 while idle, and `PENALTY` or more until its attempt completes, so it gets
+ * one probe instead of a stampede. A score times a weight stays below 2^53.
  */
 export function scoreOf(costQ8: number, pending: number): number {
   if (costQ8 === 0) return pending === 0 ? 0 : PENALTY + Math.min(pending, 65_535);
   return Math.min(costQ8 * (pending + 1), PENALTY - 1);
 }
 
-/** floor of factor * weight / 2^26, up to one; the factor is below 2^35. */
+/** Returns floor(factor * weight / 2^26), or one less. `factor` must be below 2^35. */
 function timesQ26(factor: number, weight: number): number {
   const high = Math.floor(factor / 65_536);
   return Math.floor((high * weight) / 1_024) + Math.floor(((factor % 65_536) * weight) / ONE_Q26);

@@ -1,9 +1,9 @@
 /**
- * The data plane of one node: packets of clients to backends and back.
+ * The data plane of one node: forwards packets from clients to backends and back.
  *
- * A new connection gets a backend by the choice in choice.ts, among those that take connections and whose agents are in
- * reach, or among all if none is. Everything here happens within the event of a packet or of a timer, so that tables
- * and counts never disagree.
+ * choice.ts chooses the backend of a new connection among those with a positive weight on reachable nodes, or on all
+ * nodes if none is reachable. Each packet or timer is handled synchronously, so that tables and counts are always
+ * consistent.
  */
 import type { Address, DatagramSocket, Host, Timer } from "../../sim/host.ts";
 import { admits, isTripped } from "./breaker.ts";
@@ -31,13 +31,13 @@ export type ForwarderParts = {
   readonly host: Host;
   readonly options: BalancerOptions;
   readonly tables: Tables;
-  /** Whether the membership of this node reaches an agent. */
+  /** Whether this node's membership considers an agent (the node that runs a backend) reachable. */
   readonly isReachable: (agent: string) => boolean;
-  /** Where the node of a backend takes its packets. */
+  /** Returns the address at which a backend's node receives packets. */
   readonly addressOf: (backend: Backend) => Address;
 };
 
-/** A timer that fires this late shows that the process was paused. */
+/** If a timer fires at least this late, the forwarder concludes that its process was paused. */
 const PAUSED_US_MIN = 1_000;
 
 export class Forwarder {
@@ -61,7 +61,7 @@ export class Forwarder {
     });
   }
 
-  /** Drops what is known of backends that are in no service and have no connection. */
+  /** Discards the statistics of backends that are in no service and have no connection. */
   forgetBackends(): void {
     const kept = new Set<string>();
     for (const backend of this.#parts.tables.backends()) kept.add(backendKey(backend));
@@ -151,7 +151,7 @@ export class Forwarder {
     return connection;
   }
 
-  /** Those that take new connections, without the ones whose agent is out of reach unless nothing would be left. */
+  /** Returns the backends with a positive weight on reachable nodes, or on all nodes if none is reachable. */
   #candidatesOf(backends: readonly Backend[]): readonly Backend[] {
     const taking = backends.filter(({ weight }) => weight > 0);
     const inReach = taking.filter(({ agent }) => this.#parts.isReachable(agent));
@@ -174,7 +174,10 @@ export class Forwarder {
     };
   }
 
-  /** Under the name that connections count under: one by any other is never found again (dcos/minuteman 46d6d06). */
+  /**
+   * Returns a backend's statistics. The key must be the one under which connections record them, or they are never
+   * found (the bug fixed in dcos/minuteman 46d6d06).
+   */
   #historyOf(backend: Backend): History {
     return this.#connections.historyOf(backendKey(backend));
   }
@@ -185,7 +188,10 @@ export class Forwarder {
     return { backend: backendKey(backend), costQ8, pending, score: scoreOf(costQ8, pending), weight: backend.weight };
   }
 
-  /** The chosen one is not asked again: as a probe, it has just closed its breaker to others. */
+  /**
+   * Returns the candidates outside the class that was drawn from, for monitors. The chosen backend is not reclassified,
+   * because choosing it as a probe has just restarted its breaker's backoff.
+   */
   #passedOver(candidates: readonly Backend[], choice: Choice, nowUs: number): NonNullable<ChoiceRecord["passedOver"]> {
     const { classOf } = this.#viewOf(candidates, nowUs);
     return candidates.flatMap((backend, index) => {
@@ -194,7 +200,7 @@ export class Forwarder {
     });
   }
 
-  /** A packet of a client's connection goes to the backend that it has. */
+  /** Forwards a client's packet to the backend of its connection. */
   #forward(connection: Connection, packet: FromClient): void {
     const nowUs = this.#host.clock.monotonicUs();
     this.#connections.touch(connection.id, nowUs);
@@ -218,12 +224,12 @@ export class Forwarder {
 
   #fromBackend(packet: FromBackend, from: Address): void {
     const connection = packet.boot === this.#host.boot.incarnation ? this.#connections.byId(packet.connection) : null;
-    // For a connection that is gone here, or of an earlier boot.
+    // Drop a packet for a connection that is no longer tracked, or that belongs to an earlier boot.
     if (connection === null) {
       this.#host.mark("balancer.stray-answer");
       return;
     }
-    // Only its own backend speaks for a connection.
+    // Ignore packets that do not come from the connection's own backend.
     if (from.host !== this.#parts.addressOf(connection.backend).host) return;
     const nowUs = this.#host.clock.monotonicUs();
     this.#connections.touch(connection.id, nowUs);
@@ -258,7 +264,7 @@ export class Forwarder {
     );
   }
 
-  /** A second answer to an earlier request says nothing about the one under way. */
+  /** Ends the pending attempt as a success, unless the response is a duplicate that belongs to an earlier request. */
   #onAnswer(connection: Connection, request: number, nowUs: number): void {
     if (connection.attempt?.waitsFor === "reply" && connection.attempt.request !== request) {
       this.#host.mark("balancer.answer-late");
@@ -278,7 +284,10 @@ export class Forwarder {
       this.#observeAttempt(connection, { kind: "begin", waitsFor, request, tookUs: 0, atUs: nowUs });
   }
 
-  /** What ended: the attempt under way, or what an answer says that it answers. */
+  /**
+   * Ends the connection's attempt and reports it. The second argument is the pending attempt, or the attempt that a
+   * response names.
+   */
   #conclude(
     connection: Connection,
     { waitsFor, request }: Omit<Attempt, "sinceUs">,
@@ -310,7 +319,7 @@ export class Forwarder {
     });
   }
 
-  /** One timer, for the next attempt that is overdue or connection that is idle. */
+  /** Sets the single timer for the earliest attempt timeout or idle timeout. */
   #armSweep(): void {
     const deadlineUs = this.#connections.nextDeadlineUs();
     if (deadlineUs === null || (this.#sweep !== null && this.#sweep.atUs <= deadlineUs)) return;
@@ -324,7 +333,8 @@ export class Forwarder {
   #onSweep(dueUs: number): void {
     this.#sweep = null;
     const nowUs = this.#host.clock.monotonicUs();
-    // After a pause, the answers that wait in the socket are read first.
+    // If the timer is late, the process was paused. Postpone the timeouts, so that responses waiting in the socket are
+    // read first.
     if (nowUs - dueUs < PAUSED_US_MIN) this.#expire(nowUs);
     this.#armSweep();
   }

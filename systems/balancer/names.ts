@@ -1,17 +1,17 @@
 /**
- * Named VIPs and their addresses: a bijection between the names in use and addresses of one block, 11.0.0.0/8 by
- * default.
+ * Assigns addresses to named virtual IPs: a one-to-one mapping between the names in use and addresses of one block,
+ * 11.0.0.0/8 by default.
  *
- * A name's address is its hash, or the next free one after it (linear probing). A name keeps its address for as long as
- * it is in use, so an insertion or removal moves no other; what is no longer used is freed. Two nodes may map a name
- * differently after a collision: the map is local, a client asks the balancer of its own node.
+ * A name's address is its hash, or the next free address after that (linear probing). A name keeps its address while it
+ * is in use, so adding or removing a name moves no other. After a collision, two nodes may map a name differently. That
+ * is harmless, because a client resolves names through the balancer that it connects through.
  */
 import { compareText } from "../kit/text.ts";
 
 export type AddressBlock = {
   /** The first address as a number: 11.0.0.0 is 11 * 2^24. */
   readonly first: number;
-  /** How many addresses there are: 11.0.0.0 to 11.255.255.254 are 2^24 - 1. */
+  /** The number of addresses in the block: 2^24 - 1 for 11.0.0.0 to 11.255.255.254. */
   readonly count: number;
 };
 
@@ -31,7 +31,7 @@ export class NameMap {
     return address === undefined ? null : dotted(address);
   }
 
-  /** Gives the name an address, or tells the one it has. Null when the block is full. */
+  /** Returns the name's address, and assigns one first if it has none. Returns null if the block is full. */
   assign(name: string): string | null {
     const known = this.addressOf(name);
     if (known !== null) return known;

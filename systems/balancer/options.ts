@@ -1,37 +1,38 @@
-/** Every parameter of the balancer, with minuteman's values as defaults where it had one. */
+/** The options of the balancer's data plane model. Defaults are those of dcos/minuteman, where it has one. */
 import type { AddressBlock } from "./names.ts";
 
 export type BalancerOptions = {
-  /** The datagram port for packets of clients, of backends and for names. */
+  /** The datagram port for packets from clients and backends, and for name lookups. */
   readonly port: number;
-  /** Named VIPs get addresses of this block: 11.0.0.0 to 11.255.255.254. */
+  /** The block from which named virtual IPs get their addresses. Default: 11.0.0.0 to 11.255.255.254. */
   readonly names: AddressBlock;
 
-  /** The publisher asks for the tasks of its node this often. */
+  /** The interval at which the publisher polls its node's tasks. */
   readonly pollUs: number;
-  /** After failed polls or writes the pause doubles up to this, each time with jitter. */
+  /** The maximum polling interval. After each failed poll or write, the interval doubles up to this, with jitter. */
   readonly pollBackoffUsMax: number;
-  /** The whole table is computed again this often, whatever was or was not notified. */
+  /** The interval at which all tables are recomputed from the map, regardless of notifications. */
   readonly reconcileUs: number;
-  /** Each change of a table takes the kernel this long. */
+  /** The simulated time that the kernel takes for each change of a table. */
   readonly stepUs: number;
 
   /** Time constant of the latency average. */
   readonly decayUs: number;
-  /** Failures in a row that trip a breaker, and how long it stays tripped. */
+  /** The number of consecutive failures that open a backend's circuit breaker. */
   readonly failuresMax: number;
+  /** How long an open circuit breaker blocks connections before it allows a probe. */
   readonly backoffUs: number;
-  /** An open without an answer after this is a failure. */
+  /** Opening a connection counts as a failure if the backend has not accepted it within this time. */
   readonly connectTimeoutUs: number;
-  /** A request without a reply after this is a failure. */
+  /** A request counts as a failure if the backend has not replied within this time. */
   readonly responseTimeoutUs: number;
-  /** Sets up to this size are looked at whole; larger ones by at most `probesMax` draws. */
+  /** Backend sets of up to this size are scanned completely. Larger sets are sampled with at most `probesMax` draws. */
   readonly wholeScanMax: number;
   readonly probesMax: number;
 
-  /** A connection on which nothing moves is forgotten after this. */
+  /** A connection is dropped after this long without a packet. */
   readonly idleUs: number;
-  /** Connections tracked at once; more are refused. */
+  /** Maximum number of connections tracked at once. Further connections are refused. */
   readonly connectionsMax: number;
 };
 

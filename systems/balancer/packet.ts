@@ -1,15 +1,14 @@
 /**
- * Packets: between clients and the balancer of their node, and between a balancer and the nodes that run backends.
+ * The packets between clients and their balancer, and between a balancer and the nodes that run backends.
  *
  *     client                      balancer                    backend
  *       resolve, open, send, end ->    -> syn, ask, fin
  *       <- resolved, accept, reply, refuse      <- syn-ack, answer, reset
  *
- * They stand for what TCP, UDP and DNS would send: datagrams that may be lost, doubled and late. A client names its
- * connection by a source port, a balancer by a number and its boot, so that packets for an earlier boot are told apart.
- * Every answer names what it answers: the payload of a request comes back from the task that served it, the balancer
- * adds its name of the connection (`via`), and a name or a command is repeated. So a client notices when it gets what
- * belongs to another.
+ * They model TCP, UDP and DNS as datagrams that may be lost, duplicated and delayed. A client identifies its connection
+ * by a source port. A balancer identifies it by a number and its boot, so that it recognizes packets for an earlier
+ * boot. Every response identifies its request: the task echoes the payload, the balancer adds its identifier of the
+ * connection (`via`), and a name or command is repeated. So a client notices a response that was meant for another.
  */
 import type { Codec } from "../../sim/host.ts";
 import { sealedCodec } from "../kit/sealed.ts";
@@ -17,7 +16,8 @@ import { type Shape, TEXT, UINT, unionByType } from "../kit/shape.ts";
 import type { Protocol } from "./vip.ts";
 
 /**
- * Why a client is refused. no-service: the address is captured but nothing stands behind it, which must never happen.
+ * The reason for which a client is refused. "no-service" means that an address has a route but no service, which must
+ * never happen.
  */
 export type Refusal = "no-route" | "no-service" | "no-backend" | "full" | "reset" | "unknown-connection";
 
@@ -32,7 +32,7 @@ type BackendSide = BalancerSide & { readonly protocol: Protocol; readonly port: 
 
 export type Packet =
   | { readonly type: "resolve"; readonly source: number; readonly name: string }
-  /** An empty address: there is no such name. */
+  /** The response to "resolve". `address` is empty if the name is unknown. */
   | { readonly type: "resolved"; readonly source: number; readonly name: string; readonly address: string }
   | ({ readonly type: "open" | "end" } & ClientSide)
   | ({ readonly type: "send"; readonly request: number; readonly payload: string } & ClientSide)
@@ -55,7 +55,7 @@ export type Packet =
       readonly server: string;
       readonly payload: string;
     } & BalancerSide)
-  /** From an operator to the node that runs a task, and what came of it. */
+  /** An operator's command to the node that runs a task. The response is "done". */
   | {
       readonly type: "command";
       readonly source: number;

@@ -1,4 +1,4 @@
-/** What the TCP proxy knows of its backends, and which of them gets the next connection. */
+/** The TCP proxy's statistics about its backends, and its choice of a backend for each connection. */
 import type { Address, Host } from "../../sim/host.ts";
 import { addressText } from "../kit/single-port.ts";
 import { admits, type Breaker, isTripped, onChosen, onFailure, onSuccess, SOUND } from "./breaker.ts";
@@ -9,9 +9,9 @@ import type { ProxyOptions } from "./proxy-options.ts";
 
 /** A server to which the proxy can forward connections. */
 export type ProxyBackend = Address & {
-  /** Its relative share of the connections, up to 65,535. With 0 it gets no new ones. Default: 1. */
+  /** The backend's relative share of the connections, up to 65,535. With 0 it gets no new connections. Default: 1. */
   readonly weight?: number;
-  /** If false, it is chosen only when no reachable backend is left. Default: true. */
+  /** If false, the backend is chosen only when no reachable backend is left. Default: true. */
   readonly isReachable?: boolean;
 };
 
@@ -22,20 +22,29 @@ export type BackendStatus = { readonly connections: number; readonly isBreakerOp
 export type Lease = {
   readonly backend: Address;
   connected(): void;
-  /** The attempt failed, or the backend reset the connection before it had sent anything. */
+  /** Call when the connection attempt failed, or the backend reset the connection before sending anything. */
   failed(): void;
-  /** The backend sent something. Connecting proves less: a kernel also accepts connections for a hung process. */
+  /**
+   * Call when the backend first sends something, which resets its circuit breaker. Connecting alone does not, because a
+   * kernel also accepts connections for a hung process.
+   */
   answered(): void;
   release(): void;
 };
 
-/** `credit` is the number of turns that the weights owe the backend. */
+/** The statistics of one backend. `credit` is its balance of turns in weighted round-robin. */
 type History = { ewma: Ewma; breaker: Breaker; connections: number; credit: number };
 
-/** Connection times below 5 ms count as equal, or noise would outweigh the weights and the load. */
+/**
+ * The minimum latency cost, in 256ths of a microsecond. Connect times below 5 ms count as equal, or their noise would
+ * outweigh weights and load.
+ */
 const COST_Q8_MIN = 5_000 * 256;
-/** A backend loses its turn if it is this many times slower than the best, or has this many connections too many. */
+/**
+ * In weighted round-robin, a backend loses its turn if it is more than this many times slower than the best backend.
+ */
 const SLOWNESS_MAX = 2;
+/** In weighted round-robin, a backend loses its turn if it has this many connections above its share. */
 const EXCESS_MAX = 2;
 
 export function weightOf({ weight }: ProxyBackend): number {
@@ -57,7 +66,10 @@ export class Pool {
     return { connections, isBreakerOpen: isTripped(breaker, this.#options) };
   }
 
-  /** Chooses among the backends that take connections and are not in `tried`; null if there is none. */
+  /**
+   * Chooses a backend that has a positive weight and is not in `tried`, and counts a connection to it. Returns null if
+   * there is none.
+   */
   lease(backends: readonly ProxyBackend[], tried: readonly Address[]): Lease | null {
     this.#forgetAllBut(backends);
     const isTried = ({ host, port }: Address): boolean => tried.some((one) => one.host === host && one.port === port);
@@ -82,8 +94,8 @@ export class Pool {
   }
 
   /**
-   * Smooth weighted round-robin in the best class. The better of two random candidates cannot follow weights: a heavy
-   * backend is drawn too rarely, and a light one never wins while both are idle.
+   * Chooses a backend of the best class by smooth weighted round-robin. Taking the better of two random candidates
+   * cannot follow unequal weights: a heavy backend is drawn too rarely, and a light one never wins while both are idle.
    */
   #nextByWeight(candidates: readonly ProxyBackend[], view: Candidates, nowUs: number): ProxyBackend {
     const bestClass = candidates.reduce((least, _, i) => Math.min(least, view.classOf(i)), 2);
@@ -120,7 +132,7 @@ export class Pool {
       if (!isConnecting) return;
       isConnecting = false;
       const nowUs = clock.monotonicUs();
-      // Time beyond the limit was a pause of this process.
+      // Cap the sample at the connect timeout. Any time beyond that was a pause of this process.
       const valueUs = Math.min(nowUs - sinceUs, this.#options.connectTimeoutUs);
       history.ewma = observeLatency(history.ewma, { valueUs, nowUs }, this.#options.decayUs);
     };
@@ -153,6 +165,6 @@ export class Pool {
   }
 }
 
-/** The monitor of choices reads them, so that it follows a change. */
+/** Exported for the monitor of backend choices, so that it stays correct when these constants change. */
 export { EXCESS_MAX, SLOWNESS_MAX };
 export const COST_US_MIN: number = COST_Q8_MIN / 256;

@@ -3,9 +3,9 @@ import { withOverrides } from "../kit/demands.ts";
 
 /** The limits and timeouts of the proxy. */
 export type ProxyOptions = {
-  /** Client connections at the same time. Further ones are reset. */
+  /** Maximum number of simultaneous client connections. Further connections are reset. */
   readonly connectionsMax: number;
-  /** Backends that are tried for one client before it is reset. */
+  /** Maximum number of backends tried for one client connection before it is reset. */
   readonly attemptsMax: number;
   /** The time limit of one attempt to connect. */
   readonly connectTimeoutUs: number;

@@ -13,7 +13,10 @@ import { warnOfUnknown } from "../kit/unknown-options.ts";
 export type ProxyParts = {
   /** The port on which clients connect. */
   readonly port: number;
-  /** Called for each attempt to connect. A change does not affect open connections. Errors in it are logged. */
+  /**
+   * Returns the current backends. It is called for each attempt to connect, so a change does not affect open
+   * connections. An error that it throws is logged.
+   */
   readonly backends: () => readonly ProxyBackend[];
   /** Overrides `PROXY_DEFAULTS`. */
   readonly options?: Partial<ProxyOptions>;
@@ -21,7 +24,7 @@ export type ProxyParts = {
 
 /** A running proxy. */
 export type TcpProxy = {
-  /** The address on which it listens. */
+  /** The address on which the proxy listens. */
   readonly address: Address;
   /** The number of client connections. */
   connections(): number;

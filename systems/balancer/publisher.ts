@@ -1,10 +1,10 @@
 /**
- * The publisher of a node: keeps its entries in the replicated map equal to what its tasks ask for.
+ * A node's publisher keeps the node's entries in the replicated map equal to those that its tasks request.
  *
- * It polls, compares with the entries that name its own node as agent, and writes what differs as adds and removes of a
- * set. It never touches an entry of another agent, and keeps what it wrote while the agent does not answer: silence is
- * not an end of a task. Entries that an earlier boot left are compared as any others, so a node that lost its disk
- * takes away what it can no longer serve.
+ * It polls the tasks, compares them with the entries that name this node as their agent, and writes the difference as
+ * additions to and removals from sets. It never touches another node's entries. If a poll fails, it keeps its entries,
+ * because the tasks may still be running. Entries from an earlier boot are compared like any others, so a node that
+ * lost its disk removes the backends that it no longer serves.
  */
 import type { Host } from "../../sim/host.ts";
 import { compareText } from "../kit/text.ts";
@@ -21,9 +21,9 @@ export class Publisher {
   readonly #tasks: TaskSource;
   readonly #options: BalancerOptions;
   #failures = 0;
-  /** The rounds that are in progress. */
+  /** The number of publishing rounds (a poll and its writes) in progress. */
   #rounds = 0;
-  /** The keys that this boot has written. */
+  /** The keys of the replicated map that this publisher has written since the node booted. */
   readonly writtenKeys: Set<string> = new Set();
 
   constructor(host: Host, kv: MembershipKv, tasks: TaskSource, options: BalancerOptions) {
@@ -33,7 +33,7 @@ export class Publisher {
     this.#options = options;
   }
 
-  /** Polls forever. */
+  /** Polls the node's tasks and publishes their entries, forever. */
   async run(): Promise<void> {
     for (;;) {
       this.#rounds += 1;
@@ -44,8 +44,9 @@ export class Publisher {
   }
 
   /**
-   * For a node whose tasks have all ended: whether its entries are gone. If not, it starts a round without waiting for
-   * the next poll. A round that began earlier may still add an entry.
+   * Call once all of the node's tasks have ended. Returns true if its entries are gone and no round is in progress,
+   * since a round that began earlier could still add one. If entries remain, it starts a round without waiting for the
+   * next poll.
    */
   clear(): boolean {
     if (this.#rounds > 0) return false;
@@ -58,7 +59,9 @@ export class Publisher {
     return false;
   }
 
-  /** False when the agent did not answer or a write was refused. */
+  /**
+   * Polls the tasks once and writes the difference to the map. Returns false if the poll failed or a write was refused.
+   */
   async #publish(): Promise<boolean> {
     let wanted: readonly string[];
     try {
@@ -84,7 +87,7 @@ export class Publisher {
     return isWritten;
   }
 
-  /** Entries with this node as agent, sorted. */
+  /** Returns the map entries that name this node as their agent, sorted. */
   #ownEntries(): readonly string[] {
     const own: string[] = [];
     const prefix = `${this.#host.name}/`;
@@ -106,7 +109,10 @@ export class Publisher {
   }
 }
 
-/** For each VIP one write, adds before removes: a backend whose weight changed is never missing in between. */
+/**
+ * Groups the changes into one write per virtual IP. Additions precede removals, so a backend whose weight changes is
+ * never missing in between.
+ */
 function updatesByVip(added: readonly string[], removed: readonly string[]): ReadonlyMap<string, readonly KvUpdate[]> {
   const updates = new Map<string, KvUpdate[]>();
   for (const [kind, entries] of [

@@ -1,4 +1,4 @@
-/** The backends that were registered at one node while it ran. They are kept on its disk. */
+/** Stores on disk the backends that were registered at a running node, so that they survive a restart. */
 import type { Host } from "../../sim/host.ts";
 import { Journal } from "../kit/journal.ts";
 import { addressText } from "../kit/single-port.ts";
@@ -7,15 +7,15 @@ import type { Registration } from "./directory.ts";
 type Change = Registration & { readonly isRemoved?: true; readonly isSnapshotStart?: true };
 
 /**
- * The first record of a snapshot. Older files can outlive it in a power loss, and must not bring back a removed backend.
- * To versions that do not know this record, it is the removal of a backend that does not exist.
+ * The first record of a snapshot, which clears all earlier entries. Older files can survive a power loss, and must not
+ * bring back a removed backend. Older versions read this record as the removal of a backend that does not exist.
  */
 const SNAPSHOT_START: Change = { service: "", host: "", port: 0, weight: 0, isRemoved: true, isSnapshotStart: true };
 
 export type Registry = {
-  /** By `keyOf`. */
+  /** The registered backends, keyed by `service=host:port`. */
   readonly entries: ReadonlyMap<string, Registration>;
-  /** Both resolve when the change is durable. */
+  /** Adds or replaces a registration. Like `remove`, it resolves when the change is durable. */
   put(registration: Registration): Promise<void>;
   remove(registration: Registration): Promise<void>;
 };

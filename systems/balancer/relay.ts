@@ -19,13 +19,16 @@ import type { ProxyOptions } from "./proxy-options.ts";
 export type RelayParts = {
   readonly host: Host;
   readonly options: ProxyOptions;
-  /** The next backend to try; null if none is left. */
+  /** Returns the next backend to try, excluding those in `tried`, or null if none is left. */
   readonly lease: (tried: readonly Address[]) => Lease | null;
-  /** Called once, when both connections are gone. */
+  /** Called once, when the client and backend connections have both closed. */
   readonly onDone: (relay: Relay) => void;
 };
 
-/** After a pause of this process, timers fire before waiting data is read. Idleness is confirmed this much later. */
+/**
+ * The delay before an idle timeout is confirmed. After a pause of this process, timers fire before waiting data is
+ * read, so the connection may only seem idle.
+ */
 const CONFIRM_US = 10_000;
 
 export class Relay {
@@ -59,7 +62,7 @@ export class Relay {
     this.#cancelConnect?.();
     for (const connection of [this.#client, this.#backend]) {
       connection?.reset();
-      // A paused connection reports no close, so it is released here.
+      // Close the connection explicitly, because a paused connection reports no close event.
       connection?.close();
     }
     this.#finish();
@@ -101,7 +104,10 @@ export class Relay {
     return this.#handlers(backend, () => this.#client);
   }
 
-  /** The client is paused until it has a backend, so only its close can find the other side missing. */
+  /**
+   * Returns the handlers that relay the events of `own` to the other side. Only `onClose` can find `other()` null,
+   * because the client is paused until it has a backend.
+   */
   #handlers(own: Connection, other: () => Connection | null): ConnectionHandlers {
     return {
       onData: (bytes) => {
@@ -145,7 +151,8 @@ export class Relay {
       const leftUs = this.#activeUs + options.idleUs - host.clock.monotonicUs();
       if (leftUs > 0) this.#watchIdle(leftUs, false);
       else if (!isConfirming) this.#watchIdle(CONFIRM_US, true);
-      // A late confirmation follows another pause. The delay doubles, so that a process that always lags gets past it.
+      // A late confirmation means another pause, so confirm again. The delay doubles, so that a process that always
+      // lags still times out eventually.
       else if (host.clock.monotonicUs() - sinceUs > 2 * delayUs) this.#watchIdle(2 * delayUs, true);
       else {
         host.mark("proxy.idle");

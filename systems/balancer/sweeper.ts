@@ -1,9 +1,9 @@
 /**
- * Removes the entries of nodes that have left or were forgotten, which their own publishers can no longer do. A node
- * that returns finds its entries missing at a poll, and publishes them again.
+ * Removes the map entries of nodes that have left or were forgotten, since their own publishers no longer can. A node
+ * that returns finds its entries missing at its next poll, and publishes them again.
  *
- * Every directory sees such entries, but each writer makes the key larger. So they take turns in the order of their
- * names, and usually only the first finds anything to do.
+ * Every directory sees such entries, but each additional writer enlarges the key's clock. So the nodes take turns in
+ * the order of their names, and usually only the first has anything to remove.
  */
 import type { Host } from "../../sim/host.ts";
 import type { Membership } from "../membership/membership.ts";
@@ -11,20 +11,26 @@ import { BACKENDS_FIELD, backendsIn, VIP_PREFIX } from "./entries.ts";
 
 export type SweeperParts = Pick<Membership, "kv" | "routes"> & {
   readonly host: Host;
-  /** The node that published an entry. */
+  /** Returns the name of the node that published a map entry. */
   readonly nodeOf: (entry: string) => string;
   readonly hasLeft: (node: string) => boolean;
 };
 
 const POLLS_PER_TURN = 2;
-/** Later nodes share the last turn, because the earlier ones may run no directory. */
+/**
+ * The maximum number of turns that a node waits before removing stale entries. It is capped because the nodes ahead of
+ * it may run no directory.
+ */
 const TURNS_MAX = 25;
 
 export class Sweeper {
   readonly #parts: SweeperParts;
-  /** The names that were forgotten at this node. One that has expired has no record that could mark it as left. */
+  /**
+   * The nodes that were forgotten through this node. They are tracked here because an expired name has no membership
+   * record that could mark it as left.
+   */
   readonly #forgotten: Set<string> = new Set();
-  /** The polls in a row that have found entries to remove. */
+  /** The number of consecutive polls that have found entries to remove. */
   #polls = 0;
   #isWriting = false;
 
@@ -36,7 +42,7 @@ export class Sweeper {
     this.#forgotten.add(node);
   }
 
-  /** Whether the node's entries are waiting to be removed. */
+  /** True if the node has left, or was forgotten and is unreachable, so that its map entries should be removed. */
   isGone(node: string): boolean {
     const { hasLeft, routes } = this.#parts;
     return hasLeft(node) || (this.#forgotten.has(node) && !routes.reachable(node));
@@ -58,7 +64,7 @@ export class Sweeper {
     if (this.#polls++ < turn * POLLS_PER_TURN) return;
     this.#isWriting = true;
     host.spawn("balancer.sweeper", async () => {
-      // The next poll repeats a write that was refused.
+      // Ignore the results: the next poll repeats any write that was refused.
       for (const { key, members } of stale)
         await kv.requestOp(key, null, [{ kind: "remove", field: BACKENDS_FIELD, members }]);
       this.#isWriting = false;

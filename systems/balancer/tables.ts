@@ -1,9 +1,10 @@
 /**
- * The tables that packets meet: services, routes into them, and names; and the order in which they may change.
+ * The tables that the forwarder consults: services, routes to them, and names. This file also decides the order in
+ * which they change.
  *
- * A route exists only while its service does, and a name is told only while it has a route. So what is added is added
- * in this order, and taken away in the reverse one. Names that were told before the service stood once led clients to
- * the wrong host (dcos/minuteman 2812d13).
+ * A route exists only while its service does, and a name is published only while it has a route. So additions are made
+ * in the order service, route, name, and removals in reverse. In dcos/minuteman, names published before their service
+ * sent clients to the wrong host (commit 2812d13).
  */
 import { compareText } from "../kit/text.ts";
 import { diffServices, type Services, type ServicesDiff } from "./diff.ts";
@@ -15,12 +16,12 @@ export type StandingService = { readonly backends: readonly Backend[]; readonly 
 
 export class Tables {
   readonly #services: Map<string, StandingService> = new Map();
-  /** `tcp/11.0.0.1:80` to the VIP behind it. */
+  /** Maps an endpoint, such as `tcp/11.0.0.1:80`, to the virtual IP (VIP) of its service. */
   readonly #routes: Map<string, string> = new Map();
   readonly #names: Map<string, string> = new Map();
   readonly #map: NameMap;
   readonly #block: AddressBlock;
-  /** The result of `services`; null after a step. */
+  /** The cached result of `services`. Null after any change of the tables. */
   #listed: Services | null = null;
 
   constructor(block: AddressBlock) {
@@ -47,12 +48,15 @@ export class Tables {
     return this.#listed;
   }
 
-  /** All backends of all services, by what is known of them. */
+  /** Yields the backends of all installed services. A backend of several services appears once for each. */
   *backends(): Generator<Backend> {
     for (const { backends } of this.#services.values()) yield* backends;
   }
 
-  /** The steps from what stands to these services, in an order that is safe at every point. */
+  /**
+   * Returns the steps that change the installed tables into `next`, in an order that keeps the tables consistent after
+   * each step.
+   */
   plan(next: Services): { readonly diff: ServicesDiff; readonly steps: readonly StepChange[] } {
     const diff = diffServices(this.services(), next);
     const steps: StepChange[] = [];
@@ -92,7 +96,7 @@ export class Tables {
     }
   }
 
-  /** Frees the addresses of names that no service uses; true when there were any. */
+  /** Frees the addresses of names that no service uses. Returns true if it freed any. */
   releaseNames(): boolean {
     const used = new Set([...this.#services.keys()].map((vip) => parseVip(vip).host));
     const unused = this.#map.entries().filter(([name]) => !used.has(name));
@@ -100,7 +104,7 @@ export class Tables {
     return unused.length > 0;
   }
 
-  /** Names that are told and have no service once these are removed. */
+  /** Returns the published names that will have no service once the virtual IPs in `removed` are gone. */
   #namesWithout(removed: ReadonlySet<string>): ReadonlySet<string> {
     const kept = new Set<string>();
     for (const vip of this.#services.keys()) if (!removed.has(vip)) kept.add(parseVip(vip).host);
@@ -108,8 +112,8 @@ export class Tables {
   }
 
   /**
-   * Routes to services that have none, and the names that go with them: new ones, and those that waited for a free
-   * address.
+   * Returns the steps that add routes for the services without one, and then publish their names. This covers new
+   * services, and those that were waiting for a free address.
    */
   #ways(next: Services, removed: ReadonlySet<string>, hidden: ReadonlySet<string>): StepChange[] {
     const routed = new Set([...this.#routes.values()].filter((vip) => !removed.has(vip)));
@@ -119,7 +123,7 @@ export class Tables {
       if (routed.has(vip)) continue;
       const parsed = parseVip(vip);
       const address = this.#addressFor(parsed);
-      // The block is full, or the address belongs to it: the service stands, and nothing leads to it.
+      // The address block is full, or the literal address lies inside it. The service stays installed without a route.
       if (address === null) continue;
       routes.push({ kind: "add-route", endpoint: endpointText({ ...parsed, host: address }), vip });
       const isTold = isIpv4(parsed.host) || (this.#names.has(parsed.host) && !hidden.has(parsed.host));
@@ -141,7 +145,7 @@ function keyedBackend(text: string): Backend {
   return { ...backend, key: backendKey(backend) };
 }
 
-/** `tcp/11.0.0.1:80` */
+/** Formats an endpoint as text, such as `tcp/11.0.0.1:80`. */
 export function endpointText(endpoint: Vip): string {
   return `${endpoint.protocol}/${endpoint.host}:${endpoint.port}`;
 }

@@ -1,4 +1,4 @@
-/** What the publisher hears of the tasks of its node, in Mesos' words. */
+/** The tasks (backend processes) of a node as the publisher sees them, in the terms of Apache Mesos. */
 import { compareText } from "../kit/text.ts";
 import { type Backend, backendText, readVipLabel, type Protocol, vipText } from "./vip.ts";
 
@@ -6,7 +6,7 @@ export type TaskState =
   | "TASK_STAGING"
   | "TASK_STARTING"
   | "TASK_RUNNING"
-  /** Asked to end: it serves what it has. */
+  /** The task was asked to stop, and is finishing its open connections. */
   | "TASK_KILLING"
   | "TASK_UNREACHABLE"
   | "TASK_FINISHED"
@@ -21,7 +21,7 @@ export type TaskState =
 export type TaskPort = {
   readonly protocol: Protocol;
   readonly port: number;
-  /** VIP_0, VIP_1, …: labels that ask for VIPs, see readVipLabel. */
+  /** The values of the Mesos labels VIP_0, VIP_1, …, each of which requests a virtual IP. See `readVipLabel`. */
   readonly labels: readonly string[];
   readonly weight: number;
 };
@@ -34,13 +34,15 @@ export type Task = {
   readonly ports: readonly TaskPort[];
 };
 
-/** Where the publisher gets the tasks of its node. */
+/** The source from which the publisher polls its node's tasks. */
 export type TaskSource = {
-  /** All that run or ended not long ago. Rejects when the agent does not answer. */
+  /** Returns the tasks that are running or ended recently. Rejects if the node's agent does not respond. */
   poll(): Promise<readonly Task[]>;
 };
 
-/** A state that no task leaves: nothing serves any more. Two of these were once forgotten (dcos/minuteman fc09608). */
+/**
+ * The final states of a task, in which it no longer serves. dcos/minuteman omitted two of them until commit fc09608.
+ */
 const TERMINAL: ReadonlySet<TaskState> = new Set<TaskState>([
   "TASK_FINISHED",
   "TASK_FAILED",
@@ -56,12 +58,15 @@ export function isTerminal(state: TaskState): boolean {
   return TERMINAL.has(state);
 }
 
-/** A task that has started and not ended has its entries; one that is being killed drains. */
+/**
+ * True if a task in this state is published as a backend: it has started and not ended. A task that is being killed is
+ * published with weight 0.
+ */
 function hasEntries(state: TaskState): boolean {
   return !isTerminal(state) && state !== "TASK_STAGING" && state !== "TASK_STARTING";
 }
 
-/** An entry as text, `vip backend`: what publishers compare. */
+/** Formats a map entry as `vip backend`, the form in which the publisher compares entries. */
 export function entryText(vip: string, backend: string): string {
   return `${vip} ${backend}`;
 }
@@ -72,8 +77,8 @@ export function splitEntry(entry: string): readonly [vip: string, backend: strin
 }
 
 /**
- * What these tasks of an agent ask for, sorted, without duplicates. Labels that ask for no VIP are handed to
- * `onBadLabel`.
+ * Returns the map entries (`vip backend`) that the agent's tasks request, sorted and without duplicates. `onBadLabel`
+ * is called for each label that is not a valid virtual IP.
  */
 export function entriesOf(
   agent: string,

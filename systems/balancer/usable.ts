@@ -1,4 +1,7 @@
-/** Lists of backends come from callbacks, so there is no caller to reject. One bad entry must not affect the others. */
+/**
+ * Filters invalid entries out of lists of backends. The lists come from callbacks, so there is no caller to throw an
+ * error to, and one bad entry must not affect the others.
+ */
 import type { Address, Host } from "../../sim/host.ts";
 import { demand, discardPromise, isPort, mismatch } from "../kit/demands.ts";
 

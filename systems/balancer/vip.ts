@@ -1,9 +1,9 @@
 /**
- * Virtual addresses and what stands behind them: their records, their texts, and the labels by which tasks ask for
- * them.
+ * Virtual IPs (VIPs) and their backends: their types, their text forms, and the labels with which tasks request them.
  *
- * A VIP is a protocol, a host and a port; the host is an IPv4 address, or a name that the balancer gives an address.
- * Texts are the keys everywhere (in the replicated map, in tables, in observations), so a record has exactly one text.
+ * A VIP is a protocol, a host and a port. The host is an IPv4 address, or a name to which the balancer assigns an
+ * address. The text forms serve as keys in the replicated map, in tables and in observations, so each value has exactly
+ * one text form.
  */
 
 export type Protocol = "tcp" | "udp";
@@ -16,13 +16,16 @@ export type Vip = {
 };
 
 export type Backend = {
-  /** The node that runs it and reports it. */
+  /** The name of the node that runs and publishes the backend. */
   readonly agent: string;
   readonly address: string;
   readonly port: number;
-  /** 0 to 65535; 0 drains: no new connections, those that are open finish. */
+  /**
+   * The backend's share of connections, from 0 to 65535. Weight 0 drains it: it gets no new connections, but open ones
+   * finish.
+   */
   readonly weight: number;
-  /** Its `backendKey`, where packets need it. */
+  /** The cached result of `backendKey`, set on installed backends so that it is not recomputed for each packet. */
   readonly key?: string;
 };
 
@@ -31,7 +34,7 @@ const PORT_MAX = 65_535;
 const OCTET = "(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
 const IPV4 = new RegExp(`^${OCTET}(?:\\.${OCTET}){3}$`);
 
-/** A text that stands for no VIP, backend or label. */
+/** Thrown when a text cannot be parsed as a virtual IP or a backend. */
 export class VipError extends Error {
   constructor(message: string) {
     super(message);
@@ -43,19 +46,19 @@ export function isIpv4(host: string): boolean {
   return IPV4.test(host);
 }
 
-/** `tcp/web.shop:80` */
+/** Formats a virtual IP as text, such as `tcp/web.shop:80`. */
 export function vipText(vip: Vip): string {
   return `${vip.protocol}/${vip.host}:${vip.port}`;
 }
 
-/** Null for anything that vipText does not write. */
+/** Parses a virtual IP in the format of `vipText`. Returns null for any other text. */
 export function readVip(text: string): Vip | null {
   const match = /^(tcp|udp)\/([a-z0-9._-]+):([1-9]\d{0,4})$/.exec(text);
   if (match === null || Number(match[3]) > PORT_MAX) return null;
   return { protocol: match[1] as Protocol, host: match[2]!, port: Number(match[3]) };
 }
 
-/** As readVip, throwing VipError. */
+/** Like `readVip`, but throws VipError instead of returning null. */
 export function parseVip(text: string): Vip {
   const vip = readVip(text);
   if (vip === null) {
@@ -64,17 +67,20 @@ export function parseVip(text: string): Vip {
   return vip;
 }
 
-/** What names a backend whatever its weight: `n1/10.0.0.7:9001`. History and connections are kept under it. */
+/**
+ * Returns the key that identifies a backend regardless of its weight, such as `n1/10.0.0.7:9001`. Statistics are stored
+ * under this key.
+ */
 export function backendKey(backend: Backend): string {
   return backend.key ?? `${backend.agent}/${backend.address}:${backend.port}`;
 }
 
-/** `n1/10.0.0.7:9001*1` */
+/** Formats a backend with its weight, such as `n1/10.0.0.7:9001*1`. */
 export function backendText(backend: Backend): string {
   return `${backendKey(backend)}*${backend.weight}`;
 }
 
-/** Null for anything that backendText does not write. */
+/** Parses a backend in the format of `backendText`. Returns null for any other text. */
 export function readBackend(text: string): Backend | null {
   const match =
     /^([^/:*]+)\/([^/:*]+|[\da-fA-F]*:[\da-fA-F]*:[\da-fA-F:.]*(?:%[\w.-]+)?):(0|[1-9]\d{0,4})\*(0|[1-9]\d{0,4})$/.exec(
@@ -85,7 +91,7 @@ export function readBackend(text: string): Backend | null {
   return backend.port > PORT_MAX || backend.weight > WEIGHT_MAX ? null : backend;
 }
 
-/** As readBackend, throwing VipError. */
+/** Like `readBackend`, but throws VipError instead of returning null. */
 export function parseBackend(text: string): Backend {
   const backend = readBackend(text);
   if (backend === null)
@@ -94,8 +100,8 @@ export function parseBackend(text: string): Backend {
 }
 
 /**
- * The VIP that a label of a task's port asks for: `/web:80` is the name web of the task's framework, `10.1.2.3:80` an
- * address. Null for any other text.
+ * Returns the virtual IP that a task's port label requests, or null for an invalid label. `/web:80` requests the name
+ * "web" within the task's framework, and `10.1.2.3:80` a literal address.
  */
 export function readVipLabel(
   label: string,

@@ -1,8 +1,8 @@
 /**
- * One timer of a node that is set to the earliest of what is due, in the host's monotonic time.
+ * A single timer that is set to the earliest of several deadlines, in the host's monotonic time.
  *
- * It may fire early, when what it was set for has gone meanwhile: whoever is called looks at the time, does what is
- * due, and sets it again. So what is due later never costs a cancelled timer.
+ * It may fire early, if the deadline that it was set for has since been dropped. The callback must check the time, do
+ * whatever is due, and set the alarm again. So postponing a deadline never requires cancelling a timer.
  */
 import type { Host, Timer } from "../../sim/host.ts";
 
@@ -10,16 +10,16 @@ export class Alarm {
   readonly #host: Host;
   readonly #onDue: (nowUs: number) => void;
   #timer: Timer | null = null;
-  /** When the timer fires; Infinity without one. */
+  /** The time at which the timer fires, or Infinity if no timer is set. */
   #dueUs = Number.POSITIVE_INFINITY;
 
-  /** `onDue` is synchronous; it is given the monotonic time. */
+  /** `onDue` is called with the monotonic time when the alarm fires. It must be synchronous. */
   constructor(host: Host, onDue: (nowUs: number) => void) {
     this.#host = host;
     this.#onDue = onDue;
   }
 
-  /** Fires at this time or earlier; Infinity asks for nothing. */
+  /** Makes the alarm fire no later than `dueUs`. Passing Infinity has no effect. */
   set(dueUs: number, nowUs: number): void {
     if (dueUs >= this.#dueUs) return;
     this.#timer?.cancel();

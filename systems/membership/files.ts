@@ -1,8 +1,8 @@
-/** What tells the framed files of membership apart. */
+/** Labels the records in membership's files with the kind of file that they belong to. */
 
 /**
- * Puts the kind of its file before a payload. A frame that a disk has written to the wrong place has a good checksum,
- * and may even decode: only its kind tells that it belongs elsewhere.
+ * Prefixes a payload with one byte for its kind of file. A frame that a disk wrote to the wrong place has a valid
+ * checksum and may even decode, so only this byte shows that it belongs elsewhere.
  */
 export function labelled(kind: number, payload: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(1 + payload.length);
@@ -11,10 +11,10 @@ export function labelled(kind: number, payload: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** The payload; null when it is of another kind. */
+/** Returns the payload without its leading kind byte, or null if that byte is not `kind`. */
 export function unlabelled(kind: number, bytes: Uint8Array): Uint8Array | null {
   return bytes[0] === kind ? bytes.subarray(1) : null;
 }
 
-/** Kinds of framed files, never renumbered. */
+/** The kind bytes of membership's files. They are stored on disk, so they must never change. */
 export const FILE_KIND = { epoch: 0xe1, kv: 0xe2 } as const;

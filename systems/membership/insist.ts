@@ -7,14 +7,15 @@ export const CONFIRM_US = 5_000_000;
 const PAUSE_US_MIN = 4_000;
 const PAUSE_US_MAX = 200_000;
 
-/** Throws RangeError for a time limit that would not end. */
+/** Throws RangeError unless the time limit is a whole, non-negative number of microseconds. */
 export function checkLimit(withinUs: number): void {
   demand(Number.isSafeInteger(withinUs) && withinUs >= 0, "withinUs", "whole microseconds from 0", withinUs);
 }
 
 /**
- * Calls `attempt` at once, and then after growing pauses, until it returns a result other than null. Resolves to false
- * at the deadline. It polls, because responses arrive in synchronous handlers, which must not settle a promise.
+ * Calls `attempt` immediately, and then after growing pauses, until it returns true or false. Resolves to that result,
+ * or to false at the deadline. It polls, because responses arrive in synchronous handlers, which must not settle a
+ * promise.
  */
 export async function insist(host: Host, withinUs: number, attempt: () => boolean | null): Promise<boolean> {
   const startUs = host.clock.monotonicUs();

@@ -1,4 +1,4 @@
-/** A node with all layers of membership, one above the other. */
+/** Starts all layers of membership on one node, from the bottom up. */
 import type { Host } from "../../sim/host.ts";
 import { withFolders } from "../kit/demands.ts";
 import { orExit } from "../kit/files.ts";
@@ -15,9 +15,9 @@ import { startRoutes } from "./route/routes.ts";
 import { warnOfUnknown } from "../kit/unknown-options.ts";
 
 /**
- * Starts all layers on the datagram ports 7100 to 7105, and resolves when they run. The node then joins the cluster
- * through its contacts, the views on its disk, or a node that asks it. A disk that fails ends the process. Rejects
- * with RangeError for invalid options, and for a folder that is in use.
+ * Starts all layers of membership, by default on the datagram ports 7100 to 7105, and resolves when they run. The node
+ * then joins the cluster through its contacts, the nodes saved on its disk, or a node that contacts it. A disk failure
+ * ends the process. Rejects with RangeError for invalid options, and for a folder that is already in use.
  */
 export async function startMembership(host: Host, options: MembershipOptions): Promise<Membership> {
   const checked = checkedOptions(options);

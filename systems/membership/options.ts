@@ -1,4 +1,4 @@
-/** All parameters of membership: one record for each layer, lashup's values where it has them. */
+/** The options of membership, grouped by layer. The defaults are lashup's, where it has one. */
 import { demand, demandLike, withOverrides } from "../kit/demands.ts";
 import { DETECTOR_DEFAULTS, type DetectorOptions, SWIM_DEFAULTS } from "./detector/options.ts";
 import { GM_DEFAULTS, type GmOptions } from "./gm/options.ts";
@@ -12,9 +12,9 @@ import { ROUTE_DEFAULTS, type RouteOptions } from "./route/options.ts";
 
 /** The options of all layers. Get them from `productionOptions` or `membershipOptions`. */
 export type MembershipOptions = {
-  /** How neighbours are found. */
+  /** The options of the overlay, which finds neighbours. */
   readonly overlay: OverlayOptions;
-  /** How their crashes are detected. */
+  /** The failure detector for neighbours, and its options. */
   readonly detector: DetectorOptions;
   /** How the records and tags of members spread and expire. */
   readonly gm: GmOptions;
@@ -30,7 +30,7 @@ export type MembershipOptions = {
   readonly tags?: Tags;
 };
 
-/** What differs from the defaults, layer by layer; `contacts` goes to all layers that have any. */
+/** The options that differ from the defaults, by layer. `contacts` is passed to every layer that uses contacts. */
 export type MembershipOverrides = {
   readonly contacts: readonly string[];
   readonly detector?: DetectorOptions;
@@ -38,8 +38,8 @@ export type MembershipOverrides = {
 } & { readonly [layer in Exclude<keyof MembershipOptions, "detector" | "tags">]?: Partial<MembershipOptions[layer]> };
 
 /**
- * Returns lashup's defaults, with overrides by layer. Detection starts after 60 or 120 s, and one lost ping causes a
- * false suspicion.
+ * Returns lashup's default options, with overrides by layer. With these defaults, failure detection starts after 60 or
+ * 120 s, and one lost ping can cause a false suspicion.
  */
 export function membershipOptions(overrides: MembershipOverrides): MembershipOptions {
   const { contacts, tags } = overrides;
@@ -55,10 +55,16 @@ export function membershipOptions(overrides: MembershipOverrides): MembershipOpt
   };
 }
 
-/** With 0 for one of these, a timer would fire forever in one instant, or a layer would pass nothing on. */
+/**
+ * Matches the options that must be at least 1. With 0, a timer would fire endlessly at one instant, or a layer would
+ * forward nothing.
+ */
 const POSITIVE = /^(port|ttl|replication|(round|refresh|keep|\w+Every)Us|(pending|page(Keys|Tries)|\w+PerMessage)Max)$/;
 
-/** Returns a copy that the caller cannot change, and the folders in it. Throws RangeError for an invalid option. */
+/**
+ * Validates the options. Returns a private copy of them, and the disk folders that they name. Throws RangeError for an
+ * invalid option.
+ */
 export function checkedOptions(given: MembershipOptions): { options: MembershipOptions; folders: string[] } {
   const swim = { kind: "swim", swim: SWIM_DEFAULTS } as const;
   const sample = membershipOptions({ contacts: [""], ...(given?.detector?.kind !== "ping" && { detector: swim }) });
@@ -72,7 +78,7 @@ export function checkedOptions(given: MembershipOptions): { options: MembershipO
     for (const [name, value] of Object.entries(layers[layer])) {
       const what = `options.${layer}.${name}`;
       if (name === "folder") folders.push(value as string);
-      // Those two are ages and not delays, so they may be Infinity.
+      // `trimAfterUs` and `forgetUs` are exempt: they are ages rather than timer delays, so they may be Infinity.
       if (/(?<!trimAfter|forget)Us(Min|Max)?$/.test(name))
         demand(Number.isSafeInteger(value), what, "whole microseconds", value);
       if (POSITIVE.test(name)) demand((value as number) >= 1, what, "a number from 1", value);

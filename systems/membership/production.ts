@@ -5,7 +5,10 @@ import { type MembershipOptions, membershipOptions } from "./options.ts";
 const MS = 1_000;
 const SECOND = 1_000_000;
 
-/** A node joins within a second and detects failures with SWIM. A value of the map may have up to 1 MiB. */
+/**
+ * Returns options for a real cluster: a node joins within a second and detects failures with SWIM, and a value of the
+ * map may have up to 1 MiB.
+ */
 export function productionOptions(contacts: readonly string[]): MembershipOptions {
   return membershipOptions({
     contacts,

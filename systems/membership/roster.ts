@@ -1,8 +1,9 @@
 /**
- * The member list, and the calls that change it: leaving, forgetting and tags.
+ * The member list, and the calls that change it: leaving, forgetting and setting tags.
  *
- * A node has left if its record has the last clock of its epoch (gm/record.ts). No other record of that boot can replace
- * it, and the next boot does so with its higher epoch. Nodes of 0.9.0 spread such a record without knowing its meaning.
+ * A node has left if its record has the maximum clock of its epoch (gm/record.ts). No other record of that boot can
+ * replace it, but the next boot does, with its higher epoch. Nodes of version 0.9.0 spread such a record without
+ * knowing its meaning.
  */
 import type { Host } from "../../sim/host.ts";
 import { demand, demandLike, shown } from "../kit/demands.ts";
@@ -22,19 +23,22 @@ export type RosterParts = {
   readonly contacts: readonly string[];
 };
 
-/** For the layers that store data of other nodes. `listener` gets each name that `forget` does not refuse. */
+/**
+ * Lets a layer that stores other nodes' data remove that data. `listener` is called with each name passed to `forget`,
+ * unless that node is alive.
+ */
 export type Forgetting = { onForget(listener: (name: string) => void): void };
 
 type RosterCalls = Pick<Membership, "members" | "onMembers" | "setTags" | "leave" | "forget"> & Forgetting;
 
 type Subscription = { readonly listener: (members: readonly Member[]) => unknown; last: readonly Member[] | null };
 
-/** Changes are gathered for this long, because each notification lists all members. */
+/** Changes of the member list are batched for this long, because each notification lists all members. */
 const NOTIFY_US = 10_000;
-/** Each attempt of a leave asks the neighbours, and this many other nodes in turn. */
+/** Each attempt to confirm a leave asks all neighbours, plus this many other nodes in rotation. */
 const OTHERS_MAX = 3;
 
-/** The calls are plain functions, so that a program can destructure them like the layers. */
+/** Starts the member list. Its calls are returned as plain functions, so that a program can destructure them. */
 export function startRoster(parts: RosterParts): RosterCalls {
   const roster = new Roster(parts);
   return {
@@ -52,15 +56,19 @@ class Roster implements RosterCalls {
   readonly #subscriptions: Set<Subscription> = new Set();
   readonly #forgetListeners: ((name: string) => void)[] = [];
   #isNotifyTimed = false;
-  /** The list at the time of the leave. Afterwards this node reaches no other, and would take them all for failed. */
+  /**
+   * The member list frozen when this node left, or null if it has not left. After leaving, it reaches no other node and
+   * would list them all as failed.
+   */
   #lastMembers: readonly Member[] | null = null;
-  /** The nodes that could confirm the leave, in the order in which they are asked. */
+  /** The nodes that could confirm this node's leave, in the order in which they are asked. */
   #witnesses: Set<string> = new Set();
 
   constructor(parts: RosterParts) {
     this.#parts = parts;
     const { overlay, gm, tags, contacts } = parts;
-    // A contact may restart with an empty disk and no contact of its own. Then only the others can find it.
+    // Keep contacts in the passive view even after they leave. A contact may restart with an empty disk and no contact
+    // of its own, and only other nodes can then find it.
     overlay.setGoneSource((peer) => hasLeft(gm.record(peer)) && !contacts.includes(peer));
     gm.onChange(({ after }) => {
       if (after !== null && hasLeft(after)) overlay.drop(after.node);
@@ -118,7 +126,8 @@ class Roster implements RosterCalls {
       farewell.ask(witnesses);
       return witnesses.length === 0 ? false : null;
     });
-    // The links end last. A node that saw them end before it had the record would take the leave for a crash.
+    // Drop the links last. A neighbour that lost its link before it had the leave record would mistake the leave for a
+    // crash.
     for (const peer of overlay.activeView()) overlay.drop(peer);
     return isConfirmed;
   }
@@ -132,13 +141,13 @@ class Roster implements RosterCalls {
     this.#notifySoon();
   }
 
-  /** The nodes to ask next. It is empty if all known nodes have left. */
+  /** Returns the nodes to ask next for a confirmation of the leave. The list is empty if all known nodes have left. */
   #nextWitnesses(): string[] {
     const { overlay, gm, contacts } = this.#parts;
     for (const { node } of gm.records()) this.#witnesses.add(node);
     const others = [...this.#witnesses].filter((node) => node !== gm.self);
     if (others.every((node) => hasLeft(gm.record(node)))) return [];
-    // A contact that has left is the likeliest to have restarted since.
+    // Also ask contacts that have left, because they are the most likely to have restarted since.
     const next = others.filter((node) => !hasLeft(gm.record(node)) || contacts.includes(node)).slice(0, OTHERS_MAX);
     for (const node of next) this.#witnesses.delete(node);
     for (const node of next) this.#witnesses.add(node);
@@ -157,7 +166,7 @@ class Roster implements RosterCalls {
     this.#isNotifyTimed = true;
     this.#parts.host.timers.after(NOTIFY_US, () => {
       this.#isNotifyTimed = false;
-      // A listener may end a subscription, add one, or change the list.
+      // Iterate over a copy, because a listener may end a subscription, add one, or change the member list.
       for (const subscription of [...this.#subscriptions])
         if (this.#subscriptions.has(subscription)) void this.#notify(subscription);
     });
@@ -177,7 +186,10 @@ class Roster implements RosterCalls {
   }
 }
 
-/** The table of tags keeps one object for as long as a member's tags are equal. */
+/**
+ * True if two members are equal. Tags are compared by identity, because the tag table keeps one object while they are
+ * unchanged.
+ */
 function isSame(a: Member, b: Member): boolean {
   return a.name === b.name && a.status === b.status && a.tags === b.tags;
 }

@@ -1,10 +1,9 @@
 /**
- * Membership for programs on other hosts: requests to a node's KV and multicast over datagrams, and the client that
- * makes them.
+ * A datagram service through which programs on other hosts use a node's replicated map and multicast, and its client.
  *
- * An update is asked for once: it may have happened when no answer comes. A read is repeated until its time is over. A
- * request that the network has doubled is carried out once by each boot of the node. Every answer names the command
- * whose result it gives, and the key of it: a client that gets what belongs to another fails the run.
+ * An update is sent only once, so its outcome is unknown if no response arrives. A read is retried up to a limit. A
+ * request that the network duplicates is executed once per boot of the node. Every response names its command and key,
+ * and a client that receives another request's response fails the run.
  */
 import type { Address, DatagramSocket, Host } from "../../sim/host.ts";
 import { Clock } from "../crdt/causal/clock.ts";
@@ -13,7 +12,7 @@ import { jsonCodec } from "../kit/json-codec.ts";
 import { plainClock } from "./kv/entry.ts";
 import type { KvContext, KvReading, KvUpdate, KvValue, Membership } from "./membership.ts";
 
-/** A context on the wire: counters by actor. */
+/** A key's version vector as sent in messages: counters by actor. */
 export type PlainContext = { readonly [actor: string]: number };
 
 /** A value as plain data: fields by kind and name. */
@@ -39,13 +38,16 @@ export type ServiceAnswer =
   | { readonly type: "sent"; readonly multicast: string }
   | { readonly type: "refused"; readonly error: string };
 
-/** `command` names the client, its boot and the question: numbers alone are the same at many clients. */
+/**
+ * A request or response. `command` identifies the client, its boot and the request, because `id` alone is not unique
+ * among clients.
+ */
 type Message = (Question | ServiceAnswer) & { readonly id: number; readonly command: string };
 
-/** Requests remembered, to know the second copy of one; the oldest go first. */
+/** The number of recent requests remembered in order to detect duplicates. The oldest is dropped first. */
 const SEEN_MAX = 1_000;
 
-/** Answers requests on the port. */
+/** Serves clients' requests to the replicated map and multicast on the given port. */
 export function serveMembership(host: Host, membership: Membership, port: number): void {
   const seen = new Set<string>();
   const socket: DatagramSocket<Message> = host.net.open<Message>({
@@ -55,7 +57,7 @@ export function serveMembership(host: Host, membership: Membership, port: number
       const name = `${from.host}:${from.port}/${message.id}`;
       if (seen.has(name)) return;
       seen.add(name);
-      if (seen.size > SEEN_MAX) seen.delete(seen.values().next().value!); // it is not empty
+      if (seen.size > SEEN_MAX) seen.delete(seen.values().next().value!); // the set is not empty
       const answer = await answerOf(membership, message);
       if (answer !== null) socket.send(from, { ...answer, id: message.id, command: message.command });
     },
@@ -109,13 +111,13 @@ function identityOf(command: string, message: Question | ServiceAnswer): { comma
 }
 
 export type MembershipClient = {
-  /** The node's answer; null when none came in time. */
+  /** Sends an update of a key to `node`. Resolves to its response, or to null on timeout. */
   update(
     node: string,
     request: { readonly key: string; readonly context?: PlainContext; readonly updates: readonly KvUpdate[] },
   ): Promise<ServiceAnswer | null>;
   read(node: string, key: string): Promise<ServiceAnswer | null>;
-  /** Multicasts a text from this node. */
+  /** Asks `node` to multicast a text. Resolves to its response, or to null on timeout. */
   send(node: string, topic: string, text: string): Promise<ServiceAnswer | null>;
 };
 
@@ -123,14 +125,14 @@ export type MembershipClientOptions = {
   /** The service's port at every node. */
   readonly port: number;
   readonly attemptTimeoutUs: number;
-  /** Attempts of a read. */
+  /** Maximum number of attempts of a read. */
   readonly readAttempts: number;
 };
 
-/** Opens a port of its own on the host. */
+/** Creates a client of the membership service, with its own ephemeral port on the host. */
 export function createMembershipClient(host: Host, options: MembershipClientOptions): MembershipClient {
   const waiting = new Map<number, (answer: Message) => void>();
-  // Not from 1: a node may still remember the numbers of this client's boot before.
+  // Start at a random id, because a node may still remember the request ids of this client's previous boot.
   let nextId = host.random.uint32();
   const socket = host.net.open<Message>({
     port: 0,

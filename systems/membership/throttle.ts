@@ -1,10 +1,13 @@
-/** A bucket of tokens for work that may come in a burst but not for long: one token comes back in each `everyUs`. */
+/**
+ * A token bucket, which allows a burst of work and then a steady rate. It holds up to `burst` tokens, and gains one
+ * every `everyUs`.
+ */
 
 export type ThrottleOptions = { readonly burst: number; readonly everyUs: number };
 
 export class Throttle {
   readonly #options: ThrottleOptions;
-  // Invariant: this many tokens were there at #sinceUs; negative: this many have been promised ahead.
+  // The number of tokens at #sinceUs. If negative, that many future tokens are already reserved.
   #tokens: number;
   #sinceUs: number;
 
@@ -14,7 +17,7 @@ export class Throttle {
     this.#sinceUs = nowUs;
   }
 
-  /** Takes a token; returns how long to wait for it. */
+  /** Takes a token. Returns the microseconds until that token is available, or 0 if it is available now. */
   take(nowUs: number): number {
     const { burst, everyUs } = this.#options;
     const earned = Math.floor((nowUs - this.#sinceUs) / everyUs);

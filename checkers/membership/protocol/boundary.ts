@@ -1,6 +1,6 @@
 /**
- * What crosses the boundary of a node: its datagrams, and the calls and callbacks of the program that uses it. The
- * scenario reports these, so they do not depend on what the system says of itself.
+ * Types of the events at a node's boundary: its datagrams, and the calls and callbacks of the program that uses it. The
+ * scenario reports these events, so they do not depend on the system's own observations.
  */
 import type { KvClock } from "../record.ts";
 
@@ -80,7 +80,7 @@ export type ServiceWire = { readonly id: number; readonly command: string } & (
   | { readonly type: "refused"; readonly error: string }
 );
 
-/** The messages of each layer. A node runs either `ping` or `swim`. */
+/** The message type of each protocol layer. A node runs either `ping` or `swim`. */
 export type Wires = {
   readonly overlay: { readonly kind: string };
   readonly ping: PingWire;
@@ -98,7 +98,7 @@ export type Datagram<L extends Layer = Layer> = {
   readonly message: Wires[L];
 };
 
-/** What routes and global membership answered about the way from `root` to `node`. */
+/** The results of querying a node's routing layer and global membership about the path from `root` to `node`. */
 export type RouteAnswers = {
   readonly root: string;
   readonly node: string;
@@ -116,9 +116,9 @@ export type RouteAnswers = {
 };
 
 export type BoundaryEvents = {
-  /** A layer opened its port. */
+  /** A protocol layer opened its network port. */
   readonly opened: { readonly layer: Layer };
-  /** Every `received` is followed by `handled` when its handler returns. */
+  /** A datagram arrived. A `handled` event follows when its handler returns. */
   readonly received: Datagram;
   readonly handled: null;
   readonly sent: Datagram;
@@ -136,7 +136,7 @@ export type BoundaryEvents = {
   readonly listed: { readonly keys: Names };
 };
 
-/** "membership.boundary". The event is nested so that traces, which list datagrams already, leave it out. */
+/** The "membership.boundary" observation. Its event is nested so that traces, which already list datagrams, omit it. */
 export type BoundaryRecord = {
   readonly event: {
     [Name in keyof BoundaryEvents]: { readonly name: Name; readonly data: BoundaryEvents[Name] };

@@ -1,28 +1,34 @@
-/** What a node has to do within a bound. Bounds count on its own clock, and begin again after a pause. */
+/**
+ * Tracks the actions that a node must perform before a deadline. Deadlines are on the node's own clock, and restart
+ * after a pause.
+ */
 import type { Numbers } from "./boundary.ts";
 
 const GRACE_US = 1_000_000;
 
-/** The time that work on the disk may take once faults have ended. */
+/** The time allowed for disk I/O once faults have ended. */
 const DISK_US = 500_000;
 
 type Duty = { dueUs: number; readonly withinUs: number; readonly needsDisk: boolean };
 
-/** The bound for what the options allow `usualUs` for. Another jitter or batching meets it too. */
+/**
+ * Returns the time allowed for an action that the node's options limit to `usualUs`. The margin admits implementations
+ * with different jitter or batching.
+ */
 export function boundOf(usualUs: number): number {
   return 2 * usualUs + GRACE_US;
 }
 
-/** The duties of one boot. */
+/** Holds the deadlines of all actions that one boot of a node must perform, and reports missed ones. */
 export class Agenda {
   nowUs = 0;
   /** True once faults have ended, so that the disk works. */
   isCalm = false;
-  /** No duty is due before this. */
+  /** A lower bound on the deadlines of all pending actions, which lets `check` return early. */
   earliestUs: number = Number.POSITIVE_INFINITY;
   readonly lists: Duties[] = [];
 
-  /** Reports and drops the overdue duties. */
+  /** Reports and drops the required actions whose deadlines have passed. */
   check(): void {
     if (this.nowUs <= this.earliestUs) return;
     this.earliestUs = Number.POSITIVE_INFINITY;
@@ -46,7 +52,10 @@ export class Agenda {
     for (const { open } of this.lists) for (const duty of open.values()) if (duty.needsDisk) this.schedule(duty);
   }
 
-  /** Starts the bound of a duty. One that waits for the disk has no deadline until faults have ended. */
+  /**
+   * Sets the deadline of a required action, counting from now. An action that needs the disk has no deadline until
+   * faults have ended.
+   */
   schedule(duty: Duty): void {
     if (duty.needsDisk && !this.isCalm) return;
     duty.dueUs = this.nowUs + duty.withinUs;
@@ -54,7 +63,10 @@ export class Agenda {
   }
 }
 
-/** Duties of one kind, by key. `usualUs` is the longest time that the node's options allow for a duty. */
+/**
+ * The pending actions of one kind that a node must perform, by key. In the methods, `usualUs` is the longest time that
+ * the node's options allow for the action.
+ */
 export class Duties {
   readonly open: Map<string, Duty> = new Map();
   readonly onMissed: (key: string, withinUs: number) => void;
@@ -66,7 +78,7 @@ export class Duties {
     agenda.lists.push(this);
   }
 
-  /** An open duty with the same key keeps its deadline. */
+  /** Requires the node to perform the action `key` in time. If it is already pending, it keeps its deadline. */
   owe(usualUs: number, key = ""): void {
     this.#add(key, usualUs, false);
   }
@@ -75,13 +87,16 @@ export class Duties {
     this.#add(key, usualUs + DISK_US, true);
   }
 
-  /** Replaces the deadline. */
+  /** Requires the node to perform the action `key` in time, replacing any earlier deadline. */
   renew(usualUs: number, key = ""): void {
     this.settle(key);
     this.owe(usualUs, key);
   }
 
-  /** The duty is done or void. Returns whether it was open. */
+  /**
+   * Removes the deadline of the action `key`, because it was performed or no longer applies. Returns whether it was
+   * pending.
+   */
   settle(key = ""): boolean {
     return this.open.delete(key);
   }
@@ -95,8 +110,8 @@ export class Duties {
 }
 
 /**
- * Returns a function that counts an event, and reports whether the events exceed twice the allowed rate. Two more than
- * the burst may come together, because a pause delays timers.
+ * Returns a function that counts an event, and reports whether the events exceed twice the allowed rate. It tolerates
+ * two events beyond `burst` at once, because a pause delays timers.
  */
 export function rateLimit({ burst, everyUs }: Numbers<"burst" | "everyUs">): (nowUs: number) => boolean {
   let paidUs = Number.NEGATIVE_INFINITY;

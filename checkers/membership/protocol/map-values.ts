@@ -1,4 +1,7 @@
-/** The value that a key must have at a given clock, computed from the operations that the clock covers. */
+/**
+ * A reference model of the replicated map. It computes the value that a key must have at a given vector clock from the
+ * operations that the clock covers.
+ */
 import type { KvClock } from "../record.ts";
 import type { Update, Value } from "./boundary.ts";
 import { sorted } from "./values.ts";
@@ -26,7 +29,10 @@ const KIND_OF = {
 export class MapValues {
   readonly #applied: Map<string, Applied[]> = new Map();
 
-  /** Call in the order in which operations happen, which is a causal order. `clock` is the key's clock afterwards. */
+  /**
+   * Records an operation on a key. Call it in the order in which operations happen, which is a causal order. `seen` and
+   * `clock` are the key's clocks before and after.
+   */
   apply(key: string, updates: readonly Update[], { seen, clock }: { [when in "seen" | "clock"]: KvClock }): void {
     const applied = this.#applied.get(key) ?? [];
     this.#applied.set(key, applied);
@@ -35,8 +41,8 @@ export class MapValues {
   }
 
   /**
-   * The fields that are not empty, zero or false, as sorted lines. The result is null if the clock covers an operation
-   * that is unknown here, such as one that did not come from a client.
+   * Returns the key's expected value at `clock`, as sorted lines for the fields that are not empty, zero or false.
+   * Returns null if the clock covers an unknown operation, such as one that did not come from a client.
    */
   linesAt(key: string, clock: KvClock): string[] | null {
     const covered = (this.#applied.get(key) ?? []).filter(({ actor, count }) => count <= (clock[actor] ?? 0));
@@ -75,7 +81,7 @@ function after(writes: Write[], by: Applied, update: Update): Write[] {
   }
 }
 
-/** A value in the form of `linesAt`. */
+/** Returns a value's fields as sorted lines, in the format of `MapValues.linesAt`. */
 export function linesOf({ sets, registers, flags, counters }: Value): string[] {
   const lines = new Set<string>();
   const add = (kind: string, fields: Value[keyof Value]): void => {

@@ -1,6 +1,7 @@
 /**
- * The map and its service: a node merges every value that reaches it unless it is overloaded, performs each request
- * once, refuses one only for a reason, and answers with the value that the operations define.
+ * Rules for the replicated map and its client service. A node merges every value that it receives unless it is
+ * overloaded, performs each request once, refuses a request only for a valid reason, and responds with the value that
+ * the operations define.
  */
 import type { KvClock } from "../record.ts";
 import type { KeyClock, Numbers, Operation, ServiceWire } from "./boundary.ts";
@@ -10,10 +11,13 @@ import { covers, equalClocks, shown } from "./values.ts";
 
 export type MapLimits = Numbers<"pendingMax" | "rejectBytes">;
 
-/** A request. `flaw` is the reason for which it must be refused, and `clock` is set once it has changed its key. */
+/**
+ * A client request. `flaw` is the reason for which it must be refused, or null. `clock` is the key's new clock, once
+ * the request has changed the key.
+ */
 type Request = { readonly message: ServiceWire; readonly flaw: string | null; clock?: KvClock };
 
-/** The requests that a node remembers, to recognize copies. */
+/** The number of recent requests that a node remembers in order to recognize duplicates. */
 const SEEN_MAX = 1_000;
 /** A remote value may wait this long to be merged, and counts as pending meanwhile. */
 const MERGE_US = 100_000;
@@ -21,7 +25,7 @@ const MERGE_US = 100_000;
 export function mapRules(node: NodeModel, limits: MapLimits, values: MapValues): void {
   const obligations = node.obligations("membership-map");
   const seen = new Set<string>();
-  /** The request that the node is handling; null for a copy. */
+  /** The request that the node is handling, or null if that request is a duplicate. */
   let current: Request | null = null;
   const onRequest = answerRules(node, values, storageRules(node, limits));
 
@@ -29,7 +33,7 @@ export function mapRules(node: NodeModel, limits: MapLimits, values: MapValues):
     current = null;
     if (seen.has(message.command)) return;
     current = { message, flaw: message.type === "update" ? flawOf(node, limits, message) : null };
-    if (seen.add(message.command).size > SEEN_MAX) seen.delete(seen.values().next().value!); // it is not empty
+    if (seen.add(message.command).size > SEEN_MAX) seen.delete(seen.values().next().value!); // the set is not empty
     onRequest(current);
   });
 
@@ -46,7 +50,7 @@ export function mapRules(node: NodeModel, limits: MapLimits, values: MapValues):
   });
 }
 
-/** The reason for which the operation must be refused, apart from overload. */
+/** Returns the reason for which the node must refuse the operation, apart from overload, or null if there is none. */
 function flawOf(node: NodeModel, { rejectBytes }: MapLimits, operation: Operation): string | null {
   const { updates } = operation;
   if (hasConflict(node, operation)) return "concurrency-violation";
@@ -59,14 +63,17 @@ function hasConflict({ held }: NodeModel, { key, context }: Operation): boolean 
   return context !== null && !equalClocks(context, held.get(key) ?? {});
 }
 
-/** Returns a function that reports whether the node may have `pendingMax` updates waiting. */
+/**
+ * Registers the rules that a node merges received values and makes its changes durable. Returns a function that reports
+ * whether the node may be overloaded, with `pendingMax` updates waiting.
+ */
 function storageRules(node: NodeModel, { pendingMax }: MapLimits): () => boolean {
   const obligations = node.obligations("membership-map");
   const merge = obligations.duties((key) => `merge the value of ${key} that it received`);
   const store = obligations.duties(() => "make its changes durable");
-  /** For each key, the oldest received value that the node has to merge. */
+  /** For each key, the clock of the oldest received value that the node has yet to merge. */
   const owed = new Map<string, KvClock>();
-  /** Changes in memory that are not durable. */
+  /** The number of changes in memory that are not yet durable. */
   let unsynced = 0;
   let offersUs: number[] = [];
 
@@ -103,7 +110,7 @@ function storageRules(node: NodeModel, { pendingMax }: MapLimits): () => boolean
   return mayOverflow;
 }
 
-/** Returns the function to call for each new request. */
+/** Registers the rules for a node's responses to clients. Returns the function to call for each new request. */
 function answerRules(node: NodeModel, values: MapValues, mayOverflow: () => boolean): (request: Request) => void {
   const obligations = node.obligations("membership-map");
   const answer = obligations.duties((command) => `answer the request ${command}`);

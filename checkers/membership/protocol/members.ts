@@ -1,4 +1,7 @@
-/** Global membership: a node accepts the newer records that reach it, trims stale ones, and keeps its own current. */
+/**
+ * Rules for global membership: a node accepts the newer membership records that it receives, trims (expires) stale
+ * records, and keeps its own record current.
+ */
 import type { GmWire, Numbers, Version } from "./boundary.ts";
 import { rateLimit } from "./duties.ts";
 import type { NodeModel } from "./node.ts";
@@ -7,14 +10,15 @@ import { compareVersions, matches, shown } from "./values.ts";
 
 export type MemberLimits = SyncLimits & Numbers<"refreshUs" | "trimAfterUs" | "trimEveryUs" | "updateUs" | "floodUs">;
 
-/** Returns the virtual time since any node first held this version. */
+/** Returns the virtual time that has passed since any node first held this version of a membership record. */
 export type AgeOf = (version: Version) => number;
 
 export function memberRules(node: NodeModel, limits: MemberLimits, ageOf: AgeOf): void {
   const obligations = node.obligations("membership-gossip");
   const trimmed = new Map<string, Version>();
 
-  // How long a node remembers a trimmed version is a matter of design, so that version never counts as news.
+  // Implementations may remember trimmed versions for different times, so a node never has to accept a trimmed version
+  // again.
   const isNews = (version: Version): boolean => {
     const known = node.records.get(version.node) ?? trimmed.get(version.node);
     return version.node !== node.self && (known === undefined || compareVersions(version, known) > 0);
@@ -49,14 +53,18 @@ function trimRules(node: NodeModel, { trimAfterUs, trimEveryUs }: MemberLimits, 
       return;
     }
     trim.settle(about);
-    // A node may count the time for which others held the record, and no clock runs twice as fast as it should.
+    // Measure the age from the record's creation, because a node may include the time that other nodes held it. Half
+    // the limit allows for clock drift.
     const ageUs = before === undefined ? trimAfterUs : ageOf(before);
     if (ageUs < trimAfterUs / 2)
       obligations.fail(`trimmed the record of ${about} after ${ageUs} us, but records are kept for ${trimAfterUs} us`);
   });
 }
 
-/** Rounds of flooding save little in a small cluster, so the costs would not notice their loss. */
+/**
+ * Checks that a node batches flooded records into rounds. Batching saves little in a small cluster, so the comparison
+ * of message costs would not detect its absence.
+ */
 function floodRules(node: NodeModel, { floodUs }: MemberLimits): void {
   const obligations = node.obligations("membership-gossip");
   const links = new Map<string, { roundUs: number; readonly isTooFast: (nowUs: number) => boolean }>();
@@ -64,7 +72,7 @@ function floodRules(node: NodeModel, { floodUs }: MemberLimits): void {
   node.onSent("gm", (message, peer) => {
     const cause = node.handling?.layer === "gm" ? (node.handling.message as GmWire).type : "records";
     if (message.type !== "records" || cause !== "records") return;
-    // A node may send its own record, or correct that of the peer, at once.
+    // A node may send its own record, or correct the peer's record, without waiting for a round.
     if (message.records.every((record) => record.node === node.self || record.node === peer)) return;
     const link = links.get(peer) ?? { roundUs: -1, isTooFast: rateLimit({ burst: 2, everyUs: floodUs }) };
     links.set(peer, link);
@@ -79,7 +87,10 @@ function ownRecordRules(node: NodeModel, limits: MemberLimits): void {
   const update = obligations.duties(() => "make a record of its changed view");
   const refresh = obligations.duties(() => "refresh its record");
   const exceed = obligations.duties(() => "move above an epoch that it had lost");
-  /** The highest epoch of a record of this node that it did not make; null if it knows none. */
+  /**
+   * The highest epoch in a received record about this node that the node does not remember making. Null if there is
+   * none, or once the node has made a new record.
+   */
   let lostTo: number | null = null;
 
   const reviewView = (): void => {

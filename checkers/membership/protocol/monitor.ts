@@ -1,6 +1,7 @@
 /**
- * Holds each node to the obligations of its protocol, given only what reached that node. They are local, so they also
- * hold during faults. No obligation prescribes exact messages, times or orders: waste is left to the costs.
+ * Checks that each node meets the obligations of its protocols, given only the inputs that reached that node. The
+ * obligations are local, so they also apply during faults. None prescribes exact messages, times or orders:
+ * inefficiency is left to the comparison of costs.
  */
 import type { HostRecords, Listeners, Moment, Monitor, Violation } from "../../monitor.ts";
 import { objectsOf } from "../objects.ts";
@@ -21,7 +22,7 @@ import { type ViewFileLimits, viewFileRules } from "./view-file.ts";
 
 export type ProtocolRecords = MembershipRecords & { readonly "membership.boundary": BoundaryRecord };
 
-/** The options of the nodes, as far as the obligations depend on them. */
+/** The node options that the protocol checks depend on. */
 export type ProtocolLimits = {
   readonly overlay: ViewFileLimits;
   readonly detector: DetectorLimits;
@@ -69,7 +70,7 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
     }),
     "membership.kv": this.#at((node, { key, clock }) => {
       if (node.held.has(key)) node.emit("durable", { key, clock });
-      else node.held.set(key, clock); // found on the disk at boot
+      else node.held.set(key, clock); // loaded from disk at boot
     }),
     "membership.view-file": this.#at((node, record) => node.emit("viewFile", record)),
     "membership.down": this.#at((node, record) => node.emit("down", record)),
@@ -90,9 +91,9 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
   readonly #pausedAtUs: Map<string, number> = new Map();
   readonly #hosts: Set<string> = new Set();
   readonly #values: MapValues = new MapValues();
-  /** When each version of a record first appeared, in virtual time. */
+  /** The virtual time at which each version of a membership record first appeared on any node. */
   readonly #madeUs: Map<string, number> = new Map();
-  /** The time and the node of the last record. */
+  /** The virtual time of the last observation. `#latest` is the node that made it. */
   #timeUs = 0;
   #latest: NodeModel | null = null;
   #judged = 0;
@@ -104,7 +105,7 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
     this.#clockUs = clockUs;
   }
 
-  /** Call once faults have ended. Duties that wait for a disk then get a deadline. */
+  /** Call once faults have ended. Required actions that wait for a disk then get a deadline. */
   calm(): void {
     if (this.#isCalm) return;
     this.#isCalm = true;
@@ -161,7 +162,7 @@ export class ProtocolMonitor implements Monitor<ProtocolRecords> {
     const { overlay, detector, gm, routes, multicast, kv } = this.#limits;
     suspicionRules(node, detector);
     if (detector.kind === "swim") swimNewsRules(node);
-    // A node can trim only a version that it has held.
+    // The version is in `#madeUs`, because a node can trim only a version that it has held.
     memberRules(node, gm, (version) => this.#timeUs - this.#madeUs.get(nameOf(version))!);
     routeRules(node, routes);
     mapRules(node, kv, this.#values);

@@ -1,4 +1,4 @@
-/** One boot of a node as the obligations see it: its events, the state that they share, and its duties. */
+/** The model of one boot of a node that the protocol rules share: its events, its state and its deadlines. */
 import type { Difference } from "../../differences.ts";
 import type { DetectorRecord, DownRecord, KvClock, MulticastRecord, ViewFileRecord } from "../record.ts";
 import type { BoundaryEvents, Datagram, KeyClock, Layer, Member, Names, Wires } from "./boundary.ts";
@@ -11,7 +11,7 @@ export type NodeEvents = Omit<BoundaryEvents, "received" | "handled" | "sent"> &
   readonly down: DownRecord;
   readonly fact: DetectorRecord;
   readonly incarnationRefused: null;
-  /** `after` is undefined for a trimmed record. */
+  /** The node accepted or trimmed the membership record of node `about`. `after` is undefined if it was trimmed. */
   readonly record: { readonly about: string; readonly before: Member | undefined; readonly after: Member | undefined };
   readonly reach: { readonly before: Names; readonly after: Names };
   readonly multicast: MulticastRecord;
@@ -20,7 +20,7 @@ export type NodeEvents = Omit<BoundaryEvents, "received" | "handled" | "sent"> &
   readonly resumed: { readonly pausedAtUs: number };
 };
 
-/** A receiver is called before the node handles a message. It may return a function to be called afterwards. */
+/** A callback that runs before the node handles a message. It may return a function to be called afterwards. */
 type Receiver<L extends Layer> = (message: Wires[L], peer: string) => (() => void) | undefined;
 type Sender<L extends Layer> = (message: Wires[L], peer: string) => void;
 
@@ -30,16 +30,16 @@ export class NodeModel {
   readonly self: string;
   readonly incarnation: number;
   readonly agenda: Agenda = new Agenda();
-  /** When the last pause ended. */
+  /** The time at which the node's last pause ended, on its own clock. */
   awakeUs: number = Number.NEGATIVE_INFINITY;
   active: Names = [];
   readonly records: Map<string, Member> = new Map();
-  /** The reachable nodes as last advertised. */
+  /** The set of reachable nodes that this node last reported to its listeners. */
   advertised: Names = [];
-  /** The clocks of the map in memory. */
+  /** The vector clock of each key in the node's in-memory copy of the replicated map. */
   readonly held: Map<string, KvClock> = new Map();
   readonly openedUs: { [layer in Layer]?: number } = {};
-  /** The datagram that the node is handling. It is null in timers and disk completions. */
+  /** The datagram that the node is handling, or null while it handles a timer or a disk completion. */
   handling: Datagram | null = null;
   readonly #report: Report;
   readonly #listeners: { -readonly [name in keyof NodeEvents]?: ((data: never) => void)[] } = {};
@@ -53,7 +53,7 @@ export class NodeModel {
     this.#report = report;
   }
 
-  /** All times of the obligations are on the node's monotonic clock. */
+  /** The current time on the node's monotonic clock, which all protocol rules use. */
   get nowUs(): number {
     return this.agenda.nowUs;
   }
@@ -72,7 +72,10 @@ export class NodeModel {
     for (const listener of this.#listeners[name] ?? NONE) listener(data as never);
   }
 
-  /** A layer may gain types of messages, so receivers and senders must ignore those that they do not know. */
+  /**
+   * Registers a callback for the messages that the node receives on a layer. Like a callback of `onSent`, it must
+   * ignore unknown message types, because a layer may gain new ones.
+   */
   onReceived<L extends Layer>(layer: L, receiver: Receiver<L>): void {
     (this.#receivers[layer as Layer] ??= []).push(receiver);
   }
@@ -116,7 +119,9 @@ export class Obligations {
     this.#add(message, []);
   }
 
-  /** `what` continues "did not …". */
+  /**
+   * Creates a list of required actions with deadlines. `what` describes an action, completing the message "did not …".
+   */
   duties(what: (key: string) => string): Duties {
     return new Duties(this.#agenda, (key, withinUs) => this.fail(`did not ${what(key)} within ${withinUs} us`));
   }
@@ -125,7 +130,7 @@ export class Obligations {
     if (!matches(actual, expected)) this.#add(what, [differenceOf("the result", actual, expected)]);
   }
 
-  /** Like `equal`, for lists whose order means nothing. */
+  /** Like `equal`, but ignores the order of list elements. */
   same(actual: unknown, expected: unknown, what: string): void {
     if (!matches(actual, expected, true)) this.equal(actual, expected, what);
   }

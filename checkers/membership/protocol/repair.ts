@@ -1,6 +1,7 @@
 /**
- * Multicast repair: a node announces what arrived, asks for what it lacks, serves what it keeps, and lets it expire.
- * The trees usually bring a packet first, so a broken repair would otherwise show only after an unlucky loss.
+ * Rules for multicast repair: a node announces the packets that it received, requests those that it lacks, serves those
+ * that it keeps, and lets them expire. The multicast trees usually deliver a packet first, so without these rules a
+ * broken repair would show only after an unlucky loss.
  */
 import type { Numbers, PacketName } from "./boundary.ts";
 import { boundOf } from "./duties.ts";
@@ -11,10 +12,10 @@ export type RepairLimits = Numbers<
   "announceUs" | "announceTimes" | "graftUs" | "keepUs" | "keepCountMax" | "missingMax" | "windowMax"
 >;
 
-/** `unaware` are the neighbours that may lack the packet. */
+/** A multicast packet that the node has kept since `atUs`. `unaware` lists the neighbours that may lack it. */
 type Kept = { readonly atUs: number; unaware: readonly string[] };
 
-/** The numbers that have arrived from one boot of an origin. */
+/** The packet numbers that have arrived from one boot of a sender. */
 type Arrivals = { readonly numbers: Set<number>; highest: number };
 
 const PROPERTY = "membership-announcements";
@@ -26,7 +27,10 @@ export function repairRules(node: NodeModel, limits: RepairLimits): void {
     origins.set(`${origin}#${boot}`, arrivals);
     return arrivals;
   };
-  /** Once its window is full, a node may take any earlier number for a copy. */
+  /**
+   * True if the node must accept this packet as new. Once its deduplication window is full, a node may treat any number
+   * below the highest as a duplicate.
+   */
   const isWanted = (name: PacketName): boolean => {
     const { numbers, highest } = arrivalsOf(name);
     const isInWindow = numbers.size < limits.windowMax || name.number > highest;
@@ -53,7 +57,10 @@ export function repairRules(node: NodeModel, limits: RepairLimits): void {
   });
 }
 
-/** Returns the function to call when a packet first arrives. `unaware` is null if the node may drop the packet. */
+/**
+ * Registers the rules for announcing and serving packets. Returns the function to call when a packet first arrives,
+ * with the neighbours that may lack it, or with null if the node may drop it.
+ */
 function offerRules(node: NodeModel, limits: RepairLimits): (id: string, unaware: readonly string[] | null) => void {
   const obligations = node.obligations(PROPERTY);
   const announce = obligations.duties((id) => `announce ${id} to a neighbour`);
@@ -77,7 +84,7 @@ function offerRules(node: NodeModel, limits: RepairLimits): (id: string, unaware
   node.on("view", ({ dropped }) => {
     for (const peer of dropped) for (const id of announce.open.keys()) release(id, peer);
   });
-  // A packet may have expired during the pause.
+  // Cancel the pending announcements, because their packets may have expired during the pause.
   node.on("resumed", () => announce.open.clear());
 
   node.onReceived("multicast", (message, peer) => {
@@ -103,14 +110,17 @@ function offerRules(node: NodeModel, limits: RepairLimits): (id: string, unaware
     kept.set(id, unaware && { atUs: node.nowUs, unaware });
     if (unaware !== null && unaware.length > 0 && limits.announceTimes > 0) announce.owe(limits.announceUs, id);
     if (kept.size <= limits.keepCountMax) return;
-    const oldest = kept.keys().next().value!; // it is not empty
+    const oldest = kept.keys().next().value!; // the map is not empty
     kept.delete(oldest);
     announce.settle(oldest);
     serve.settle(oldest);
   };
 }
 
-/** Returns the function to call when a packet first arrives. */
+/**
+ * Registers the rules for requesting (grafting) announced packets that the node lacks. Returns the function to call
+ * when a packet first arrives.
+ */
 function graftRules(
   node: NodeModel,
   { graftUs, keepUs, missingMax }: RepairLimits,
@@ -137,12 +147,13 @@ function graftRules(
     if (message.type !== "graft") return;
     for (const id of message.names.map(idOf)) {
       askAgain.settle(id);
-      // A node gives up once the announcers have dropped the packet.
+      // Require a retry only while the announcing neighbours still keep the packet.
       if (ask.settle(id) && node.nowUs + 4 * graftUs < missing.get(id)! + keepUs) askAgain.owe(2 * graftUs, id);
     }
   });
 
-  // The time to ask may have run out during a pause, and a former neighbour need not be asked.
+  // Cancels all required packet requests. Their time may have run out during a pause, and a former neighbour need not
+  // be asked.
   const excuse = (): void => {
     ask.open.clear();
     askAgain.open.clear();
@@ -152,7 +163,7 @@ function graftRules(
 
   return (id, isKept) => {
     arrived.add(id);
-    // A packet that the node drops as too old may still take up room among the missing ones.
+    // A packet that the node drops as too old may still count towards `missingMax`, so it stays in `missing`.
     if (isKept) missing.delete(id);
     ask.settle(id);
     askAgain.settle(id);

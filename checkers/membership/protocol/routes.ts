@@ -1,4 +1,7 @@
-/** Routes and reachability follow from the records that a node holds. Any of several shortest ways will do. */
+/**
+ * Rules for routing: a node's routes and reachable set must follow from the membership records that it holds. Any
+ * shortest path is accepted.
+ */
 import type { Branch, Numbers, RouteAnswers } from "./boundary.ts";
 import { rateLimit } from "./duties.ts";
 import type { NodeModel } from "./node.ts";
@@ -53,7 +56,10 @@ function reachOf(node: NodeModel): string[] {
   return sorted(distancesFrom(node, node.self).keys());
 }
 
-/** Returns the name of an answer that does not consist of shortest ways, or null. */
+/**
+ * Returns the name of the first query result ("path", "tree" or "children") that does not match shortest paths, or
+ * null.
+ */
 function flawedWay(node: NodeModel, query: RouteAnswers, distances: ReadonlyMap<string, number>): string | null {
   const { root, node: target } = query;
   const { path, tree, children } = query.answers;
@@ -74,7 +80,10 @@ function flawedWay(node: NodeModel, query: RouteAnswers, distances: ReadonlyMap<
   return matches(children, below, true) ? null : "children";
 }
 
-/** The costs do not count calls of listeners, so their documented rate is an obligation. */
+/**
+ * Checks that changes of reachability are reported in time, and at no more than the documented rate. The rate is
+ * checked here because cost measurements do not count calls of listeners.
+ */
 function advertisementRules(node: NodeModel, { advertiseBurst, advertiseUs }: RouteLimits): void {
   const obligations = node.obligations("membership-routing");
   const advertise = obligations.duties(() => "advertise a change of the nodes that it reaches");

@@ -1,4 +1,7 @@
-/** A subscriber gets the existing keys with its prefix, then their changes in batches, and nothing after it leaves. */
+/**
+ * Rules for subscriptions to the replicated map. A subscriber is notified of the existing keys with its prefix, then of
+ * their changes in batches, and of nothing after it unsubscribes.
+ */
 import type { Numbers } from "./boundary.ts";
 import type { NodeModel } from "./node.ts";
 import { equalClocks, sorted } from "./values.ts";
@@ -7,9 +10,9 @@ export type SubscriptionLimits = Numbers<"flushUs">;
 
 type Subscription = {
   readonly prefix: string;
-  /** The keys that the next notice may have. */
+  /** The keys that the next notification may contain. */
   readonly owed: Set<string>;
-  /** When a change of each key was last reported. */
+  /** The time at which this subscriber was last notified of a change of each key. */
   readonly notifiedUs: Map<string, number>;
 };
 
@@ -47,14 +50,15 @@ export function subscriptionRules(node: NodeModel, { flushUs }: SubscriptionLimi
     const { owed, notifiedUs } = subscription;
     for (const { key, clock } of entries) {
       const name = nameOf(id, key);
-      // The costs do not count calls of listeners, so needless and unbatched ones are found here.
+      // Check for needless and unbatched notifications here, because cost measurements do not count calls of listeners.
       const gapUs = node.nowUs - (notifiedUs.get(key) ?? Number.NEGATIVE_INFINITY);
       if (!owed.has(key)) obligations.fail(`notified ${name}, which has not changed or lacks its prefix`);
       else if (gapUs < flushUs / 2)
         obligations.fail(`notified ${name} again after ${gapUs} us, but changes are gathered for ${flushUs} us`);
       if (kind === "changed") notifiedUs.set(key, node.nowUs);
       if (!equalClocks(clock, node.held.get(key) ?? {})) continue;
-      // A change just before the first notice may be reported in the second one too.
+      // Only a "changed" notification clears the key: a change just before the initial notification may be reported
+      // again.
       if (kind === "changed") owed.delete(key);
       notify.settle(name);
     }

@@ -1,6 +1,6 @@
 /**
- * A failure detector blames a neighbour only for a probe that stayed unanswered. The timeout must expire while the node
- * runs, because an answer may wait unread during a pause.
+ * Rules for failure detectors: a node suspects a neighbour only after an unanswered probe. The timeout must expire
+ * while the node runs, because a response may wait unread during a pause.
  */
 import type { Numbers } from "./boundary.ts";
 import type { NodeModel } from "./node.ts";
@@ -16,12 +16,17 @@ export type DetectorLimits =
 
 type Probe = { readonly sequence: number; readonly atUs: number };
 
-/** A ping also has what its timeout depends on. `rttUs` is null before the first answer. */
+/**
+ * A ping with the inputs of its timeout. `rttUs` is the peer's last round-trip time, or null before its first response.
+ */
 type Ping = Probe & { readonly rttUs: number | null; readonly clusterSize: number };
 
-/** The ping timeout is rounded to milliseconds, and a timer may be a little late before a node suspects a pause. */
+/**
+ * Tolerance for ping timeouts. A timeout is rounded to milliseconds, and a timer may be slightly late before the node
+ * concludes that it was paused.
+ */
 const TOLERANCE_US = 2_100;
-/** Timers are rounded to microseconds, and a round spans several. */
+/** Tolerance for timer rounding: each timer is rounded to microseconds, and a probe round uses several timers. */
 const ROUNDING_US = 50;
 const OWN_PAUSE = "at the end of its own pause, before it could read an answer";
 
@@ -83,7 +88,7 @@ function swimRules(node: NodeModel, limits: SwimLimits): void {
     if (message.kind !== "ack" && message.kind !== "relayed-ack") return;
     const peer = message.kind === "ack" ? from : message.target;
     const probes = unanswered.get(peer);
-    // An answer to a ping that this node sent for another node need not count.
+    // Count only responses to this node's own probes, not to pings that it relayed for another node.
     if (probes?.some(({ sequence }) => sequence === message.sequence))
       unanswered.set(peer, after(probes, message.sequence));
   });
@@ -98,12 +103,15 @@ function swimRules(node: NodeModel, limits: SwimLimits): void {
   });
 }
 
-/** An answer counts for its probe and all earlier ones. */
+/** Returns the probes that remain unanswered. A response counts for its own probe and all earlier ones. */
 function after<Sent extends Probe>(probes: readonly Sent[] | undefined, answered: number): Sent[] {
   return probes?.filter(({ sequence }) => sequence > answered) ?? [];
 }
 
-/** Returns the end of the last pause that the node must have noticed, because a round was over `lateUs` late. */
+/**
+ * Tracks the end of the last pause that the node must have noticed, because it delayed a probe round by more than
+ * `lateUs`. The returned object is updated in place.
+ */
 function followLongPauses(node: NodeModel, limits: RoundLimits, layer: "ping" | "swim"): { readonly endUs: number } {
   const longPause = { endUs: Number.NEGATIVE_INFINITY };
   node.on("resumed", ({ pausedAtUs }) => {
@@ -114,9 +122,9 @@ function followLongPauses(node: NodeModel, limits: RoundLimits, layer: "ping" | 
   return longPause;
 }
 
-/** The documented formula of the ping timeout, with the logarithm found by repeated multiplication. */
+/** Returns the ping timeout by the documented formula. The logarithm is computed by repeated multiplication. */
 function timeoutUs(steps: readonly PatienceStep[], { rttUs, clusterSize }: Ping): number {
-  // The first step is above 0 nodes, so there always is one.
+  // The first step has `aboveNodes` 0, so a step is always found.
   const { maxMs, baseMillionths } = steps.findLast(({ aboveNodes }) => clusterSize > aboveNodes)!;
   if (rttUs === null) return maxMs * 1_000;
   const rttMs = Math.min(maxMs, Math.max(100, Math.floor(rttUs / 1_000)));

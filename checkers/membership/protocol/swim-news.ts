@@ -1,4 +1,7 @@
-/** SWIM's news: an accused node gets the chance to refute, does so, and is believed. */
+/**
+ * Rules for SWIM's status updates: a suspected node is informed of the suspicion, refutes it, and has its refutation
+ * accepted.
+ */
 import type { News, SwimWire } from "./boundary.ts";
 import type { NodeModel } from "./node.ts";
 
@@ -7,7 +10,7 @@ const KINDS: readonly string[] = ["ping", "ack", "ping-request", "relayed-ack"];
 const SILENT_REPLIES_MAX = 2;
 
 export function swimNewsRules(node: NodeModel): void {
-  /** The newest news of each peer that the node has received or concluded. */
+  /** The newest status of each peer that the node has received or concluded. */
   const held = new Map<string, News>();
   demandAccusations(node, held);
   demandRefutations(node, held);
@@ -28,7 +31,10 @@ export function swimNewsRules(node: NodeModel): void {
   });
 }
 
-/** A message also shows that its sender is alive, and a relayed answer shows that its target is. */
+/**
+ * Returns the status updates in a SWIM message, including implicit ones: its sender is alive, and so is the target of a
+ * relayed ack.
+ */
 function newsIn(message: SwimWire, peer: string): News[] {
   if (!KINDS.includes(message.kind)) return [];
   const all: News[] = [{ node: peer, condition: "alive", incarnation: message.incarnation }, ...message.news];
@@ -37,7 +43,10 @@ function newsIn(message: SwimWire, peer: string): News[] {
   return all.filter(({ condition }) => condition in RANK);
 }
 
-/** A running peer can refute only what it hears, so a node that keeps answering it must repeat the accusation. */
+/**
+ * Checks that a node that keeps responding to a peer that it considers suspect or dead also sends that status to the
+ * peer. Otherwise the peer could never refute it.
+ */
 function demandAccusations(node: NodeModel, held: ReadonlyMap<string, News>): void {
   const obligations = node.obligations("membership-news");
   const silentReplies = new Map<string, number>();
@@ -51,12 +60,15 @@ function demandAccusations(node: NodeModel, held: ReadonlyMap<string, News>): vo
   });
 }
 
-/** Attach these rules before `held` follows the node's conclusions, because they compare a conclusion with it. */
+/**
+ * Checks that a node refutes suspicions of itself, and does not declare a peer dead after its refutation. Register
+ * these rules before the listener that updates `held`, because they compare a conclusion with the previous status.
+ */
 function demandRefutations(node: NodeModel, held: ReadonlyMap<string, News>): void {
   const obligations = node.obligations("membership-news");
   const refute = obligations.duties(() => "refute an accusation");
   let own = Number.POSITIVE_INFINITY;
-  /** The highest incarnation in which the node has heard itself accused. */
+  /** The highest incarnation in which the node has been reported suspect or dead, as far as it knows. */
   let accusedIn = -1;
 
   node.onReceived("swim", (message, peer) => {
@@ -78,7 +90,7 @@ function demandRefutations(node: NodeModel, held: ReadonlyMap<string, News>): vo
     }
   });
 
-  // The next accusation makes the node try again.
+  // If the disk refuses the new incarnation number, the node need not refute until it is suspected again.
   node.on("incarnationRefused", () => {
     refute.settle();
     accusedIn = -1;

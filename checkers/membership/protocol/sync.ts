@@ -1,6 +1,7 @@
 /**
- * Neighbours compare their records periodically, and exchange those that differ. Flooding usually brings a record
- * first, so a broken comparison would otherwise show only after an unlucky loss.
+ * Rules for synchronizing membership records: neighbours compare their records periodically, and exchange those that
+ * differ. Flooding usually delivers a record first, so without these rules a broken comparison would show only after an
+ * unlucky loss.
  */
 import type { Numbers, Version } from "./boundary.ts";
 import type { NodeModel } from "./node.ts";

@@ -1,4 +1,4 @@
-/** Comparisons of the plain data that the obligations work with. */
+/** Helpers that compare and format the plain data used by the protocol rules. */
 import type { Difference } from "../../differences.ts";
 import type { KvClock } from "../record.ts";
 import type { Names, PacketName, Version } from "./boundary.ts";
@@ -23,7 +23,9 @@ export function matches(actual: unknown, expected: unknown, isAnyOrder = false):
   return true;
 }
 
-/** For values that fail `matches`. Fields that `expected` leaves open are not compared. */
+/**
+ * Describes the difference between two values that fail `matches`. Fields that are absent from `expected` are omitted.
+ */
 export function differenceOf(about: string, actual: unknown, expected: unknown): Difference {
   const kept = (has: unknown, wanted: unknown): unknown => {
     if (typeof has !== "object" || has === null || typeof wanted !== "object" || wanted === null) return has;
@@ -41,7 +43,7 @@ export function sorted(names: Iterable<string>): string[] {
   return [...names].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
 }
 
-/** Positive if `a` is newer. */
+/** Compares two versions of a membership record by epoch, then by clock. The result is positive if `a` is newer. */
 export function compareVersions(a: Version, b: Version): number {
   return a.epoch - b.epoch || a.clock - b.clock;
 }

@@ -1,4 +1,7 @@
-/** A node saves a new neighbour, so that its next boot can rejoin without a contact. */
+/**
+ * The rule that a node saves each new neighbour to disk, so that its next boot can rejoin without a configured contact
+ * node.
+ */
 import type { Names, Numbers } from "./boundary.ts";
 import type { NodeModel } from "./node.ts";
 import { without } from "./values.ts";

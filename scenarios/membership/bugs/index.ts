@@ -1,7 +1,7 @@
 /** Catalogued bugs of the membership stack: the overlay, the failure detectors and the replicated map. */
 import type { Bug } from "../../bug.ts";
 
-/** The checks of the overlay. */
+/** The checks that are expected to detect a bug in the overlay. */
 const OVERLAY_CHECKS: Bug["checks"] = [
   "overlay-tells",
   "membership-half-links",
@@ -11,7 +11,7 @@ const OVERLAY_CHECKS: Bug["checks"] = [
   "membership-protocol",
 ];
 
-/** The checks of the replicated map. */
+/** The checks that are expected to detect a bug in the replicated map. */
 const KV_CHECKS: Bug["checks"] = ["membership-kv", "membership-kv-converges", "membership-protocol"];
 
 export const BUGS: readonly Bug[] = [

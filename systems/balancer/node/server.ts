@@ -13,15 +13,18 @@ import { WEIGHT_MAX } from "../vip.ts";
 
 export type BalancerSetup = {
   readonly contacts: readonly string[];
-  /** Where this node accepts each service's connections. */
+  /** The address on which this node accepts client connections, by service. */
   readonly listens: ReadonlyMap<string, Address>;
-  /** Published in addition to those registered over HTTP. */
+  /** The backends from the command line. They are published in addition to those registered over HTTP. */
   readonly backends: readonly Registration[];
   readonly options: Partial<ProxyOptions>;
 };
 
 const REGISTRATIONS_MAX = 1_000;
-/** A node that is cut off need not wait longer: the others remove its backends when they learn of its leave. */
+/**
+ * How long a stopping node waits for confirmation that its backends are withdrawn. A partitioned node need not wait
+ * longer: the other nodes remove its backends when they learn that it has left.
+ */
 const WITHDRAW_US = 1_000_000;
 const WEIGHT = z.strictObject({ weight: z.int().min(0).max(WEIGHT_MAX).default(1) });
 

@@ -35,7 +35,9 @@ export async function start(args: BalancerArguments, defaults: NodeDefaults): Pr
   return 0;
 }
 
-/** Splits "web=8080". */
+/**
+ * Splits a flag's value, such as "web=8080", into the service name and the rest. Throws UsageError for an invalid name.
+ */
 function named(flag: string, value: string): readonly [service: string, rest: string] {
   const [, service = "", rest = ""] = /^([^=]*)=(.*)$/s.exec(value) ?? [];
   if (isServiceName(service)) return [service, rest];

@@ -1,9 +1,9 @@
 /**
- * A node's agent for scenarios: it runs tasks, answers for them as backends, and tells the publisher about them.
+ * A simulated agent of one node. It runs tasks (backend processes), responds to packets on their behalf, and reports
+ * them to the publisher. It models the container runtime and the processes in it.
  *
- * Tasks can be slow, mute (they accept and never answer), draining or gone; what a reboot leaves of them is what the
- * node always runs. A task serves one request after the other. Everything here stands for the container runtime and the
- * processes in it.
+ * A task can be slow, mute (it accepts connections but never responds), draining or ended. After a reboot, only the
+ * node's permanent tasks run. A task serves one request at a time.
  */
 import type { Address, DatagramSocket, Host } from "../../../sim/host.ts";
 import type { TaskRecord } from "../../../checkers/balancer/record.ts";
@@ -14,7 +14,7 @@ export type TaskSpec = {
   readonly name: string;
   readonly framework: string;
   readonly port: TaskPort;
-  /** Time that one request takes. */
+  /** The time that the task takes to serve one request. */
   readonly serviceUs: number;
 };
 
@@ -22,27 +22,27 @@ export type AgentOptions = {
   readonly port: number;
   /** Tasks that every boot of this node runs. */
   readonly tasks: readonly TaskSpec[];
-  /** From the launch of a task to its first answer. */
+  /** The delay from the launch of a task until it serves requests. */
   readonly startUs: number;
-  /** Work that may wait at a task; more is dropped. */
+  /** The maximum queueing delay at a task. A request that would wait longer is dropped. */
   readonly backlogUsMax: number;
-  /** Ended tasks that are still reported, the latest ones. */
+  /** The number of most recently ended tasks that polls still report. */
   readonly endedMax: number;
 };
 
 export type Command =
-  /** `lingerUs`: how long the task stays in TASK_STAGING, and then in TASK_STARTING. */
+  /** Starts a task. With `lingerUs`, it stays that long in TASK_STAGING, and as long again in TASK_STARTING. */
   | { readonly action: "launch"; readonly spec: TaskSpec; readonly lingerUs?: number }
   | { readonly action: "end"; readonly state: TaskState }
-  /** Serves for a while with no new connections wanted, then ends. */
+  /** The task keeps serving for `forUs` while it should get no new connections, and then ends. */
   | { readonly action: "drain"; readonly forUs: number }
   | { readonly action: "slow"; readonly factor: number }
   | { readonly action: "mute" }
-  /** Weight 0 takes a running task out of service, until it is weighed again or made well. */
+  /** Sets the task's weight. Weight 0 takes a running task out of service until the next "weigh" or "well" command. */
   | { readonly action: "weigh"; readonly weight: number }
-  /** The task is reported as TASK_UNREACHABLE until it is made well, and keeps serving. */
+  /** The task is reported as TASK_UNREACHABLE until a "well" command, but keeps serving. */
   | { readonly action: "lose" }
-  /** The agent answers no poll for a while. */
+  /** The agent fails all polls of its tasks for `forUs`. */
   | { readonly action: "hush"; readonly forUs: number }
   | { readonly action: "well" };
 
@@ -57,7 +57,7 @@ type Running = {
   readonly connections: Map<string, LastRequest>;
 };
 
-/** The latest request that was taken of a connection, and whether it was answered. */
+/** The latest request accepted on a connection, and whether it has been answered. Used to detect retransmissions. */
 type LastRequest = { request: number; payload: string; isAnswered: boolean };
 
 type FromBalancer = Extract<Packet, { readonly type: "syn" | "ask" | "fin" }>;
@@ -116,7 +116,8 @@ export class TaskAgent implements TaskSource {
       task?.connections.delete(name);
       return;
     }
-    // A port without a process, or one that began after the connection did: the kernel says so.
+    // Reset the connection, as a kernel would, if no task listens on the port, or the task does not know this TCP
+    // connection.
     if (task === undefined || (packet.type === "ask" && packet.protocol === "tcp" && !task.connections.has(name))) {
       this.#socket.send(from, { type: "reset", boot, connection });
       return;
@@ -135,7 +136,7 @@ export class TaskAgent implements TaskSource {
     const nowUs = this.#host.clock.monotonicUs();
     const { boot, connection, request } = packet;
     const server = `${task.id}@${this.#host.name}`;
-    // Of the request that was served, whoever asks again for it.
+    // Sends the response. A retransmitted request gets the payload of the original.
     const answer = (payload: string): void =>
       this.#socket.send(from, { type: "answer", boot, connection, request, server, payload });
     if (seen.request === request) {
@@ -163,7 +164,8 @@ export class TaskAgent implements TaskSource {
   }
 
   /**
-   * Commands may come twice: each says what must be, and is done when it is. A task is meant by its id, or by its name.
+   * Executes an operator's command on the task with the given id or name. Commands may be duplicated, so each states a
+   * desired result and is idempotent.
    */
   #command(id: string, command: Command): string {
     const task = this.#running.get(id) ?? [...this.#running.values()].find(({ spec }) => spec.name === id);
@@ -282,7 +284,7 @@ function track(task: Running, name: string): LastRequest {
   if (seen === undefined) {
     seen = { request: -1, payload: "", isAnswered: false };
     task.connections.set(name, seen);
-    // Connections whose end got lost.
+    // Evict the oldest connection, because connections whose "fin" was lost would otherwise accumulate.
     if (task.connections.size > CONNECTIONS_MAX)
       for (const oldest of task.connections.keys()) {
         task.connections.delete(oldest);

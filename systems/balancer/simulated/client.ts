@@ -1,9 +1,9 @@
 /**
- * A client for scenarios: it opens connections through the balancer of a node, several at a time, and asks on each of
- * them.
+ * A simulated client for scenarios. It opens several connections at a time through a node's balancer, and sends
+ * requests on each.
  *
- * It does what a kernel does below a socket: packets are sent again until an answer comes or the time is up. It stays
- * with the node that served it last and goes to the next one when that does not answer.
+ * Like a kernel, it retransmits packets until a response arrives or the time is up. It keeps using the same balancer,
+ * and moves to the next when that one does not respond.
  */
 import type { Address, DatagramSocket, Host, Timer } from "../../../sim/host.ts";
 import { PACKET_CODEC, type Packet } from "../packet.ts";
@@ -13,21 +13,21 @@ import type { Command } from "./agent.ts";
 
 export type ClientOptions = {
   readonly port: number;
-  /** Balancers, the client's own node first. */
+  /** The addresses of all balancers, starting with that of the client's home node. */
   readonly balancers: readonly Address[];
-  /** A packet without an answer is sent again after this. */
+  /** The interval at which a packet is retransmitted until it gets a response. */
   readonly resendUs: number;
-  /** Each step (a name, an open, a request) is given up after this. */
+  /** The timeout of each step: resolving a name, opening a connection, or one request. */
   readonly stepTimeoutUs: number;
 };
 
 /**
- * The task that answered a request, and the balancer's name of the connection that brought the answer: node, boot and
- * number.
+ * One response. `server` is the task that sent it, and `via` is the balancer's identifier of the connection:
+ * `node/boot/number`.
  */
 export type Answer = { readonly server: string; readonly via: string };
 
-/** What a connection came to: its answers, in order of the requests; or why it failed. */
+/** The result of one connection: its responses in request order, or the reason for its failure. */
 export type Exchange =
   | { readonly kind: "ok"; readonly accepted: string | null; readonly answers: readonly Answer[] }
   | { readonly kind: "failed"; readonly reason: string };
@@ -35,7 +35,7 @@ export type Exchange =
 export type Burst = {
   readonly threads: number;
   readonly requests: number;
-  /** The client goes away without a word when it has its answers: its balancer has to find out. */
+  /** If true, the client does not close its connections after the last response, so the balancer must time them out. */
   readonly isSilent?: boolean;
   /** The client stalls this long before each connection's last request. */
   readonly stallUs?: number;
@@ -46,7 +46,7 @@ export type Burst = {
 type PacketTest = (packet: Packet) => boolean;
 type Wait = { readonly expected: PacketTest; readonly settle: (packet: Packet | null) => void };
 
-/** Where a connection goes: as the packets of a client name it. */
+/** The fields that identify a connection in a client's packets: the client's source number and the destination. */
 type Target = {
   readonly source: number;
   readonly protocol: Vip["protocol"];
@@ -72,7 +72,7 @@ export class BalancerClient {
     });
   }
 
-  /** Opens `threads` connections to a VIP at once and asks `requests` times on each, one after the other. */
+  /** Opens `threads` concurrent connections to a virtual IP, and sends `requests` sequential requests on each. */
   async burst(vip: Vip, size: Burst): Promise<readonly Exchange[]> {
     const home = this.#options.balancers[this.#home % this.#options.balancers.length]!;
     const address = await this.#resolve(home, vip.host);
@@ -86,13 +86,13 @@ export class BalancerClient {
     for (let i = 0; i < size.threads; i++)
       started.push(this.#exchange(home, { source: ++this.#lastSource, protocol, address, port }, size));
     const exchanges = await Promise.all(started);
-    // Without a name to resolve, only the connections show that the balancer does not answer.
+    // A literal address needs no lookup, so only timeouts of all connections show that the balancer is unresponsive.
     const isUnanswered = exchanges.every((exchange) => exchange.kind === "failed" && exchange.reason === "timeout");
     if (isUnanswered && isIpv4(vip.host)) this.#home += 1;
     return exchanges;
   }
 
-  /** Tells the agent of a node what must become of a task; null when it does not answer. */
+  /** Sends a command for a task to a node's agent. Returns the agent's result, or null if it does not respond. */
   async command(to: Address, task: string, command: Command): Promise<string | null> {
     const source = ++this.#lastSource;
     const packet = {
@@ -108,7 +108,10 @@ export class BalancerClient {
     return answer.result;
   }
 
-  /** The address of a name; empty when there is none, null when the balancer does not answer. */
+  /**
+   * Resolves a name through the balancer. Returns an empty string for an unknown name, and null if the balancer does
+   * not respond.
+   */
   async #resolve(home: Address, name: string): Promise<string | null> {
     if (isIpv4(name)) return name;
     const answer = await this.#ask(
@@ -166,12 +169,15 @@ export class BalancerClient {
     this.#socket.send(home, { type: "done", source: 0, task: "", action: "", result: "" });
   }
 
-  /** Fails the run when an answer names something else than what this client asked. */
+  /** Fails the run if a response does not match the request that this client sent. */
   #isOwn(asked: string, answered: string): void {
     this.#host.always(asked === answered, "balancer-answers-own-request", () => ({ asked, answered }));
   }
 
-  /** Sends until an expected packet or a refusal comes; null when none came in time. */
+  /**
+   * Retransmits a packet until an expected response or a refusal arrives. Resolves to that packet, or to null on
+   * timeout.
+   */
   #ask(
     to: Address,
     packet: Extract<Packet, { readonly source: number }>,
@@ -208,10 +214,11 @@ export class BalancerClient {
 }
 
 /**
- * After a balancer or a backend has lost a connection, a late copy of the open starts another handshake. In TCP that
- * one has a new initial sequence number, so the old connection gets a reset. These packets have
- * no sequence numbers, so the client recognizes a later connection of its balancer, or a new task on its backend's node.
- * No late open explains any other change, which is left for the checks to find.
+ * True if a response comes from a later handshake than the one that the client accepted. After a balancer or backend
+ * loses a connection, a late duplicate of the open starts another handshake. In TCP its new initial sequence number
+ * would reset the old connection. These packets have no sequence numbers, so the client looks for a later connection of
+ * the same balancer, or a new task on the same backend node. Any other change cannot come from a late open, and is left
+ * for the checks to report.
  */
 function isFromLaterHandshake({ server, via }: Answer, accepted: string, first: Answer | undefined): boolean {
   if (via === accepted)

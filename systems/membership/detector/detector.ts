@@ -1,45 +1,47 @@
 /**
- * Failure detection of the active neighbours, behind one interface: adaptive ping or SWIM's suspicion.
+ * The common interface of the two failure detectors, adaptive ping and SWIM, which monitor a node's neighbours.
  *
- * The overlay says whom to watch; the detector calls back when a watched peer is taken for dead, at most once for each
- * watch. It never declares a peer dead that it does not watch.
+ * The overlay chooses the peers to watch. The detector calls back when it declares a watched peer dead, at most once
+ * per call of `watch`. It never reports a peer that it does not watch.
  */
 
 import type { Host } from "../../../sim/host.ts";
 import type { DetectorFact, DetectorRecord } from "../../../checkers/membership/record.ts";
 
 export type Detector = {
-  /** Starts to watch; no-op for a peer that is watched already. */
+  /** Starts monitoring the peer. Does nothing if the peer is already watched. */
   watch(peer: string): void;
-  /** Forgets the peer and what was measured of it. */
+  /** Stops monitoring the peer, and discards its measurements. */
   unwatch(peer: string): void;
-  /** Probes this watched peer at once, besides the usual round. No-op for others. */
+  /**
+   * Probes a watched peer immediately, in addition to the regular rounds. Does nothing for a peer that is not watched.
+   */
   checkNow(peer: string): void;
-  /** Who is watched, in no particular order. */
+  /** Returns the watched peers, in no particular order. */
   watched(): readonly string[];
 };
 
 /** Why a neighbour left the active view other than by choice of this node. */
 export type DownReason = "ping" | "disconnect" | "suspect";
 
-/** All are called in an event of the host. */
+/** The callbacks through which a failure detector talks to the overlay. Each is called within an event of the host. */
 export type DetectorCallbacks = {
   /**
-   * The detector has stopped watching the peer. `sinceUs`: monotonic time of the first probe that stayed without an
-   * answer.
+   * Called when the detector declares a peer dead, and has stopped watching it. `sinceUs` is the monotonic time of the
+   * first unanswered probe.
    */
   onDown(peer: string, reason: DownReason, sinceUs: number): void;
-  /** The peer probes this node, which only neighbours do: it has this node in its active view. */
+  /** Called when a peer probes this node. Only neighbours are probed, so the peer has this node in its active view. */
   onProbe(peer: string): void;
-  /** How many nodes there are, as far as this node knows; at least 1. */
+  /** Returns the number of nodes in the cluster, as far as this node knows. It is at least 1. */
   clusterSize(): number;
-  /** SWIM: an accusation of this watched peer is held, and it may still refute it. */
+  /** SWIM only: called when a watched peer becomes suspect. The peer may still refute the suspicion. */
   onSuspect?(peer: string): void;
-  /** SWIM: this watched peer refuted the accusation. */
+  /** SWIM only: called when a watched peer has refuted a suspicion. */
   onAlive?(peer: string): void;
 };
 
-/** Lets monitors judge what a detector goes by. */
+/** Publishes a failure detector's finding about a peer as an observation, for monitors to check. */
 export function observeFact(host: Host, peer: string, fact: DetectorFact): void {
   host.observe("membership.detector", (): DetectorRecord => {
     const { name, boot, clock } = host;

@@ -1,19 +1,23 @@
-/**
- * Parameters of the failure detectors, with lashup's values as defaults. Times marked with (*) are once or twice the
- * value.
- */
+/** The options of the failure detectors. The defaults are lashup's. */
 import { PATIENCE_ONE, type PatienceStep } from "./patience.ts";
 
-/** The timers of a failure detector. Times marked with (*) are drawn each time, as once or twice the value. */
+/** The options that both failure detectors have. */
 export type RoundOptions = {
   /** The datagram port, the same at every node. */
   readonly port: number;
-  /** Time from the boot to the first round (*): neighbours that come and go while a cluster forms are not probed. */
+  /**
+   * The delay from boot to the first probe, drawn as once or twice this value. It avoids probing the short-lived
+   * neighbours of a cluster that is still forming.
+   */
   readonly startUs: number;
-  /** Time between probes, each to the next neighbour (*). */
+  /**
+   * The interval between probes, each of which goes to the next neighbour. It is drawn each time, as once or twice this
+   * value.
+   */
   readonly roundUs: number;
   /**
-   * A round that is later than this shows that the host was paused. Silence then proves nothing, so probes start over.
+   * If a probe round is late by more than this, the host was paused. Missing responses then prove nothing, so pending
+   * probes are discarded.
    */
   readonly lateUs: number;
 };
@@ -23,19 +27,21 @@ export type PingOptions = RoundOptions & { readonly patience: readonly PatienceS
 export type SwimOptions = RoundOptions & {
   /** If a ping has no reply for this long, other nodes are asked to ping its target. */
   readonly directUs: number;
-  /** After this further time without a reply, the target is suspected. */
+  /** If the indirect pings get no reply within this time, their target is suspected. */
   readonly indirectUs: number;
-  /** How many others are asked: k of the paper. */
+  /** The number of other nodes that are asked to ping an unresponsive peer (k in the SWIM paper). */
   readonly helpersMax: number;
-  /** A suspect that does not refute the accusation within this is taken for dead. */
+  /** A suspected node is declared dead unless it refutes the suspicion within this time. */
   readonly suspectUs: number;
-  /** News is repeated this many times the binary logarithm of the cluster's size: lambda of the paper. */
+  /** Each status update is sent this many times log2 of the cluster's size (lambda in the SWIM paper). */
   readonly repeatFactor: number;
-  /** Pieces of news on one message. */
+  /** Maximum number of status updates piggybacked on one message. */
   readonly newsMax: number;
-  /** Accusations remembered of nodes that are not watched; the oldest go first. */
+  /**
+   * Maximum number of nodes whose status is remembered. The status that has been unchanged longest is dropped first.
+   */
   readonly recordsMax: number;
-  /** Where the incarnation is kept. */
+  /** The folder in which the node's incarnation number is stored. */
   readonly folder: string;
 };
 
@@ -43,7 +49,9 @@ const ROUND_DEFAULTS = { startUs: 60_000_000, roundUs: 100_000, lateUs: 300_000 
 
 export const PING_DEFAULTS: PingOptions = { ...ROUND_DEFAULTS, port: 7101, patience: PATIENCE_ONE };
 
-/** SWIM at lashup's pace, so that both can be compared on the same seeds. */
+/**
+ * SWIM's defaults. It probes at the rate of lashup's ping, so that the two detectors can be compared on the same seeds.
+ */
 export const SWIM_DEFAULTS: SwimOptions = {
   ...ROUND_DEFAULTS,
   port: 7101,

@@ -1,33 +1,31 @@
 /**
- * How long a ping may stay without an answer: the logarithm of the last round-trip time, to a base near 1, in
- * milliseconds.
+ * Computes the timeout of a ping in milliseconds, as the logarithm of the peer's last round-trip time to a base near 1.
  *
- * expiry = trunc(ln(max(100, rtt)) / ln(base)). With base 1.007 that is 660 ms up to a round trip of 100 ms, 759 for
- * 200, 890 for 500 and 990 for 1,000: a slow peer gets more time, but a link that is ten times slower gets only half
- * as much again. The largest time is a fixed point: ln(max) / ln(base) = max, so no answer in time can lead to a
- * longer wait than max.
+ * timeout = trunc(ln(max(100, rtt)) / ln(base)). With base 1.007, that is 660 ms up to a round trip of 100 ms, 759 for
+ * 200, 890 for 500 and 990 for 1,000. A slow peer gets more time, but a link that is ten times slower gets only 50%
+ * more. The maximum is a fixed point, ln(max) / ln(base) = max, so no timely response can raise the timeout above it.
  *
- * For clusters of more than 500 nodes lashup means to wait up to 10 s, for more than 1,000 up to 30 s. Its bases for
- * these are swapped (1.00034 with 10 s, which makes it 27 s, and 1.0009 with 30 s, which makes it 11.5 s); the fixed
- * points are 1.000921 and 1.000344.
+ * lashup intends a maximum of 10 s for more than 500 nodes, and 30 s for more than 1,000. Its bases for these are
+ * swapped: 1.00034 for 10 s, which gives 27 s, and 1.0009 for 30 s, which gives 11.5 s. The correct fixed points are
+ * 1.000921 and 1.000344.
  *
- * All in integers: binary logarithms by repeated squaring (Knuth, TAOCP vol. 2, exercise 4.6.3), exact far beyond a
- * millisecond.
+ * The computation uses only integers: binary logarithms by repeated squaring (Knuth, TAOCP vol. 2, exercise 4.6.3),
+ * with an error far below a millisecond.
  */
 
 export type PatienceStep = {
-  /** This step is for clusters of more nodes than this. */
+  /** This timeout formula applies to clusters with more than this many nodes. */
   readonly aboveNodes: number;
-  /** Wait for a peer of unknown round-trip time, and the longest of all. */
+  /** The maximum ping timeout. It is also the timeout for a peer whose round-trip time is unknown. */
   readonly maxMs: number;
-  /** The base times a million. */
+  /** The base of the logarithm in the timeout formula, times a million. */
   readonly baseMillionths: number;
 };
 
-/** One patience for clusters of every size. */
+/** A single ping timeout formula for clusters of every size: at most 1 s. */
 export const PATIENCE_ONE: readonly PatienceStep[] = [{ aboveNodes: 0, maxMs: 1_000, baseMillionths: 1_007_000 }];
 
-/** lashup's steps, with the bases the right way round. */
+/** lashup's ping timeouts by cluster size, with its two swapped bases corrected. */
 export const PATIENCE_BY_SIZE: readonly PatienceStep[] = [
   ...PATIENCE_ONE,
   { aboveNodes: 500, maxMs: 10_000, baseMillionths: 1_000_921 },
@@ -41,17 +39,20 @@ const FRACTION_BITS = 48;
 
 export class Patience {
   readonly #steps: readonly PatienceStep[];
-  /** Expiries of the step in use, by round-trip time in whole milliseconds; at most maxMs entries. */
+  /**
+   * Caches timeouts in milliseconds by round-trip time in milliseconds, for the current cluster size. It has at most
+   * `maxMs` entries.
+   */
   readonly #byMs: Map<number, number> = new Map();
   #step: PatienceStep;
 
   constructor(steps: readonly PatienceStep[]) {
     checkPatience(steps);
     this.#steps = steps;
-    this.#step = steps[0]!; // checked: not empty
+    this.#step = steps[0]!; // `steps` was checked to be non-empty
   }
 
-  /** `rttUs` is null while no round trip was measured. */
+  /** Returns the timeout for a ping. `rttUs` is the peer's last round-trip time, or null if none has been measured. */
   expiryUs(rttUs: number | null, clusterSize: number): number {
     const step = this.#steps.findLast(({ aboveNodes }) => clusterSize > aboveNodes) ?? this.#steps[0]!;
     if (step !== this.#step) {
@@ -69,7 +70,7 @@ export class Patience {
   }
 }
 
-/** Throws RangeError for steps that are out of order, or that leave no time at all. */
+/** Throws RangeError unless the steps start at 0 nodes and ascend, and each has a valid maximum and base. */
 function checkPatience(steps: readonly PatienceStep[]): void {
   if (steps.length === 0 || steps[0]!.aboveNodes !== 0) throw new RangeError("the first step must be above 0 nodes");
   steps.forEach(({ aboveNodes, maxMs, baseMillionths }, i) => {
@@ -80,12 +81,12 @@ function checkPatience(steps: readonly PatienceStep[]): void {
   });
 }
 
-/** trunc(ln(value) / ln(baseMillionths / 1,000,000)), for a value from 1 on. */
+/** Returns trunc(ln(value) / ln(baseMillionths / 1,000,000)). `value` must be at least 1. */
 function logarithm(value: bigint, baseMillionths: bigint): number {
   return Number(binaryLog(value, 1n) / binaryLog(baseMillionths, MILLION));
 }
 
-/** floor(log2(numerator / denominator) * 2^48), for quotients from 1 on. */
+/** Returns floor(log2(numerator / denominator) * 2^48). The quotient must be at least 1. */
 function binaryLog(numerator: bigint, denominator: bigint): bigint {
   let mantissa = (numerator << MANTISSA_BITS) / denominator;
   let result = 0n;

@@ -1,9 +1,9 @@
 /**
- * The adaptive ping of lashup as a pure state machine: one neighbour after the other, each wait after what its last
- * answer took.
+ * lashup's adaptive ping as a pure state machine. It pings the neighbours in turn, each with a timeout derived from its
+ * last round-trip time.
  *
- * A neighbour is taken for dead when a ping stayed without an answer for as long as its patience says. An answer to a
- * later ping counts for the earlier ones too; one to an earlier boot, or from before the wait, counts for nothing.
+ * A neighbour is declared dead when a ping times out. A response to a later ping also counts for the earlier pings. A
+ * response to an earlier boot, or to a ping before the oldest pending one, is ignored.
  */
 import type { HostRandom } from "../../../sim/host.ts";
 import type { PingOptions } from "./options.ts";
@@ -12,11 +12,11 @@ import { Rotation } from "./rotation.ts";
 
 type WatchedPeer = {
   readonly peer: string;
-  /** Of the last answer; null before the first. */
+  /** The round-trip time of the peer's last response, or null before its first. */
   rttUs: number | null;
   /**
-   * The first ping without an answer, when it was sent, and until when it may wait; deadlineUs is Infinity when there
-   * is none.
+   * The number of the oldest unanswered ping, which was sent at `sinceUs` and times out at `deadlineUs`. `deadlineUs`
+   * is Infinity if no ping is pending.
    */
   sequence: number;
   sinceUs: number;
@@ -25,14 +25,14 @@ type WatchedPeer = {
 
 export type PingOutput = {
   ping(peer: string, sequence: number, nowUs: number): void;
-  /** The peer is no longer watched when this is called. */
+  /** Reports that the peer was declared dead. It is already unwatched when this is called. */
   down(peer: string, sinceUs: number): void;
-  /** An answer with this number ended the wait for the peer. */
+  /** Reports that the peer's response to the ping `sequence` was accepted. */
   answered(peer: string, sequence: number): void;
   clusterSize(): number;
 };
 
-/** A timeout that is noticed later than this expired during a pause. */
+/** If a ping timeout is noticed later than this, it is assumed to have expired during a pause of this host. */
 const TIMEOUT_LATE_US = 1_000;
 
 export class PingCore {
@@ -92,30 +92,33 @@ export class PingCore {
     this.#declareExpired(nowUs);
     if (this.#roundAtUs > nowUs) return;
     this.#roundAtUs = this.#nextRoundUs(nowUs);
-    const next = this.#rotation.next()!; // a round is due only while somebody is watched
+    const next = this.#rotation.next()!; // a round is due only if a peer is watched
     this.#ping(next, nowUs);
   }
 
-  /** A pause that is too short to make a round late may still cover a whole timeout. */
+  /**
+   * True if a late round or a late timeout shows that this host was paused. A pause too short to delay a round
+   * noticeably may still span a timeout.
+   */
   #wasPaused(nowUs: number): boolean {
     if (nowUs - this.#roundAtUs > this.#options.lateUs) return true;
     return this.#rotation.all().some(({ deadlineUs }) => nowUs - deadlineUs > TIMEOUT_LATE_US);
   }
 
-  /** Nearly always nobody: then nothing is allocated. */
+  /** Declares dead the peers whose pings have timed out. Usually there are none, and it then allocates nothing. */
   #declareExpired(nowUs: number): void {
     let expired: WatchedPeer[] | null = null;
     for (const watched of this.#rotation.all()) if (watched.deadlineUs <= nowUs) (expired ??= []).push(watched);
     if (expired === null) return;
     for (const watched of expired) {
-      // What is called here may stop the watch of others.
+      // Skip a peer that an earlier `down` callback in this loop has unwatched.
       if (this.#rotation.find(watched.peer) !== watched) continue;
       this.unwatch(watched.peer);
       this.#output.down(watched.peer, watched.sinceUs);
     }
   }
 
-  /** The answers may lie unread on this host. */
+  /** Cancels all ping timeouts after a pause, because the responses may be waiting unread on this host. */
   #startOver(): void {
     for (const watched of this.#rotation.all()) watched.deadlineUs = Number.POSITIVE_INFINITY;
   }

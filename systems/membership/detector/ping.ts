@@ -1,4 +1,4 @@
-/** The adaptive ping on a host: datagrams and one timer around the pure core. */
+/** Runs the adaptive ping on a host: connects the pure state machine of ping-core.ts to a socket and a timer. */
 import type { Codec, Host } from "../../../sim/host.ts";
 import { FLOAT } from "../../kit/fixed-shapes.ts";
 import { sealedCodec } from "../../kit/sealed.ts";
@@ -8,12 +8,15 @@ import { type Detector, type DetectorCallbacks, observeFact } from "./detector.t
 import type { PingOptions } from "./options.ts";
 import { PingCore } from "./ping-core.ts";
 
-/** A pong repeats its ping; the boot tells the answers to an earlier process of the same name apart. */
+/**
+ * A ping or its response. A pong echoes the fields of its ping, and `boot` lets the pinger ignore responses meant for
+ * an earlier boot.
+ */
 export type PingMessage = {
   readonly kind: "ping" | "pong";
   readonly boot: number;
   readonly sequence: number;
-  /** Monotonic time of the sender of the ping. */
+  /** The time at which the ping was sent, on its sender's monotonic clock. */
   readonly sentUs: number;
 };
 
@@ -24,7 +27,7 @@ const SIZE_BYTES = CODEC.encode({ kind: "ping", boot: 0, sequence: 0, sentUs: 0 
 /** Pings are the most frequent messages, so they have a fixed size that need not be computed. */
 export const pingCodec: Codec<PingMessage> = { ...CODEC, sizeOf: () => SIZE_BYTES };
 
-/** Opens the port and pings whoever is watched. */
+/** Starts the ping detector: opens its port, responds to pings, and pings the watched peers. */
 export function startPing(host: Host, options: PingOptions, callbacks: DetectorCallbacks): Detector {
   const { port } = options;
   const boot = host.boot.incarnation;

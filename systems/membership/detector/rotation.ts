@@ -1,8 +1,8 @@
 /**
- * Whose turn it is: records of peers, probed one after the other.
+ * A round-robin queue of the peers to probe.
  *
- * Who stands first is next; who had its turn, or is new, goes last. So nobody waits for longer than one turn of each
- * of those that were there before it, whoever else comes and goes.
+ * The first peer is probed next, and then moves to the end, where new peers are added too. So a peer waits only for one
+ * probe of each peer ahead of it, regardless of later additions and removals.
  */
 export class Rotation<T extends { readonly peer: string }> {
   readonly #queue: T[] = [];
@@ -11,7 +11,7 @@ export class Rotation<T extends { readonly peer: string }> {
     return this.#queue.length;
   }
 
-  /** In the order of their turns; not to be held across changes. */
+  /** Returns the peers in probe order. The array is live, so do not keep it across changes. */
   all(): readonly T[] {
     return this.#queue;
   }
@@ -30,7 +30,7 @@ export class Rotation<T extends { readonly peer: string }> {
     return at < 0 ? undefined : this.#queue.splice(at, 1)[0];
   }
 
-  /** Takes the next turn; undefined when nobody is there. */
+  /** Returns the next peer to probe, and moves it to the end of the queue. Returns undefined if the queue is empty. */
   next(): T | undefined {
     const entry = this.#queue.shift();
     if (entry !== undefined) this.#queue.push(entry);

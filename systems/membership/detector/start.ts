@@ -1,11 +1,11 @@
-/** Starts the failure detector that the options ask for. */
+/** Starts the failure detector that the options select. */
 import type { Host } from "../../../sim/host.ts";
 import type { Detector, DetectorCallbacks } from "./detector.ts";
 import type { DetectorOptions } from "./options.ts";
 import { startPing } from "./ping.ts";
 import { startSwim } from "./swim.ts";
 
-/** Resolves once what the detector keeps on disk is loaded. */
+/** Starts the ping or SWIM detector. Resolves once the detector has loaded any state that it keeps on disk. */
 export async function startDetector(
   host: Host,
   options: DetectorOptions,

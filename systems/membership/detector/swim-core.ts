@@ -1,13 +1,15 @@
 /**
  * SWIM's failure detector among the neighbours of an overlay, as a pure state machine.
  *
- * Das, Gupta, Motivala: SWIM (DSN 2002): a ping, then pings through others, then a suspicion that the suspect may
- * refute with a higher incarnation, then death; news rides on these messages. Here members probe the neighbours that
- * the overlay names instead of everybody, and news spreads over those links.
+ * Das, Gupta, Motivala: SWIM (DSN 2002). An unanswered ping is followed by indirect pings through other nodes, and then
+ * by a suspicion. The suspect is declared dead unless it refutes that with a higher incarnation. Status updates
+ * ("news") are piggybacked on these messages. Here a node probes only its overlay neighbours instead of all members,
+ * and updates spread over those links.
  *
- * Two rules keep a live node from staying dead forever (hashicorp/memberlist issue 311). Who hears that a node is
- * alive in an incarnation that it holds an accusation of, spreads the accusation again, so that the node hears of it
- * and refutes. And an own incarnation is told only once it is durable, so that no boot uses one twice.
+ * Two rules keep a live node from being considered dead forever (hashicorp/memberlist issue 311). A node that receives
+ * "alive" for an incarnation that it considers suspect or dead spreads the suspicion again, so that the suspect learns
+ * of it and refutes it. And a node announces its incarnation only once it is durable, so that no two boots use the same
+ * one.
  */
 import type { HostRandom } from "../../../sim/host.ts";
 import type { SwimOptions } from "./options.ts";
@@ -18,13 +20,13 @@ import { NewsBoard } from "./swim-news.ts";
 
 export type SwimOutput = {
   send(to: string, message: SwimMessage): void;
-  /** Makes this incarnation durable; the answer is a call of onStored. */
+  /** Starts writing this incarnation number to disk. The result must be passed to `onStored`. */
   store(incarnation: number): void;
-  /** The peer is no longer watched when this is called. */
+  /** Reports that the peer was declared dead. It is already unwatched when this is called. */
   down(peer: string, sinceUs: number): void;
   suspect(peer: string): void;
   alive(peer: string): void;
-  /** What is taken for true from now on, of a peer or of the node itself. */
+  /** Reports to monitors what the detector now believes about a peer, or about its own node. */
   fact(peer: string, fact: DetectorFact): void;
   clusterSize(): number;
 };
@@ -34,7 +36,10 @@ export type SwimStart = {
   readonly options: SwimOptions;
   readonly random: HostRandom;
   readonly output: SwimOutput;
-  /** Durable, and higher than that of every earlier boot unless the disk was lost. */
+  /**
+   * The node's initial incarnation number. It must be durable, and higher than that of every earlier boot unless the
+   * disk was lost.
+   */
   readonly incarnation: number;
   readonly nowUs: number;
 };
@@ -43,15 +48,17 @@ type Probe = { readonly sequence: number; readonly sinceUs: number; isDirect: bo
 
 type WatchedPeer = {
   readonly peer: string;
-  /** The first ping without an answer. */
+  /** The oldest unanswered ping to the peer, or null. */
   probe: Probe | null;
-  /** The accusation must be refuted by then; Infinity without one. */
+  /** The deadline for the peer to refute a suspicion, or Infinity if it is not suspected. */
   refuteByUs: number;
-  /** Since when the peer did not answer the probe that it is suspected for. */
+  /**
+   * The time of the unanswered probe that made this node suspect the peer. Initially, the time at which watching began.
+   */
   silentSinceUs: number;
 };
 
-/** Somebody asked for an indirect ping. */
+/** An indirect ping that this node performs on behalf of `asker`. */
 type Relay = { readonly asker: string; readonly sequence: number; readonly target: string; readonly expiresUs: number };
 
 const NEVER = Number.POSITIVE_INFINITY;
@@ -65,9 +72,9 @@ export class SwimCore {
   readonly #rotation: Rotation<WatchedPeer> = new Rotation();
   readonly #relays: Map<number, Relay> = new Map();
   readonly #startAtUs: number;
-  /** Durable: what others may hear of. */
+  /** This node's durable incarnation number, which it announces to other nodes. */
   #incarnation: number;
-  /** The highest that is being made durable, or is. */
+  /** The highest incarnation number that is durable or being written to disk. */
   #incarnationWanted: number;
   #sequence: number;
   #roundAtUs = NEVER;
@@ -80,7 +87,7 @@ export class SwimCore {
     this.#startAtUs = start.nowUs + start.options.startUs * start.random.between(1, 2);
     this.#incarnation = start.incarnation;
     this.#incarnationWanted = start.incarnation;
-    // Answers to an earlier boot must not fit: numbers begin somewhere.
+    // Start at a random sequence number, so that responses to an earlier boot do not match.
     this.#sequence = start.random.below(SEQUENCE_FIRST_BOUND);
     this.#output.fact(start.self, { kind: "own", version: start.incarnation });
   }
@@ -108,7 +115,8 @@ export class SwimCore {
     if (this.#rotation.size === 1) this.#roundAtUs = Math.max(this.#startAtUs, this.#nextRoundUs(nowUs));
     const record = this.#board.recordOf(peer);
     if (record === undefined || record.condition === "alive") return;
-    // It may have come back: it has to refute what is known of it, as any suspect.
+    // The new neighbour is recorded as suspect or dead, but may have restarted. Treat it as a suspect, so that it can
+    // refute.
     this.#suspect(watched, nowUs);
     this.#ping(watched, nowUs);
   }
@@ -144,10 +152,10 @@ export class SwimCore {
     }
   }
 
-  /** The incarnation is durable; null when the disk refused it. */
+  /** Call with the incarnation number that has become durable, or with null if the write failed. */
   onStored(incarnation: number | null): void {
     if (incarnation === null) {
-      // The next accusation tries again.
+      // Abandon this refutation. The next suspicion of this node retries the write.
       this.#incarnationWanted = this.#incarnation;
       return;
     }
@@ -159,17 +167,16 @@ export class SwimCore {
   tick(nowUs: number): void {
     if (nowUs - this.#roundAtUs > this.#options.lateUs) this.#startOver(nowUs);
     for (const watched of [...this.#rotation.all()]) {
-      // What is called here may stop the watch of others.
+      // Skip a peer that a callback earlier in this loop has unwatched.
       if (this.#rotation.find(watched.peer) === watched) this.#checkTimes(watched, nowUs);
     }
     if (this.#roundAtUs > nowUs) return;
     this.#roundAtUs = this.#nextRoundUs(nowUs);
     for (const [sequence, { expiresUs }] of this.#relays) if (expiresUs <= nowUs) this.#relays.delete(sequence);
-    this.#ping(this.#rotation.next()!, nowUs); // a round is due only while somebody is watched
+    this.#ping(this.#rotation.next()!, nowUs); // a round is due only if a peer is watched
   }
 
-  // Probes
-
+  /** Advances a peer whose deadline has passed: from direct ping to indirect pings, to suspect, to dead. */
   #checkTimes(watched: WatchedPeer, nowUs: number): void {
     if (watched.refuteByUs <= nowUs) {
       const { incarnation } = this.#board.recordOf(watched.peer) ?? { incarnation: 0 };
@@ -201,7 +208,7 @@ export class SwimCore {
     probe.deadlineUs = nowUs + this.#options.indirectUs;
     const helpers = this.watched().filter((other) => other !== peer);
     for (let i = 0; i < this.#options.helpersMax && helpers.length > 0; i++) {
-      const helper = helpers.splice(this.#start.random.below(helpers.length), 1)[0]!; // not empty
+      const helper = helpers.splice(this.#start.random.below(helpers.length), 1)[0]!; // `helpers` is not empty
       this.#send(helper, { kind: "ping-request", sequence: probe.sequence, target: peer });
     }
   }
@@ -222,7 +229,7 @@ export class SwimCore {
     } else this.#clearProbe(from, message.sequence);
   }
 
-  /** An answer to this ping or a later one. */
+  /** Ends the peer's pending probe if `sequence` answers that ping or a later one. */
   #clearProbe(peer: string, sequence: number): void {
     const watched = this.#rotation.find(peer);
     if (watched?.probe == null || sequence < watched.probe.sequence || sequence > this.#sequence) return;
@@ -230,7 +237,10 @@ export class SwimCore {
     this.#output.fact(peer, { kind: "answered", sequence });
   }
 
-  /** The answers may lie unread on this host, and refutations too. */
+  /**
+   * After a pause, discards the pending probes and restarts the suspicion timeouts, because responses and refutations
+   * may be waiting unread.
+   */
   #startOver(nowUs: number): void {
     for (const watched of this.#rotation.all()) {
       watched.probe = null;
@@ -238,8 +248,7 @@ export class SwimCore {
     }
   }
 
-  // News
-
+  /** Applies a status update about a node, whether received in a message or concluded here. */
   #hear(news: News, nowUs: number): void {
     if (news.node === this.#start.self) {
       this.#hearOfSelf(news);
@@ -247,8 +256,8 @@ export class SwimCore {
     }
     const known = this.#board.recordOf(news.node);
     if (!this.#board.isNewer(news)) {
-      // The node has not refuted the accusation, so it must hear it again, but only as a suspicion: an old death
-      // notice would make its current neighbours drop it before it can refute.
+      // The node has not refuted the suspicion, so spread it again, but only as "suspect". An old "dead" status would
+      // make its current neighbours drop it before it can refute.
       if (news.condition === "alive" && known !== undefined && known.condition !== "alive")
         this.#board.spread({ ...known, condition: "suspect" }, this.#repeats());
       return;
@@ -260,7 +269,8 @@ export class SwimCore {
     if (watched === undefined) return;
     if (news.condition === "dead") this.#declareDown(watched);
     else if (news.condition === "suspect") {
-      // It has refuted whatever it was accused of before, and has its time again.
+      // A higher incarnation shows that the peer refuted the earlier suspicion, so the new suspicion gets a full
+      // timeout.
       if (known !== undefined && news.incarnation > known.incarnation) watched.refuteByUs = NEVER;
       this.#suspect(watched, nowUs);
     } else if (wasAccused) {
@@ -295,7 +305,7 @@ export class SwimCore {
     this.#output.down(watched.peer, watched.silentSinceUs);
   }
 
-  /** lambda * log2(n + 1), rounded up. */
+  /** Returns how many times a status update is sent: `repeatFactor` * ceil(log2(n + 1)) for a cluster of n nodes. */
   #repeats(): number {
     return this.#options.repeatFactor * (32 - Math.clz32(this.#output.clusterSize()));
   }
@@ -309,5 +319,5 @@ export class SwimCore {
   }
 }
 
-/** A message without what every message carries. */
+/** A SWIM message without `incarnation` and `news`, which `#send` adds to every message. */
 type Fields = SwimMessage extends infer M ? (M extends SwimMessage ? Omit<M, "incarnation" | "news"> : never) : never;

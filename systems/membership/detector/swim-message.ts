@@ -1,6 +1,6 @@
 /**
- * The messages of SWIM. Each carries the incarnation of its sender, which shows that the sender is alive, and news
- * about other nodes.
+ * The messages of SWIM. Each carries its sender's incarnation number, which shows that the sender is alive, and
+ * piggybacked status updates about nodes.
  */
 import type { Codec } from "../../../sim/host.ts";
 import { sealedCodec } from "../../kit/sealed.ts";
@@ -8,7 +8,7 @@ import { FLAG, listOf, oneOf, struct, TEXT, UINT, union } from "../../kit/shape.
 
 export type Condition = "alive" | "suspect" | "dead";
 
-/** What is known of a node: its condition in this incarnation of it. */
+/** A SWIM status update: a node is alive, suspect or dead in the given incarnation. */
 export type News = { readonly node: string; readonly condition: Condition; readonly incarnation: number };
 
 type Common = {
@@ -19,11 +19,14 @@ type Common = {
 };
 
 export type SwimMessage =
-  /** `isRelayed`: on behalf of another node, so it does not make its sender a neighbour. */
+  /**
+   * A probe. `isRelayed` marks an indirect ping on behalf of another node, which does not imply that the sender is a
+   * neighbour.
+   */
   | (Common & { readonly kind: "ping"; readonly isRelayed: boolean })
   | (Common & { readonly kind: "ack" })
   | (Common & { readonly kind: "ping-request"; readonly target: string })
-  /** The target of a ping-request has answered. */
+  /** Forwards the target's ack to the node that sent the ping-request. */
   | (Common & { readonly kind: "relayed-ack"; readonly target: string; readonly targetIncarnation: number });
 
 const NEWS = struct<News>({ node: TEXT, condition: oneOf(["alive", "suspect", "dead"]), incarnation: UINT });

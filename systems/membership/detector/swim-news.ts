@@ -1,9 +1,9 @@
 /**
- * What one node knows of others and passes on: SWIM's order of news, and news that rides on other messages.
+ * Stores the SWIM status of other nodes, and queues the status updates ("news") to piggyback on outgoing messages.
  *
- * Das, Gupta, Motivala: SWIM (DSN 2002), sections 4.1 and 4.2. A higher incarnation overrides a lower one; in the
- * same incarnation dead overrides suspect, and suspect overrides alive. Only the node itself raises its incarnation.
- * Unlike in the paper, dead is not final: a node that comes back has a higher incarnation.
+ * Das, Gupta, Motivala: SWIM (DSN 2002), sections 4.1 and 4.2. A higher incarnation overrides a lower one. Within an
+ * incarnation, dead overrides suspect, and suspect overrides alive. Only the node itself raises its incarnation. Unlike
+ * in the paper, dead is not final: a node can return with a higher incarnation.
  */
 import type { Condition, News } from "./swim-message.ts";
 
@@ -13,9 +13,12 @@ export type NewsOptions = { readonly newsMax: number; readonly recordsMax: numbe
 
 export class NewsBoard {
   readonly #options: NewsOptions;
-  /** The newest of each node, the longest unchanged first. */
+  /** The newest status of each node, ordered from least to most recently changed. */
   readonly #records: Map<string, News> = new Map();
-  /** News on its way, with how often it must still be told; what was told least stands first. */
+  /**
+   * The status updates to disseminate, by node, each with its remaining number of transmissions. The update that has
+   * waited longest is first.
+   */
   readonly #queue: Map<string, { readonly news: News; left: number }> = new Map();
 
   constructor(options: NewsOptions) {
@@ -26,7 +29,7 @@ export class NewsBoard {
     return this.#records.get(node);
   }
 
-  /** Whether this overrides what is known. */
+  /** True if this status update overrides the stored status of its node, or if none is stored. */
   isNewer({ node, condition, incarnation }: News): boolean {
     const known = this.#records.get(node);
     if (known === undefined) return true;
@@ -34,7 +37,7 @@ export class NewsBoard {
     return RANK[condition] > RANK[known.condition];
   }
 
-  /** Keeps the news as the newest of its node, and passes it on `times` times, if any. */
+  /** Stores an update as its node's newest status, and queues it for `times` transmissions, which may be 0. */
   keep(news: News, times: number): void {
     this.#records.delete(news.node);
     this.#records.set(news.node, news);
@@ -46,25 +49,28 @@ export class NewsBoard {
     }
   }
 
-  /** Passes it on from now on, instead of older news of the node. */
+  /** Queues a status update for `times` transmissions, replacing any queued update about the same node. */
   spread(news: News, times: number): void {
     this.#queue.delete(news.node);
     this.#queue.set(news.node, { news, left: times });
   }
 
-  /** News for one message to `peer`: first what concerns the peer itself, because only the peer can refute it. */
+  /**
+   * Returns the status updates to piggyback on one message to `peer`. An update about the peer itself comes first,
+   * because only the peer can refute it.
+   */
   take(peer: string): readonly News[] {
     if (this.#queue.size === 0) return NONE;
     const taken: News[] = [];
     const own = this.#queue.get(peer);
     if (own !== undefined) taken.push(this.#tell(peer, own));
-    // What is told goes to the end of the queue: the nodes are chosen before the first is told.
+    // Select the nodes before taking any update, because taking an update moves it to the end of the queue.
     const others: string[] = [];
     for (const node of this.#queue.keys()) {
       if (taken.length + others.length >= this.#options.newsMax) break;
       if (node !== peer) others.push(node);
     }
-    for (const node of others) taken.push(this.#tell(node, this.#queue.get(node)!)); // just found there
+    for (const node of others) taken.push(this.#tell(node, this.#queue.get(node)!)); // `others` came from the queue
     return taken;
   }
 

@@ -1,10 +1,10 @@
 /**
- * SWIM on a host: datagrams, one timer and the file of the incarnation around the pure core.
+ * Runs SWIM on a host: connects the pure state machine of swim-core.ts to a socket, a timer and the incarnation file.
  *
- * The incarnation is raised and made durable at each boot before anybody hears of it. A file that is gone or damaged
- * counts as lost; then the first incarnation is 1 again, and the node refutes what others hold against it once they
- * tell it. A read that still fails when it is repeated (EIO) says nothing of what the disk holds: the boot ends, and
- * the next one reads again. A full disk is waited for; after any other error the whole file is written again.
+ * At each boot, the incarnation number is raised and made durable before it is announced. If the file is missing or
+ * damaged, the incarnation restarts at 1, and the node refutes any higher suspicion once other nodes report it. If a
+ * read still fails after retries (EIO), the file's content is unknown, so the boot fails and the next boot reads again.
+ * A write waits while the disk is full. After any other error, the whole file is written again.
  */
 import { DiskError, type Host } from "../../../sim/host.ts";
 import { makeFolder, readFile, replaceFile } from "../../kit/files.ts";
@@ -20,7 +20,7 @@ const FILE = withVersion(1, UINT);
 const NAME = "incarnation";
 const RETRY_US = 200_000;
 
-/** Resolves once the incarnation of this boot is durable. */
+/** Starts the SWIM detector. Resolves once this boot's incarnation number is durable. */
 export async function startSwim(host: Host, options: SwimOptions, callbacks: DetectorCallbacks): Promise<Detector> {
   const { port, folder } = options;
   const incarnation = (await load(host, folder)) + 1;
@@ -51,7 +51,7 @@ export async function startSwim(host: Host, options: SwimOptions, callbacks: Det
   const socket = host.net.open<SwimMessage>({
     port,
     codec: swimCodec,
-    // Not synchronous: a refutation writes to the disk.
+    // This handler is not declared synchronous, because a refutation writes to the disk.
     onMessage: (message, from) => {
       const nowUs = now();
       core.receive(from.host, message, nowUs);
@@ -75,14 +75,20 @@ export async function startSwim(host: Host, options: SwimOptions, callbacks: Det
   };
 }
 
-/** A campaign must see both ends of a suspicion, or it tests neither. */
+/**
+ * Requires a campaign to reach both outcomes of a suspicion, death and refutation. Returns the functions that report
+ * each outcome.
+ */
 function suspicionEnds(host: Host): { readonly dead: () => void; readonly refuted: () => void } {
   host.sometimes(false, "swim.suspect-dead");
   host.sometimes(false, "swim.suspect-refuted");
   return { dead: () => host.reachable("swim.suspect-dead"), refuted: () => host.reachable("swim.suspect-refuted") };
 }
 
-/** Writes one incarnation at a time; of those that wait, the highest. */
+/**
+ * Writes incarnation numbers to disk one at a time. Of those requested during a write, only the highest is written
+ * next.
+ */
 class IncarnationKeeper {
   readonly #host: Host;
   readonly #folder: string;
@@ -114,7 +120,7 @@ class IncarnationKeeper {
   }
 }
 
-/** False when the disk refused it. */
+/** Writes the incarnation number durably. Resolves to false after a disk error. */
 async function store(host: Host, folder: string, incarnation: number): Promise<boolean> {
   const bytes = seal(FILE, incarnation);
   try {
@@ -130,8 +136,8 @@ async function store(host: Host, folder: string, incarnation: number): Promise<b
 }
 
 /**
- * The incarnation of the last boot; 0 when there is none, or a damaged one. Rejects with DiskError when the disk does
- * not answer.
+ * Returns the stored incarnation number, or 0 if the file is missing or damaged. Rejects with DiskError if the read
+ * fails.
  */
 async function load(host: Host, folder: string): Promise<number> {
   const bytes = await readFile(host, `${folder}/${NAME}`);

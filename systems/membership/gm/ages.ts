@@ -1,9 +1,10 @@
 /**
- * Tells neighbours how old the records of unreachable nodes are. A node counts a record's age from when it received it,
- * so without this each new node would keep a dead name for another day, and pass it on to the next one.
+ * Sends neighbours the ages of the membership records of unreachable nodes. A node counts a record's age from when it
+ * received it. Without this exchange, each new node would keep a dead name for another day, and pass it on to the next
+ * new node.
  *
- * Ages have a message of their own, which nodes of 0.9.0 drop. A receiver keeps the greater age, so the message may be
- * lost, late or repeated.
+ * Ages have their own message type, which nodes of version 0.9.0 drop. A receiver keeps the greater age, so the message
+ * may be lost, delayed or duplicated.
  */
 import type { GmMessage } from "./message.ts";
 import type { SyncParts } from "./sync.ts";
@@ -12,16 +13,22 @@ type AgesParts = Omit<SyncParts, "send"> & { readonly send: (peer: string, messa
 
 export class Ages {
   readonly #parts: AgesParts;
-  /** The new neighbours that wait for the timer. */
+  /** The new neighbours that will be sent the ages of records when the pending timer fires. */
   readonly #newPeers: Set<string> = new Set();
-  /** A reachable node will replace its record, so that record's age does not matter. */
+  /**
+   * Tests whether a node is reachable. The ages of reachable nodes' records are not sent, because those records will be
+   * refreshed.
+   */
   isReachable: (node: string) => boolean = () => false;
 
   constructor(parts: AgesParts) {
     this.#parts = parts;
   }
 
-  /** The ages follow after a delay, because the peer can use them only once the sync has brought it the records. */
+  /**
+   * Call for a new neighbour. It is sent the ages of records after a delay, because it can use them only once
+   * synchronization has brought it the records.
+   */
   linkUp(peer: string): void {
     const { host, options, neighbours } = this.#parts;
     const onTime = (): void => {

@@ -1,10 +1,9 @@
 /**
- * The epoch of a node: larger at every boot than at any boot before it, as far as its disk and its clock can tell.
+ * Stores a node's epoch: a number that increases with every boot, derived from the disk and the wall clock.
  *
- * It is durable before anything that carries it is sent: a full disk (ENOSPC) is waited for, a failed read (EIO) is
- * repeated, and any other error ends the boot. A node that lost its disk and whose clock went back as well begins with
- * an epoch that was used before; it learns so from the others, who hold a newer record of it, and then goes above that
- * one.
+ * The epoch is durable before any message carries it. A write waits while the disk is full (ENOSPC), a failed read
+ * (EIO) is retried, and any other error ends the boot. A node that lost its disk and whose clock also went back may
+ * reuse an epoch. It finds out when other nodes send it a newer record of itself, and then moves to a higher epoch.
  */
 import type { Host } from "../../../sim/host.ts";
 import { ByteReader, ByteWriter } from "../../kit/bytes.ts";
@@ -15,7 +14,7 @@ import { FILE_KIND, labelled, unlabelled } from "../files.ts";
 
 const NAME = "epoch";
 
-/** The epoch on the disk; 0 when there is none, or none that can be read. */
+/** Returns the epoch stored on disk, or 0 if the file is missing or damaged. */
 export async function loadEpoch(host: Host, folder: string): Promise<number> {
   await makeFolder(host, folder);
   const bytes = await readFile(host, `${folder}/${NAME}`);
@@ -34,7 +33,7 @@ export async function loadEpoch(host: Host, folder: string): Promise<number> {
   }
 }
 
-/** The epoch after all that were used: at least the wall clock in seconds. Durable when the promise resolves. */
+/** Chooses a new epoch above both `usedMax` and the wall clock in seconds. Resolves to it once it is durable. */
 export async function raiseEpoch(host: Host, folder: string, usedMax: number): Promise<number> {
   const epoch = Math.max(Math.floor(host.clock.wallUs() / 1_000_000), usedMax) + 1;
   const writer = new ByteWriter();

@@ -1,8 +1,10 @@
 /**
- * Hands the last record of a leaving node to a node that stays, which then spreads it like any other record.
+ * The leave protocol: hands a leaving node's final record to a node that stays, which then spreads it like any other
+ * record.
  *
- * The confirmation uses the messages of the sync, so a node of 0.9.0 gives it too: the peer is asked for its record of
- * this node, and for its own. The latter shows whether the peer is leaving as well, and might not pass anything on.
+ * The confirmation uses ordinary synchronization messages, so that nodes of version 0.9.0 can give it too. The peer is
+ * asked for its record of the leaving node, and for its own record. The latter shows whether the peer is leaving as
+ * well, in which case it might not spread anything.
  */
 import type { MemberRecord } from "../membership.ts";
 import { compareVersions, hasLeft } from "./record.ts";
@@ -20,10 +22,10 @@ export class Farewell {
     return this.#isConfirmed;
   }
 
-  /** The peers need not be neighbours. */
+  /** Sends this node's leave record to the peers, which need not be neighbours, and requests their confirmation. */
   ask(peers: readonly string[]): void {
     const { host, options, table, send } = this.#parts;
-    // This node may have confirmed the leave of others a moment ago, and be the only one that knows of it.
+    // Include other recent leave records: this node may have just confirmed them, and be the only node that has them.
     const recent = table.ages(host.clock.monotonicUs()).filter((age) => hasLeft(age) && age.ageUs < options.refreshUs);
     const names = new Set([host.name, ...recent.sort((a, b) => a.ageUs - b.ageUs).map(({ node }) => node)]);
     const records = [...names].flatMap((node) => table.get(node) ?? []).slice(0, options.recordsPerMessageMax);
@@ -33,12 +35,14 @@ export class Farewell {
     }
   }
 
-  /** To be called after the records of a message were taken into the table. */
+  /**
+   * Checks whether received records confirm this node's leave. Call it after the records have been added to the table.
+   */
   receive(records: readonly MemberRecord[], from: string): void {
     const { host, options, table } = this.#parts;
-    const own = table.get(host.name)!; // the own record is never trimmed
+    const own = table.get(host.name)!; // a node never trims its own record
     const hasOwn = hasLeft(own) && records.some((it) => it.node === own.node && compareVersions(it, own) === 0);
-    // Where a message holds only one record, the peer's own is known from another.
+    // If a message holds only one record, the peer's own record arrives separately, so look it up in the table.
     const peer = options.recordsPerMessageMax === 1 ? table.get(from) : records.find(({ node }) => node === from);
     this.#isConfirmed ||= hasOwn && peer !== undefined && !hasLeft(peer);
   }

@@ -1,9 +1,9 @@
 /**
- * Records on their way to the neighbours. Each waits for the next round of flooding, where one message to a neighbour
- * carries all of them; a newer record of the same node takes the place of an older one. The first after a quiet time
- * goes at once.
+ * Floods membership records to the neighbours in batches. Each record waits for the next round, in which a neighbour
+ * gets all waiting records together. A newer record of a node replaces an older one that is waiting. After a quiet
+ * period, the first record is sent immediately.
  *
- * A neighbour that sent a record, or sent it again while it waited, is not sent it.
+ * A record is not sent to a neighbour from which it was received.
  */
 import type { Host } from "../../../sim/host.ts";
 import type { MemberRecord } from "../membership.ts";
@@ -19,7 +19,8 @@ export class Flood {
   readonly #options: FloodOptions;
   readonly #neighbours: () => readonly string[];
   readonly #send: (peer: string, message: TableMessage) => void;
-  // Bounded by the nodes that the table may hold: one entry for each.
+  // The records waiting for the next round of flooding. There is at most one per node, so the table's size limit bounds
+  // this map too.
   readonly #waiting: Map<string, Waiting> = new Map();
   #isTimed = false;
   #roundUs: number;
@@ -37,14 +38,17 @@ export class Flood {
     this.#roundUs = host.clock.monotonicUs() - options.floodUs;
   }
 
-  /** The record goes to all neighbours but the one that it came from. */
+  /** Queues a record for all neighbours except `from`, which sent it. Does nothing if its time to live has run out. */
   add(record: MemberRecord, ttl: number, from: string | null): void {
     if (ttl <= 0) return;
     this.#waiting.delete(record.node);
     this.#waiting.set(record.node, { record, ttl, heardFrom: from === null ? [] : [from] });
   }
 
-  /** A neighbour sent what was known already. */
+  /**
+   * Call when a neighbour sends a record that was already known. If the record is still queued, that neighbour is
+   * skipped.
+   */
   heardAgain(record: MemberRecord, ttl: number, from: string): void {
     const waiting = this.#waiting.get(record.node);
     if (waiting === undefined || compareVersions(waiting.record, record) !== 0) return;
@@ -52,7 +56,7 @@ export class Flood {
     waiting.ttl = Math.max(waiting.ttl, ttl);
   }
 
-  /** To be called once after additions: sends what waits, now or when the next round is due. */
+  /** Call once after adding records. Sends the queued records now, or when the next round is due. */
   flush(): void {
     if (this.#isTimed || this.#waiting.size === 0) return;
     const dueUs = this.#roundUs + this.#options.floodUs - this.#host.clock.monotonicUs();
@@ -75,7 +79,7 @@ export class Flood {
     this.#roundUs = this.#host.clock.monotonicUs();
     const waiting = [...this.#waiting.values()];
     this.#waiting.clear();
-    // Most neighbours get the same records: those lists are shared.
+    // Most neighbours get the same records, so their messages are built once and shared.
     const toAll = pagesOf(waiting, this.#options.recordsPerMessageMax);
     for (const peer of this.#neighbours()) {
       const hasAny = waiting.some(({ heardFrom }) => heardFrom.includes(peer));

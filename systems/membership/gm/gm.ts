@@ -1,14 +1,14 @@
 /**
- * Global membership: every node knows the newest record of every node, and through it who is whose neighbour.
+ * Global membership: every node knows the newest record of every node, and therefore the whole neighbour graph.
  *
- * A record says, under (epoch, clock), which neighbours its node has. Its own node makes one when its active view
- * changes (a burst at once, then at a bounded rate) and at every refresh. News is flooded over the overlay with a time
- * to live; links that come up are synced. Records live in memory: a node that boots hears them from its first
- * neighbour. Only the epoch is on the disk.
+ * A record lists a node's neighbours, and is versioned by (epoch, clock). A node makes a new record when its active
+ * view changes (subject to a rate limit) and at every periodic refresh. New records are flooded over the overlay with a
+ * time to live, and two nodes synchronize when they become neighbours. Records are kept in memory, so a booting node
+ * gets them from its first neighbour. Only the epoch is stored on disk.
  *
- * A node does not believe others about itself, with one exception: somebody holds a record of it that is as new as its
- * own or newer, and which it has not made. Then its epoch was lost with its disk, and it goes above that one, or nobody
- * would ever listen to it again. It does the same if it was forgotten while it ran.
+ * A node ignores records about itself, with one exception: a record that it did not make, and that is at least as new
+ * as its own. This means that it lost its epoch with its disk, or was forgotten while it ran. It then moves to a higher
+ * epoch, or other nodes would ignore its records forever.
  */
 import type { DatagramSocket, Host } from "../../../sim/host.ts";
 import { orExit } from "../../kit/files.ts";
@@ -26,10 +26,10 @@ import { compareVersions, equalViews, leftRecord, makeRecord } from "./record.ts
 import { Sync, type SyncParts } from "./sync.ts";
 import { RecordTable } from "./table.ts";
 
-/** Global membership with the methods that only the other layers use. */
+/** Global membership, including the internal methods that only the other layers use. */
 export type Gm = Members;
 
-/** Raises the epoch on the disk, then joins the flooding. A disk that fails ends the process. */
+/** Raises the epoch on disk, then starts global membership. A disk failure ends the process. */
 export async function startGm(host: Host, overlay: Overlay, options: GmOptions): Promise<Gm> {
   const used = await loadEpoch(host, options.folder);
   const epoch = await raiseEpoch(host, options.folder, used);
@@ -50,11 +50,14 @@ class Members implements GlobalMembership {
   #epoch: number;
   #clock = 0;
   #own: MemberRecord;
-  /** The epoch that others hold and that must be exceeded; null unless it is being done. */
+  /**
+   * The epoch that this node must exceed, because other nodes hold a record of it with that epoch. Null unless the
+   * epoch is being raised.
+   */
   #lostTo: number | null = null;
   readonly #throttle: Throttle;
   #isTellTimed = false;
-  /** Null unless this node has left. */
+  /** The state of this node's leave protocol. Null until `leave` is called. */
   #farewell: Farewell | null = null;
   onTags: (message: TableMessage, from: string) => void = () => {};
 
@@ -114,14 +117,17 @@ class Members implements GlobalMembership {
     this.#ages.isReachable = isReachable;
   }
 
-  /** From now on, each record of this node says that it has left. */
+  /**
+   * Starts leaving: from now on, each record of this node marks it as left. Returns the object that obtains the
+   * confirmation.
+   */
   leave(): Farewell {
     this.#farewell ??= new Farewell(this.#parts);
     if (this.#lostTo === null) this.#tell();
     return this.#farewell;
   }
 
-  /** Ends this epoch of another node. */
+  /** Marks another node as left for the epoch of `version`, and floods that record. */
   forget(version: RecordVersion): void {
     this.#accept(leftRecord(version), this.#options.ttl, null);
     this.#flood.flush();
@@ -132,9 +138,7 @@ class Members implements GlobalMembership {
     this.#ages.linkUp(peer);
   }
 
-  // The own record
-
-  /** Makes the next record of this node and floods it. */
+  /** Creates this node's next membership record, and floods it. */
   #tell(): MemberRecord {
     this.#clock += 1;
     const version = { node: this.self, epoch: this.#epoch, clock: this.#clock };
@@ -145,11 +149,11 @@ class Members implements GlobalMembership {
     return record;
   }
 
-  /** The view changed: tells it now, or with the next token. */
+  /** Call when the active view changes. Publishes a new record of this node as soon as the rate limit allows. */
   #tellSoon(): void {
     if (this.#isTellTimed || this.#lostTo !== null) return;
     const delayUs = this.#throttle.take(this.#host.clock.monotonicUs());
-    // Also without delay in an event of its own: what the overlay changes in the present event goes into one record.
+    // Use a timer even if the delay is 0, so that all view changes of the current event go into one record.
     this.#isTellTimed = true;
     this.#host.timers.after(
       delayUs,
@@ -174,7 +178,10 @@ class Members implements GlobalMembership {
     );
   }
 
-  /** News about this node that it has not made: the epoch it was made in was lost. */
+  /**
+   * Handles a received record about this node. If it is newer than this node's own, or conflicts with it, the node
+   * moves to a higher epoch.
+   */
   #hearOfSelf(record: MemberRecord): void {
     const order = compareVersions(record, this.#own);
     if (order < 0 || (order === 0 && equalViews(record.activeView, this.#own.activeView))) return;
@@ -192,8 +199,6 @@ class Members implements GlobalMembership {
     this.#lostTo = null;
     this.#tell();
   }
-
-  // Records of others
 
   #receive(message: GmMessage, from: string): void {
     if (message.type === "records") {
@@ -221,17 +226,18 @@ class Members implements GlobalMembership {
     else if (from === record.node) this.#sendKnown(accepted.known);
   }
 
-  /** A node told of itself what is older than what is known of it: it should know. */
+  /** Sends a node the version held for it, after it sent an older record of itself, so that it can raise its epoch. */
   #sendKnown(version: RecordVersion): void {
     const { node } = version;
-    // A trimmed version also makes this node refuse older records, and no sync would show it to the sender.
+    // If the record was trimmed, send an empty record with its version. That version still blocks older records, and
+    // synchronization would not reveal it.
     const known = this.#table.get(node) ?? makeRecord(version, []);
     this.send(node, { type: "records", records: [known], ttls: [1] });
   }
 
   #announce(change: RecordChange): void {
     const { before, after } = change;
-    const { node, epoch, clock } = after ?? before!; // one of them is there
+    const { node, epoch, clock } = after ?? before!; // a change has `before` or `after`
     this.#host.observe(
       "membership.record",
       (): MembershipRecord => ({
@@ -248,7 +254,9 @@ class Members implements GlobalMembership {
     for (const listener of this.#listeners) listener(change);
   }
 
-  /** Whom another node has dropped and this one has as a neighbour may be dead: it is pinged at once. */
+  /**
+   * Pings any neighbour of this node that another node's new record has dropped, because that neighbour may be dead.
+   */
   #checkEvicted(before: MemberRecord, after: MemberRecord): void {
     if (before.activeView === after.activeView || after.node === this.self) return;
     for (const peer of this.#overlay.activeView()) {

@@ -9,10 +9,10 @@ import { NODES, RECORD, VERSION } from "./record.ts";
 /** A hash of all records that a node holds. Equal summaries mean equal versions of all records. */
 export type Summary = { readonly count: number; readonly high: number; readonly low: number };
 
-/** How long ago a version was first received, as far as the sender knows. */
+/** How long ago any node first received this version of a record, as far as the sender knows. */
 export type RecordAge = RecordVersion & { readonly ageUs: number };
 
-/** Nodes of 0.9.0 know only the messages of the table of members, and drop the others. */
+/** A message of global membership. Nodes of version 0.9.0 know only `TableMessage`, and drop "ages" and "tags". */
 export type GmMessage =
   | TableMessage
   | { readonly type: "ages"; readonly ages: readonly RecordAge[] }
@@ -20,12 +20,12 @@ export type GmMessage =
 
 /** The messages that flood and sync one table of records. */
 export type TableMessage =
-  /** News: record i may be passed on ttls[i] more times. */
+  /** Membership records. `ttls[i]` is the number of hops that record i may still travel, including this one. */
   | { readonly type: "records"; readonly records: readonly MemberRecord[]; readonly ttls: readonly number[] }
   | { readonly type: "summary"; readonly summary: Summary; readonly isAnswer: boolean }
   /**
-   * The versions of all records that the sender has of nodes above `after`, up to and with `through` (null: to the
-   * end).
+   * The versions of all the sender's records for the node names after `after`, up to and including `through` (null
+   * means no upper limit).
    */
   | {
       readonly type: "digest";
@@ -43,7 +43,7 @@ const RECORDS: Shape<Extract<GmMessage, { type: "records" }>> = {
   write: (writer, { records, ttls }) => {
     writer.uint(records.length);
     records.forEach((record, i) => {
-      writer.byte(ttls[i]!); // as many as records
+      writer.byte(ttls[i]!); // there is one ttl per record
       RECORD.write(writer, record);
     });
   },

@@ -1,36 +1,45 @@
-/** What global membership can be told; the defaults are lashup's where it has them. */
+/** The options of global membership. The defaults are lashup's, where it has one. */
 
 export type GmOptions = {
   /** Datagram port, the same at every node. */
   readonly port: number;
-  /** Folder on the disk for the epoch. */
+  /** The folder in which the node's epoch is stored. */
   readonly folder: string;
-  /** A record is passed on at most this many times. */
+  /** The time to live of a flooded record, in hops. */
   readonly ttl: number;
-  /** A node sends its record again at least this often, with a new clock. */
+  /** A node publishes a new version of its record at least this often, even if nothing has changed. */
   readonly refreshUs: number;
-  /** A record is forgotten when nothing newer came for this long; so is the memory of having forgotten it. */
+  /**
+   * A node's record is trimmed (removed) if no newer version has arrived for this long. Its version is remembered for
+   * as long again.
+   */
   readonly trimAfterUs: number;
-  /** The time between searches for such records. */
+  /** The interval between scans for expired records. */
   readonly trimEveryUs: number;
-  /** This many changes of the node's own view are sent at once. */
+  /** The number of changes of a node's own view that it may publish in a burst, without delay. */
   readonly updateBurst: number;
-  /** After that, one record is sent in this time, with all changes since the last one. */
+  /**
+   * Once `updateBurst` is used up, a node publishes at most one record of its view per this interval, with all changes
+   * since the previous record.
+   */
   readonly updateUs: number;
-  /** At most one round of flooding to the neighbours in this time: records that come meanwhile share the next one. */
+  /**
+   * The minimum interval between rounds of flooding to the neighbours. Records that arrive meanwhile are batched into
+   * the next round.
+   */
   readonly floodUs: number;
-  /** Records in one message. */
+  /** Maximum number of records in one message. */
   readonly recordsPerMessageMax: number;
-  /** Versions in one page of a sync. */
+  /** Maximum number of record versions in one synchronization message. */
   readonly versionsPerMessageMax: number;
   /**
-   * From this to twice this, the summary of all records is compared with that of a random neighbour: repairs what
-   * datagrams lost.
+   * The interval at which a node compares a hash of its records with a random neighbour, to repair lost messages. It is
+   * drawn between this value and twice that.
    */
   readonly resyncUs: number;
-  /** A peer is sent the versions of all records at most this often. */
+  /** The minimum interval at which one peer is sent the versions of all records. */
   readonly digestUs: number;
-  /** Records of further nodes are refused. */
+  /** Maximum number of nodes in the table of records. Records of further nodes are refused. */
   readonly nodesMax: number;
 };
 

@@ -1,11 +1,12 @@
 /**
- * What global membership tells the overlay: whom to ask when the network has come apart, and who could use a neighbour.
+ * Uses global membership to advise the overlay: which node to contact to heal a partition, and which node needs another
+ * neighbour.
  *
- * The de-partition probe recommends one unreachable node at a time: one that has a record, or a contact that was never
- * met, so that also clusters that never knew each other come together. Every node asks whom it has not asked for
- * longest, and all of them once in `sweepUs`, but one in `probeUsMin` at most. Draws would not do: two nodes that know
- * three contacts, one of them dead, may draw the dead one for minutes. lashup draws, and has the quotient of its times
- * upside down: there a node that is alone probes once in ten minutes.
+ * The probe recommends one unreachable node at a time. That may be a node with a record, or a contact that was never
+ * met, so that even clusters that never knew each other merge. It picks the node that it probed least recently. It
+ * covers all of them once per `sweepUs`, but sends at most one probe per `probeUsMin`. Random choice would not do: two
+ * nodes that know three contacts, one of them dead, could pick the dead contact for minutes. lashup does choose at
+ * random, and inverts the ratio for its interval, so that an isolated node probes only once in ten minutes.
  */
 import type { Host } from "../../../sim/host.ts";
 import type { GlobalMembership, Routes } from "../membership.ts";
@@ -15,7 +16,7 @@ import { hasLeft } from "./record.ts";
 export type ProbeOptions = {
   /** The shortest time between two probes of unreachable nodes. */
   readonly probeUsMin: number;
-  /** All of them are probed once in this time, as far as `probeUsMin` allows. */
+  /** Every unreachable node is probed once in this time, as far as `probeUsMin` allows. */
   readonly sweepUs: number;
   /** The nodes that every node knows from its configuration. */
   readonly contacts: readonly string[];
@@ -32,20 +33,22 @@ export type ProbeParts = {
 
 export function startProbe(parts: ProbeParts, options: ProbeOptions): void {
   const { host, overlay, gm } = parts;
-  // A node that has left rejoins by itself, but a contact may know no other node.
+  // Skip nodes that have left, because they rejoin by themselves. Contacts are the exception: a contact may know no
+  // other node.
   const isWanted = (node: string): boolean => !hasLeft(gm.record(node)) || options.contacts.includes(node);
-  /** When each node was asked last. */
+  /** The time at which each node was last probed. */
   const askedUs = new Map<string, number>();
   let lastUs = Number.NEGATIVE_INFINITY;
   const probe = (): void => {
     const lost = lostNodes(parts, options.contacts).filter(isWanted);
     const nowUs = host.clock.monotonicUs();
-    // Half of the sweep: the timer below may be late by two of its times for each node.
+    // Spread the probes over half of `sweepUs`, because each may be delayed by up to one period of the timer below.
     if (lost.length === 0 || nowUs - lastUs < options.sweepUs / 2 / lost.length) return;
     const sinceUs = (node: string): number => askedUs.get(node) ?? Number.NEGATIVE_INFINITY;
     const longestUs = Math.min(...lost.map(sinceUs));
     const node = host.random.pick(lost.filter((other) => sinceUs(other) === longestUs));
-    // Whoever was asked this long ago has no turn to wait for; else the names of a cluster's life would pile up.
+    // Drop old probe times, which no longer affect the order. Otherwise every name that the cluster ever had would
+    // accumulate here.
     for (const [other, atUs] of askedUs) if (nowUs - atUs > 2 * options.sweepUs) askedUs.delete(other);
     lastUs = nowUs;
     askedUs.set(node, nowUs);
@@ -63,16 +66,19 @@ export function startProbe(parts: ProbeParts, options: ProbeOptions): void {
   overlay.setShortViewSource(() => nodeWithShortView(parts));
 }
 
-/** Sorted: nodes with a record, contacts, and the overlay's reserve, as far as this node does not reach them. */
+/** Returns the unreachable nodes among those with a record, the contacts and the overlay's passive view, sorted. */
 function lostNodes({ overlay, routes, gm }: ProbeParts, contacts: readonly string[]): string[] {
   const lost = new Set(routes.unreachableNodes());
-  // Records are forgotten before the reserve is.
+  // Include the passive view, because a node can stay in it after its record has been trimmed.
   for (const peer of overlay.passiveView()) if (!routes.reachable(peer)) lost.add(peer);
   for (const contact of contacts) if (contact !== gm.self && !routes.reachable(contact)) lost.add(contact);
   return [...lost].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
 }
 
-/** Drawn among the reachable nodes with the fewest neighbours; null when this node knows no other. */
+/**
+ * Picks a random node among the reachable non-neighbours that have the fewest neighbours. Returns null if there is
+ * none.
+ */
 function nodeWithShortView({ host, overlay, gm, routes }: ProbeParts): string | null {
   const neighbours = overlay.activeView();
   let shortest = Number.POSITIVE_INFINITY;

@@ -1,4 +1,7 @@
-/** Member records. The node that a record describes creates it, and all nodes that receive it only read it. */
+/**
+ * Creates, encodes and compares member records. A record is created by the node that it describes, and is never
+ * modified.
+ */
 import { listOf, type Shape, struct, TEXT, UINT } from "../../kit/shape.ts";
 import type { MemberRecord, RecordVersion } from "../membership.ts";
 
@@ -19,13 +22,13 @@ export const RECORD: Shape<MemberRecord> = {
   },
 };
 
-/** `activeView` must be sorted, and is kept. */
+/** Creates a member record. `activeView` must be sorted, and is not copied. */
 export function makeRecord(version: RecordVersion, activeView: readonly string[]): MemberRecord {
   const { node, epoch, clock } = version;
   return { node, epoch, clock, activeView, sizeBytes: VERSION.size(version) + NODES.size(activeView) };
 }
 
-/** No record of the same epoch is newer than one with this clock. */
+/** The clock value that marks a node as left. No other record of the same epoch can be newer. */
 const LEFT_CLOCK = Number.MAX_SAFE_INTEGER;
 
 /** The record that ends an epoch of a node, because the node has left or was forgotten. */
@@ -37,7 +40,7 @@ export function hasLeft(version: RecordVersion | undefined): boolean {
   return version?.clock === LEFT_CLOCK;
 }
 
-/** Above zero when `a` is newer: by epoch, then by clock. */
+/** Compares two record versions by epoch, then by clock. The result is positive if `a` is newer. */
 export function compareVersions(a: RecordVersion, b: RecordVersion): number {
   return a.epoch - b.epoch || a.clock - b.clock;
 }

@@ -1,9 +1,10 @@
 /**
- * Brings the records of two nodes to the same state: on a new link, and now and then with a neighbour drawn at random.
+ * Synchronizes the membership records of two nodes: on each new link, and periodically with a random neighbour.
  *
- * Summaries are compared first. Where they differ, the node with the smaller name sends the versions of all its records
- * in pages, each for a range of names; the other answers with what is newer or missing there, and asks for what it
- * lacks. lashup starts on a new link only: its links lose nothing. Datagrams do, so the summaries go round as well.
+ * The nodes first compare summaries (hashes). If those differ, the node with the smaller name sends the versions of all
+ * its records, in pages that each cover a range of names. The other node replies with the records that are newer or
+ * missing there, and requests those that it lacks. lashup synchronizes only on a new link, because its links are
+ * reliable. Datagrams can be lost, so the periodic comparison is needed too.
  */
 import type { Host } from "../../../sim/host.ts";
 import type { MemberRecord, RecordVersion } from "../membership.ts";
@@ -22,7 +23,10 @@ export type SyncParts = {
 
 export class Sync {
   readonly #parts: SyncParts;
-  /** When each neighbour was last sent all versions; entries of others are dropped at each round. */
+  /**
+   * The time at which each peer was last sent the versions of all records. Each round drops the entries of former
+   * neighbours.
+   */
   readonly #digestUs: Map<string, number> = new Map();
 
   constructor(parts: SyncParts) {
@@ -56,7 +60,7 @@ export class Sync {
     const newer: MemberRecord[] = [];
     const [start, end] = table.range(message.after, message.through);
     for (let i = start; i < end; i++) {
-      const mine = table.get(table.names[i]!)!; // names are those of the records
+      const mine = table.get(table.names[i]!)!; // every listed name has a record
       const their = theirs.get(mine.node);
       if (their === undefined || compareVersions(mine, their) > 0) newer.push(mine);
     }

@@ -1,9 +1,10 @@
 /**
- * The records that one node knows: the newest of each node, when it was last heard of, and a summary of all.
+ * A node's table of membership records: the newest record of each node, the time at which it arrived, and a hash of all
+ * versions.
  *
- * Records may be shared with their sender; the table adds to each only its time and the hash of its name. What was
- * trimmed leaves its version behind for as long again, so that a node that trims later cannot bring a dead record back
- * by a sync.
+ * Record objects may be shared with their sender, so the table never modifies them. After a record is trimmed, its
+ * version is remembered for the same period again. Otherwise a node that trims later could bring the dead record back
+ * through synchronization.
  */
 import type { MemberRecord, RecordVersion } from "../membership.ts";
 import type { RecordAge, Summary } from "./message.ts";
@@ -14,7 +15,7 @@ type TrimmedVersion = { readonly version: RecordVersion; readonly heardUs: numbe
 
 export type AcceptResult =
   | { readonly kind: "new"; readonly before: MemberRecord | null }
-  /** Not newer: `known` is what the table has, or the version that was trimmed. */
+  /** The record was not newer than `known`, which is the table's record or a trimmed version. */
   | { readonly kind: "same" | "older"; readonly known: RecordVersion }
   | { readonly kind: "full" };
 
@@ -22,9 +23,9 @@ export class RecordTable {
   readonly #entries: Map<string, Entry> = new Map();
   readonly #trimmed: Map<string, TrimmedVersion> = new Map();
   readonly #sizeMax: number;
-  // Invariant: the keys of #entries, ascending.
+  // The node names. Invariant: they are the keys of #entries, in ascending order.
   readonly #names: string[] = [];
-  // Invariant: the exclusive or of the hashes of all versions.
+  // The two halves of the table's hash. Invariant: they are the exclusive or of the hashes of all record versions.
   #high = 0;
   #low = 0;
 
@@ -36,7 +37,7 @@ export class RecordTable {
     return this.#entries.size;
   }
 
-  /** Sorted. */
+  /** The names of all nodes that have a record, sorted. */
   get names(): readonly string[] {
     return this.#names;
   }
@@ -50,15 +51,21 @@ export class RecordTable {
   }
 
   records(): MemberRecord[] {
-    return this.#names.map((name) => this.#entries.get(name)!.record); // names are the keys
+    return this.#names.map((name) => this.#entries.get(name)!.record); // every listed name has an entry
   }
 
-  /** The names above `after`, up to and with `through`: from one position to before the other. */
+  /**
+   * Returns the index range [start, end) in `names` of the names after `after`, up to and including `through`. Null
+   * means no upper limit.
+   */
   range(after: string, through: string | null): readonly [number, number] {
     return [this.#positionAfter(after), through === null ? this.#names.length : this.#positionAfter(through)];
   }
 
-  /** The version that a record must exceed to be news; undefined for none. */
+  /**
+   * Returns the version that a record of the node must exceed to be accepted, which may be a trimmed version. Undefined
+   * if there is none.
+   */
   versionOf(node: string): RecordVersion | undefined {
     return this.#entries.get(node)?.record ?? this.#trimmed.get(node)?.version;
   }
@@ -96,14 +103,17 @@ export class RecordTable {
     });
   }
 
-  /** Another node had this version at that time. */
+  /** Records that another node already had this version at `heardUs`, so that it expires correspondingly earlier. */
   backdate(version: RecordVersion, heardUs: number): void {
     const entry = this.#entries.get(version.node);
     if (entry === undefined || compareVersions(entry.record, version) !== 0) return;
     entry.heardUs = Math.min(entry.heardUs, heardUs);
   }
 
-  /** Takes out, and returns, the records of nodes unheard since `beforeUs`, except that of `self`. */
+  /**
+   * Removes and returns the records that arrived before `beforeUs`, except that of `self`. Their versions are
+   * remembered.
+   */
   trim(self: string, { beforeUs, nowUs }: { readonly beforeUs: number; readonly nowUs: number }): MemberRecord[] {
     for (const [node, { atUs }] of this.#trimmed) if (atUs < beforeUs) this.#trimmed.delete(node);
     const gone: MemberRecord[] = [];
@@ -116,7 +126,7 @@ export class RecordTable {
     return gone;
   }
 
-  /** Takes out the node's record, if there is one, and leaves no version behind. */
+  /** Removes the node's record, if any, without remembering its version. */
   remove(node: string): void {
     const record = this.get(node);
     if (record === undefined) return;
@@ -125,7 +135,7 @@ export class RecordTable {
     this.#toggle(record);
   }
 
-  /** How many names are not above this one. */
+  /** Returns the number of names in the table that sort before or equal `name`. */
   #positionAfter(name: string): number {
     let low = 0;
     let high = this.#names.length;

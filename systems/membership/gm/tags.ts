@@ -1,9 +1,9 @@
 /**
- * The tags of all members: a second table of records, with its own flood and sync, whose messages nodes of 0.9.0 drop.
- * A record holds the JSON text of the tags in place of a list of neighbours.
+ * The tags of all members. They form a second table of records, with its own flooding and synchronization, whose
+ * messages nodes of version 0.9.0 drop. A record holds the tags as JSON in place of the list of neighbours.
  *
- * Tags belong to one epoch of their member. They are kept exactly as long as a member record of that epoch is, so they
- * end with a restart and expire with the name. In a cluster without tags, nothing here sets a timer or sends a message.
+ * Tags belong to one epoch of their member. They are kept exactly as long as a member record of that epoch, so they end
+ * with a restart and expire with the name. In a cluster without tags, nothing here sets a timer or sends a message.
  */
 import type { Host } from "../../../sim/host.ts";
 import { demand } from "../../kit/demands.ts";
@@ -21,17 +21,20 @@ import { RecordTable } from "./table.ts";
 export type TagParts = { readonly host: Host; readonly overlay: Overlay; readonly gm: Gm; readonly routes: Routes };
 
 const TAGS_BYTES_MAX = 1_024;
-/** This many records of the largest size fit a datagram. */
+/** Maximum number of tag records per message: this many records of the largest size fit into a datagram. */
 const RECORDS_PER_MESSAGE_MAX = 25;
 const NO_TAGS: Tags = Object.freeze({});
 
-/** Returns a frozen copy, sorted by name. Throws RangeError for anything but a small object of strings. */
+/**
+ * Returns a frozen copy of the tags, sorted by name. Throws RangeError unless they are an object of strings with at
+ * most 1,024 bytes as JSON.
+ */
 export function checkedTags(what: string, tags: Tags): Tags {
   demand(Object.prototype.toString.call(tags) === "[object Object]", what, "an object of strings", tags);
   const entries = Object.entries(tags).sort(([a], [b]) => compareText(a, b));
   for (const [name, value] of entries)
     demand(typeof value === "string", `${what}.${name.slice(0, 80)}`, "a string", value);
-  // Unlike an assignment, this makes "__proto__" an ordinary property.
+  // Unlike an assignment, `Object.fromEntries` makes "__proto__" an ordinary property.
   const copy = Object.freeze(Object.fromEntries(entries));
   const bytes = utf8Length(JSON.stringify(copy));
   demand(bytes <= TAGS_BYTES_MAX, what, `at most ${TAGS_BYTES_MAX} bytes as JSON (keep more in the map)`, bytes);
@@ -41,13 +44,13 @@ export function checkedTags(what: string, tags: Tags): Tags {
 export class TagTable {
   readonly #parts: TagParts;
   readonly #options: GmOptions;
-  // Invariant: each record has the epoch of the member record of its node.
+  // The tag records. Invariant: each has the same epoch as its node's member record.
   readonly #table: RecordTable;
   readonly #decoded: Map<string, Tags> = new Map();
-  /** Records that have overtaken the member record of their epoch. */
+  /** Tag records that arrived before the member record of their epoch, by node. */
   readonly #early: Map<string, MemberRecord> = new Map();
   readonly #flood: Flood;
-  /** Null until this node has tags or hears of any. */
+  /** The synchronization of tag records. Null until this node sets tags or receives a message about tags. */
   #sync: Sync | null = null;
   #own: Tags = NO_TAGS;
   #clock = 0;
@@ -80,9 +83,10 @@ export class TagTable {
 
   #publish(): void {
     const { host, gm } = this.#parts;
-    // A boot that has lost its disk may reuse an epoch. No sync would notice other tags under an equal version.
+    // Start the clock at a random value. A node that lost its disk may reuse an epoch, and synchronization would not
+    // notice different tags with an equal version.
     this.#clock = (this.#clock || host.random.uint32()) + 1;
-    const version = { node: gm.self, epoch: gm.record(gm.self)!.epoch, clock: this.#clock }; // it is never trimmed
+    const version = { node: gm.self, epoch: gm.record(gm.self)!.epoch, clock: this.#clock }; // own record exists
     this.#startSync();
     this.#accept(makeRecord(version, [JSON.stringify(this.#own)]), this.#options.ttl, null);
     this.#flood.flush();
@@ -90,7 +94,7 @@ export class TagTable {
 
   #startSync(): Sync {
     const { host, gm, routes } = this.#parts;
-    // The rounds go to any reachable node, because all neighbours may be nodes of 0.9.0.
+    // Synchronize with any reachable node, because all neighbours may run version 0.9.0, which has no tags.
     const neighbours = (): string[] => routes.reachableNodes().filter((node) => node !== gm.self);
     this.#sync ??= new Sync({ host, options: this.#options, table: this.#table, neighbours, send: this.#send });
     return this.#sync;
@@ -98,7 +102,7 @@ export class TagTable {
 
   #follow({ before, after }: RecordChange): void {
     if (before?.epoch === after?.epoch) return;
-    const { node } = after ?? before!; // one of them is there
+    const { node } = after ?? before!; // a change has `before` or `after`
     this.#table.remove(node);
     this.#decoded.delete(node);
     const early = this.#early.get(node);
@@ -116,12 +120,15 @@ export class TagTable {
     }
     for (const [i, record] of message.records.entries()) {
       if (record.node === this.#parts.gm.self) this.#hearOfSelf(record);
-      else this.#accept(record, message.ttls[i]! - 1, from); // as many as records
+      else this.#accept(record, message.ttls[i]! - 1, from); // there is one ttl per record
     }
     this.#flood.flush();
   }
 
-  /** Replaces the tags of an earlier boot that had the same epoch. */
+  /**
+   * Handles a received tag record about this node. If it is newer and comes from an earlier boot with the same epoch,
+   * the node republishes its tags above that version.
+   */
   #hearOfSelf(record: MemberRecord): void {
     const { node, epoch, clock } = record;
     if (epoch !== this.#parts.gm.record(node)?.epoch || clock <= (this.#table.get(node)?.clock ?? 0)) return;
@@ -147,7 +154,8 @@ export class TagTable {
   #keepEarly(record: MemberRecord): void {
     const known = this.#early.get(record.node);
     if (known !== undefined && compareVersions(record, known) <= 0) return;
-    // The member record may never come. A sync brings again what is dropped here.
+    // Bound the buffer, because a member record may never arrive. Synchronization resends any tag record that is
+    // dropped here.
     if (this.#early.size >= this.#options.nodesMax) this.#early.clear();
     this.#early.set(record.node, record);
   }
@@ -157,7 +165,7 @@ export class TagTable {
   };
 }
 
-/** Null for a record that no node can have made. */
+/** Decodes the tags in a tag record. Returns null if they are not valid. */
 function tagsIn({ activeView: [text = ""] }: MemberRecord): Tags | null {
   try {
     return checkedTags("tags", JSON.parse(text));

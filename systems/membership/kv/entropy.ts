@@ -1,15 +1,14 @@
 /**
- * Anti-entropy with the neighbours: brings them what the multicast did not.
+ * Anti-entropy of the replicated map between neighbours, which delivers the changes that multicast missed.
  *
- * Each node walks the keys that changed since its last whole walk with that neighbour, page by page: keys with their
- * clocks go out, and the neighbour asks for those that it does not cover. A page is done when the neighbour asks for
- * nothing any more. After a whole walk the number of the last change is kept as a watermark: the neighbour has
- * everything up to it.
+ * In a "walk", a node sends a neighbour the keys that changed since their last complete walk, page by page, with their
+ * clocks. The neighbour requests the values that it lacks, and a page is done when it requests nothing. After a
+ * complete walk, the number of the last change is kept as a watermark: the neighbour has every change up to it.
  *
- * A watermark holds for one boot of the neighbour. A node that boots again, perhaps under its old name with an empty
- * disk, is walked from the start (lashup, commit 88364d5, forgot its watermarks only after a while without a route;
- * both are done here). What a walk brought is passed on to the other neighbours soon, so that a change crosses the
- * overlay without waiting for a period at each hop.
+ * A watermark is valid for one boot of the neighbour, which may restart under its old name with an empty disk. After a
+ * reboot, the walk covers all keys. (lashup commit 88364d5 drops a watermark only after its node has been unreachable
+ * for a while; this code does both.) Values received in a walk are soon passed on to the other neighbours, so that a
+ * change does not wait a full period at each hop.
  */
 import type { KvKnown } from "../../../checkers/membership/record.ts";
 import type { DatagramSocket, Host, Timer } from "../../../sim/host.ts";
@@ -23,10 +22,13 @@ import type { EntryTable } from "./table.ts";
 
 type Walk = {
   readonly number: number;
-  /** The last change when the walk began. */
+  /** The number of the table's last change when this anti-entropy exchange began. */
   readonly through: number;
   readonly keys: readonly string[];
-  /** Of the neighbour: the one that the watermark was of, or of its first answer; null before either. */
+  /**
+   * The neighbour's boot number that this exchange assumes, from the watermark or the neighbour's first response. Null
+   * if neither exists yet.
+   */
   boot: number | null;
   page: number;
   tries: number;
@@ -34,10 +36,13 @@ type Walk = {
 
 type Neighbour = { timer: Timer; dueUs: number; walk: Walk | null; hasNews: boolean };
 
-/** Up to which change a peer has everything, in one boot of it. */
+/** Records that a peer, in the given boot, has all of this node's changes up to number `through`. */
 type Watermark = { readonly boot: number; readonly through: number };
 
-/** A page outside of any walk, whose number it takes. A response that asks for nothing confirms it. */
+/**
+ * A request for confirmation that a neighbour has certain keys. It is sent as a page with its own `walk` number, and a
+ * response that requests nothing confirms it.
+ */
 type Receipt = { readonly walk: number; readonly keys: readonly KeyClock[]; isConfirmed: boolean };
 
 export type EntropyParts = {
@@ -46,7 +51,7 @@ export type EntropyParts = {
   readonly overlay: Overlay;
   readonly routes: Routes;
   readonly table: EntryTable;
-  /** An entry that a neighbour sent. */
+  /** Called with each encoded entry that a neighbour sends. */
   readonly take: (bytes: Uint8Array, from: string) => void;
 };
 
@@ -55,7 +60,7 @@ export class Entropy {
   readonly #socket: DatagramSocket<EntropyMessage>;
   readonly #neighbours: Map<string, Neighbour> = new Map();
   readonly #watermarks: Map<string, Watermark> = new Map();
-  /** Of the peers that were last advertised as unreachable. */
+  /** The timers that will discard the watermarks of currently unreachable peers, by peer. */
   readonly #purges: Map<string, Timer> = new Map();
   #walks: number;
   #receipt: Receipt | null = null;
@@ -63,7 +68,7 @@ export class Entropy {
   constructor(parts: EntropyParts) {
     this.#parts = parts;
     const { host, options, overlay, routes } = parts;
-    // Not from 0: a late answer to an earlier boot must not fit a walk of this one.
+    // Start at a random number, so that a late response to an earlier boot cannot match an exchange of this boot.
     this.#walks = host.random.uint32();
     this.#socket = openLarge(host, {
       port: options.port,
@@ -84,14 +89,20 @@ export class Entropy {
     });
   }
 
-  /** An entry came from a neighbour by anti-entropy, and was news: the others may lack it as well. */
+  /**
+   * Call when anti-entropy with `from` brought a new value. Starts exchanges with the other neighbours soon, since they
+   * may lack it too.
+   */
   passOn(from: string): void {
     for (const [peer, neighbour] of this.#neighbours) {
       if (peer !== from) this.#hurry(peer, neighbour);
     }
   }
 
-  /** See `Receipts` in kv.ts. */
+  /**
+   * Returns a function that reports whether a neighbour has confirmed the current values of these keys, and otherwise
+   * asks again. See `Receipts` in kv.ts.
+   */
   receiptOf(names: readonly string[]): () => boolean {
     const { table } = this.#parts;
     const keys = names.flatMap((key) => table.get(key) ?? []).map(({ key, clock }) => ({ key, clock }));
@@ -118,7 +129,10 @@ export class Entropy {
     this.#neighbours.delete(peer);
   }
 
-  /** Forgets what a peer has unless it is advertised again: it may be gone forever, or come back as another machine. */
+  /**
+   * Discards an unreachable peer's watermark after `purgeUs`, unless it becomes reachable again. It may be gone
+   * forever, or return as another machine.
+   */
   #purgeLater(peer: string): void {
     const { host, options } = this.#parts;
     const purge = (): void => {
@@ -128,7 +142,7 @@ export class Entropy {
     this.#purges.set(peer, host.timers.after(options.purgeUs, purge, { sync: true }));
   }
 
-  /** True, and the watermark is gone, when it was of another boot of the peer. */
+  /** True if the peer's watermark belongs to a boot other than `boot`. The watermark is then deleted. */
   #hasBooted(peer: string, boot: number): boolean {
     const watermark = this.#watermarks.get(peer);
     if (watermark === undefined || watermark.boot === boot) return false;
@@ -136,8 +150,6 @@ export class Entropy {
     this.#parts.host.mark("kv.peer-booted");
     return true;
   }
-
-  // Walks
 
   #schedule(peer: string, neighbour: Neighbour, delayUs: number): void {
     neighbour.timer.cancel();
@@ -148,7 +160,10 @@ export class Entropy {
     });
   }
 
-  /** The next walk begins soon; after the present one, if there is one. */
+  /**
+   * Brings the next anti-entropy exchange with the peer forward. If an exchange is in progress, the next starts soon
+   * after it ends.
+   */
   #hurry(peer: string, neighbour: Neighbour): void {
     const { host, options } = this.#parts;
     if (neighbour.walk !== null) neighbour.hasNews = true;
@@ -160,7 +175,8 @@ export class Entropy {
   #begin(peer: string, neighbour: Neighbour): void {
     const { table } = this.#parts;
     this.#walks += 1;
-    // A peer may boot between this and its answer, and its own page may have told so before: the boot stays with the walk.
+    // Copy the watermark's boot into the exchange. The peer may reboot before it responds, and one of its own pages may
+    // have deleted the watermark by then.
     const { boot = null, through = 0 } = this.#watermarks.get(peer) ?? {};
     const keys = table.changedAfter(through);
     neighbour.walk = { number: this.#walks, through: table.lastChange, keys, boot, page: 0, tries: 0 };
@@ -168,7 +184,10 @@ export class Entropy {
     this.#sendPage(peer, neighbour, neighbour.walk);
   }
 
-  /** Also an empty one, when nothing has changed: the answer tells the boot. */
+  /**
+   * Sends or resends the current page of keys. An empty page is sent too, because the response reveals the peer's boot
+   * number.
+   */
   #sendPage(peer: string, neighbour: Neighbour, walk: Walk): void {
     const { options, table } = this.#parts;
     if (walk.tries >= options.pageTriesMax) {
@@ -235,7 +254,7 @@ export class Entropy {
       this.#schedule(peer, neighbour, host.random.between(options.pageUsMin, options.pageUsMax));
       return;
     }
-    this.#know(peer, { boot: walk.boot!, through: walk.through }); // an answer was received
+    this.#know(peer, { boot: walk.boot!, through: walk.through }); // a response has set `boot`
     this.#finish(peer, neighbour);
   }
 

@@ -1,9 +1,10 @@
 /**
- * A key with its value and clock as one encoding: what goes to the disk, into the multicast and into anti-entropy.
- * Nodes that hold the same share the same bytes; the state is decoded when somebody needs it.
+ * An entry of the replicated map: a key, its vector clock and its value, in the one encoding that is used on disk, in
+ * multicast and in anti-entropy. Nodes that hold the same version share the bytes, and the value is decoded only when
+ * needed.
  *
- * The clock counts the operations on the key by actor (a boot of a node), so it says which of two values has seen the
- * other. It is never changed in place.
+ * The clock counts the operations on the key by actor (a boot of a node), so it shows whether one value includes
+ * another. It is never modified in place.
  */
 import type { Host } from "../../../sim/host.ts";
 import { Clock } from "../../crdt/causal/clock.ts";
@@ -22,14 +23,14 @@ export function makeEntry(key: string, clock: Clock, state: KvState): KvEntry {
   return { key, clock, bytes: writer.finish() };
 }
 
-/** Throws DecodeError. The bytes are kept. */
+/** Decodes the key and clock of an encoded entry, and keeps `bytes` without copying. Throws DecodeError. */
 export function readEntry(bytes: Uint8Array): KvEntry {
   const reader = new ByteReader(bytes);
   const key = reader.text("a key");
   return { key, clock: Clock.read(reader), bytes };
 }
 
-/** A state of its own, free to be changed. Throws DecodeError. */
+/** Decodes the entry's value into a new CRDT state, which the caller may modify. Throws DecodeError. */
 export function stateOf(entry: KvEntry): KvState {
   const reader = new ByteReader(entry.bytes);
   reader.text("a key");
@@ -40,8 +41,8 @@ export function stateOf(entry: KvEntry): KvState {
 }
 
 /**
- * As `stateOf`, but a value that cannot be decoded counts as empty, so that an update can replace it. Versions up to
- * 0.5.0 stored such values for members that were no strings, and they spread to every node.
+ * Like `stateOf`, but a value that cannot be decoded counts as empty, so that an update can replace it. Versions up to
+ * 0.5.0 stored such values for set members that were not strings, and they spread to every node.
  */
 export function stateOrEmpty(host: Host, entry: KvEntry): KvState {
   try {
@@ -55,7 +56,10 @@ export function stateOrEmpty(host: Host, entry: KvEntry): KvState {
   }
 }
 
-/** What a node holds after it heard of another entry of the same key: null when it holds all of that already. */
+/**
+ * Merges a received entry into this node's entry of the same key. Returns null if this node's entry already includes
+ * it.
+ */
 export function joinEntries(mine: KvEntry | undefined, theirs: KvEntry, host: Host): KvEntry | null {
   if (mine === undefined) return theirs;
   const order = theirs.clock.compare(mine.clock);
@@ -68,7 +72,7 @@ export function joinEntries(mine: KvEntry | undefined, theirs: KvEntry, host: Ho
   return makeEntry(mine.key, clock, state);
 }
 
-/** The clock as plain data, for observations. */
+/** Returns the entry's vector clock as a plain object of counters by actor. */
 export function plainClock({ clock }: Pick<KvEntry, "clock">): { readonly [actor: string]: number } {
   const plain: { [actor: string]: number } = {};
   const { entries } = clock;
@@ -76,7 +80,7 @@ export function plainClock({ clock }: Pick<KvEntry, "clock">): { readonly [actor
   return plain;
 }
 
-/** FNV-1a over the bytes, for observations. */
+/** Returns the FNV-1a hash of the entry's bytes, with which monitors compare values. */
 export function hashOf({ bytes }: KvEntry): number {
   let hash = 0x811c9dc5 | 0;
   for (let i = 0; i < bytes.length; i++) hash = Math.imul(hash ^ bytes[i]!, 0x01000193);

@@ -1,9 +1,10 @@
 /**
- * The field of a KV value as a CRDT: a set, a register, a flag and a counter side by side, of which the name of the
- * field uses one.
+ * A field of a value in the replicated map, as a CRDT. It holds a set, a register, a flag and a counter side by side,
+ * and the field's name selects which is used.
  *
- * A product of dot stores is a dot store: an operation goes to one part, everything else to all. So one map holds
- * fields of different kinds, and removing a field removes what was seen of it (reset-remove, see or-map.ts).
+ * A product of dot stores is a dot store: an operation applies to one part, and every other method to all parts. So one
+ * map can hold fields of different kinds, and removing a field removes its observed state (reset-remove, see
+ * or-map.ts).
  */
 import type { DotContext } from "../../crdt/causal/dot-context.ts";
 import type { DotStore } from "../../crdt/causal/dot-store.ts";
@@ -30,14 +31,16 @@ export type FieldOp =
   | { readonly of: "flag"; readonly op: MvOp<boolean> }
   | { readonly of: "counter"; readonly op: MvOp<number> };
 
-/** The order is that of the encoding. */
+/** The kinds of fields. Their order is part of the encoding, so it must not change. */
 const KINDS = ["set", "register", "flag", "counter"] as const;
 type Kind = (typeof KINDS)[number];
 
-/** Beyond the tags of the library's own types. */
+/** The field store's type tag in encodings. It is above the tags of the CRDT library's own types. */
 const FIELD_TAG = 240;
 
-/** One part, as if all parts were of the same types: kind and operation always come together. */
+/**
+ * The store of any part of a field, with its types erased. This is safe because an operation always carries its kind.
+ */
 type AnyStore = DotStore<unknown, unknown>;
 const PARTS: { readonly [kind in Kind]: AnyStore } = {
   set: SET.store as AnyStore,

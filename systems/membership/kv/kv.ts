@@ -1,15 +1,15 @@
 /**
- * The KV of membership: every node holds every key, changes it without asking anybody, and all come to hold the same.
+ * Membership's replicated map. Every node holds every key and updates it without coordination, and all nodes converge.
  *
- * An operation is one transaction on one key: it sees the value as it is at this node and, if the caller gave the
- * context of a read, happens only if nothing has changed since. The answer comes once the change is durable here; then
- * the whole value is multicast, and anti-entropy brings it where the multicast did not reach. Of two values the one
- * that has seen the other stays; concurrent ones are merged, fields and clocks both, so no update that anybody
- * acknowledged is lost while one node that has it keeps its disk.
+ * An operation is a transaction on one key, against this node's value. If the caller passes the context of a read, it
+ * applies only if the key has not changed since. It completes once the change is durable on this node. The whole value
+ * is then multicast, and anti-entropy delivers it wherever the multicast was lost. A value replaces another that it
+ * includes. Concurrent values are merged, both fields and clocks, so no acknowledged update is lost while one node that
+ * has it keeps its disk.
  *
- * Each boot counts under an actor name of its own, so no count stands for two operations, whatever a disk has lost. The
- * price is one entry in a key's clock for each boot that changed the key. There is no removal of keys, as in lashup:
- * drop the fields.
+ * Each boot uses its own actor name, so a counter never denotes two operations, even after a disk loss. The cost is one
+ * entry in a key's clock for each boot that changed the key. As in lashup, keys cannot be removed; drop their fields
+ * instead.
  */
 import { DecodeError } from "../../kit/decode-error.ts";
 import { demandLike } from "../../kit/demands.ts";
@@ -43,16 +43,19 @@ export type KvParts = {
   readonly multicast: Multicast;
 };
 
-/** For the balancer's directory. It is no part of the public interface. */
+/** Lets the balancer's directory confirm that a write has reached another node. It is not part of the public API. */
 export type Receipts = {
   /**
-   * Returns a function that reports whether a neighbour has the present values of these keys, and otherwise asks the
-   * neighbours again. A new receipt ends the one before it.
+   * Returns a function that reports whether a neighbour has the current values of these keys, and otherwise asks the
+   * neighbours again. A new call cancels the previous request.
    */
   receiptOf(keys: readonly string[]): () => boolean;
 };
 
-/** Loads the disk, then takes part. A full disk is waited for; one that fails ends the process (kit/journal.ts). */
+/**
+ * Loads the map from disk, then starts replicating it. Writes wait while the disk is full, and a disk failure ends the
+ * process (kit/journal.ts).
+ */
 export async function startKv(parts: KvParts, options: KvOptions): Promise<MembershipKv> {
   const { host } = parts;
   const table = new EntryTable();
@@ -64,7 +67,7 @@ export async function startKv(parts: KvParts, options: KvOptions): Promise<Membe
       const bytes = unlabelled(FILE_KIND.kv, record);
       if (bytes === null) {
         host.mark("kv.foreign-record");
-        return true; // no entry stands on another one
+        return true; // continue: later entries do not depend on this record
       }
       const entry = readEntry(bytes);
       const joined = joinEntries(table.get(entry.key), entry, host);
@@ -85,9 +88,9 @@ class KvStore implements MembershipKv, Receipts {
   readonly #subscriptions: Subscriptions;
   readonly #entropy: Entropy;
   readonly #actor: string;
-  /** What entries say, decoded once: a balancer reads all of them again at each poll. */
+  /** Caches the decoded value of each entry, because a balancer reads all entries again at each poll. */
   readonly #readings: WeakMap<KvEntry, KvReading> = new WeakMap();
-  /** Updates, own and remote, that are not durable yet. */
+  /** The number of local and remote updates that are not yet durable. */
   #pending = 0;
 
   constructor(parts: KvParts, options: KvOptions, table: EntryTable, journal: Journal) {
@@ -163,7 +166,10 @@ class KvStore implements MembershipKv, Receipts {
     return true;
   }
 
-  /** Changes the table now and the disk soon. The caller has counted the update as pending. */
+  /**
+   * Applies an entry in memory immediately, and resolves once it is durable. The caller must have incremented
+   * `#pending`.
+   */
   async #put(entry: KvEntry): Promise<void> {
     this.#table.put(entry);
     const { name, boot } = this.#host;
@@ -178,8 +184,8 @@ class KvStore implements MembershipKv, Receipts {
   }
 
   /**
-   * An entry of another node; `from` is the neighbour whose anti-entropy brought it. The work is done in an event that
-   * may wait for the disk.
+   * Queues an entry from another node for merging, in a separate event that may wait for the disk. Drops it if too many
+   * updates are pending. `from` is the neighbour that sent it by anti-entropy, or null for a multicast.
    */
   #takeLater(bytes: Uint8Array, from: string | null): void {
     if (this.#isOverflowing()) return;
@@ -197,7 +203,10 @@ class KvStore implements MembershipKv, Receipts {
     await this.#put(joined);
   }
 
-  /** What this node holds with that entry; null when it is nothing new, or no entry. */
+  /**
+   * Returns the result of merging a received entry with the local one. Null if the entry adds nothing or cannot be
+   * decoded.
+   */
   #join(bytes: Uint8Array): KvEntry | null {
     try {
       const entry = readEntry(bytes);
@@ -209,7 +218,7 @@ class KvStore implements MembershipKv, Receipts {
     }
   }
 
-  /** The entry is durable at this node. */
+  /** Reports to monitors that the entry is durable at this node. */
   #observe(entry: KvEntry): void {
     this.#host.observe(
       "membership.kv",

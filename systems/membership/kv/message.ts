@@ -11,7 +11,7 @@ import { BLOB, listOf, struct, TEXT, UINT, unionByType } from "../../kit/shape.t
 export type KeyClock = { readonly key: string; readonly clock: Clock };
 
 export type EntropyMessage =
-  /** The sender has these keys. The response repeats `walk` and `page`. */
+  /** A page of the sender's keys, with their clocks. The response echoes `walk` and `page`. */
   | {
       readonly type: "page";
       readonly boot: number;
@@ -19,7 +19,7 @@ export type EntropyMessage =
       readonly page: number;
       readonly keys: readonly KeyClock[];
     }
-  /** The sender lacks these keys of the page. */
+  /** The response to a page. `wanted` lists the keys for which the responder lacks the offered version. */
   | {
       readonly type: "answer";
       readonly boot: number;

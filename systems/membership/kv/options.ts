@@ -1,45 +1,50 @@
-/**
- * What the KV can be told; the defaults are lashup's where it has them. Times with a minimum are drawn from it to twice
- * it.
- */
+/** The options of the replicated map. The defaults are lashup's, where it has one. */
 
-/** The options of the replicated map. The times of anti-entropy are drawn between the value and twice that. */
+/**
+ * The options of the replicated map. `entropyStartUs` and `entropyEveryUs` are drawn between the value and twice that.
+ */
 export type KvOptions = {
   /** Datagram port of the anti-entropy, the same at every node. */
   readonly port: number;
-  /** Topic of the multicast. */
+  /** The multicast topic on which changed values are sent. */
   readonly topic: string;
   /** Where the map is stored. */
   readonly folder: string;
-  /** A larger value is counted with a mark. */
+  /** An update that makes a value larger than this is reported with the mark "kv.value-large". */
   readonly warnBytes: number;
-  /** A larger value is refused as "too-large". */
+  /** An update that would make a value larger than this is refused as "too-large". */
   readonly rejectBytes: number;
-  /** Updates that wait for the disk, own and remote: above, operations fail and remote updates are dropped. */
+  /**
+   * Maximum number of local and remote updates waiting for the disk. Beyond it, operations fail and remote updates are
+   * dropped.
+   */
   readonly pendingMax: number;
   /** Anti-entropy with a neighbour begins this long after the link came up. */
   readonly entropyStartUs: number;
-  /** It begins again this long after it ended. */
+  /** The interval from the end of one anti-entropy exchange with a neighbour to the start of the next. */
   readonly entropyEveryUs: number;
-  /** The shortest pause between two pages of keys. */
+  /** The shortest pause between two pages of keys in anti-entropy. */
   readonly pageUsMin: number;
-  /** The longest such pause. */
+  /** The longest pause between two pages of keys in anti-entropy. */
   readonly pageUsMax: number;
-  /** Keys in one page. */
+  /** Maximum number of keys in one page of anti-entropy. */
   readonly pageKeysMax: number;
-  /** A page is sent again after this long if it got no reply, or if the peer requested something. */
+  /** A page of anti-entropy is resent after this long if it got no reply, or if the peer requested values from it. */
   readonly pageAgainUs: number;
-  /** If more pages follow, the first repeat comes this soon after the requested values. Default: no sooner. */
+  /**
+   * The delay between sending requested values and first resending their page for confirmation, if more pages follow.
+   * Default: `pageAgainUs` applies.
+   */
   readonly pageConfirmUs?: number;
-  /** How often a page is tried. */
+  /** Maximum number of times that a page is sent before the anti-entropy exchange is abandoned. */
   readonly pageTriesMax: number;
-  /** What anti-entropy brought goes on to the other neighbours after this long. */
+  /** After anti-entropy brings a new value, exchanges with the other neighbours start within this time. */
   readonly passOnUs: number;
-  /** What a peer is known to have is forgotten when it was unreachable for so long. */
+  /** A node forgets which changes a peer has once that peer has been unreachable for this long. */
   readonly purgeUs: number;
-  /** Changes are gathered for so long before subscribers are called. */
+  /** Changes are batched for this long before subscribers are called. */
   readonly flushUs: number;
-  /** The journal is replaced by a snapshot when it is larger, and larger than the snapshot before. */
+  /** The journal is replaced by a snapshot once it exceeds both this size and the size of the previous snapshot. */
   readonly journalBytesMax: number;
 };
 

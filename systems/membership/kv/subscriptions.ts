@@ -1,8 +1,9 @@
 /**
- * Those who want to know of changes: first all that is there, then what changed, gathered for a moment.
+ * Subscriptions to the replicated map. A subscriber first gets all existing keys with its prefix, and then batches of
+ * changes.
  *
- * A notice holds the values of the moment in which it is made, so the last one shows the final value, however many
- * changes it stands for.
+ * A notification carries the values at the time of delivery, so the last one always shows the final value, however many
+ * changes it covers.
  */
 import type { Host } from "../../../sim/host.ts";
 import type { KvNotice, KvReading } from "../membership.ts";

@@ -1,6 +1,6 @@
 /**
- * The value of a key: a map of fields. Operations of callers become operations of the CRDT here, and states become
- * plain data.
+ * The value of a key in the replicated map: a CRDT map of fields. This file translates callers' updates into CRDT
+ * operations, and CRDT states into plain data.
  */
 import type { Actor } from "../../crdt/causal/clock.ts";
 import { type CrdtMap, crdtMap, type MapOp, type MapType } from "../../crdt/types/or-map.ts";
@@ -19,12 +19,12 @@ export const kvMap: MapType<string, Field, FieldOp> = crdtMap(textCodec, fieldSt
 
 const LETTERS: { readonly [kind in KvFieldKind]: string } = { set: "s", register: "r", flag: "f", counter: "c" };
 
-/** The map's key of a field: its kind is part of its name. */
+/** Returns a field's key in the CRDT map: a letter for its kind, followed by its name. */
 function fieldKey(kind: KvFieldKind, field: string): string {
   return `${LETTERS[kind]}${field}`;
 }
 
-/** Applies the updates in their order. Throws CrdtError "out-of-range" for one that could not be stored. */
+/** Applies the updates to `state` in order. Throws CrdtError "out-of-range" for an update that could not be stored. */
 export function applyUpdates(state: KvState, actor: Actor, updates: readonly KvUpdate[]): void {
   for (const update of listIn("updates", updates)) {
     textIn("field", update?.field);
@@ -39,7 +39,7 @@ function hasMembers(update: KvUpdate): update is MembersUpdate {
   return update.kind === "add" || update.kind === "remove";
 }
 
-/** Throws the error for an argument of a wrong type. */
+/** Throws CrdtError "out-of-range" for an invalid argument. */
 export function refuse(what: string, expected: string, found: unknown): never {
   throw new CrdtError(violation("out-of-range", mismatch(what, expected, found)));
 }
@@ -101,7 +101,7 @@ export function plainValue(state: KvState): KvValue {
   const flags = new Map<string, boolean>();
   const counters = new Map<string, number>();
   for (const key of kvMap.keys(state.store)) {
-    const field = kvMap.get(state.store, key)!; // it is one of the keys
+    const field = kvMap.get(state.store, key)!; // the key comes from this map
     const name = key.slice(1);
     if (key.startsWith(LETTERS.set)) sets.set(name, SET.values(field.set));
     else if (key.startsWith(LETTERS.register)) registers.set(name, REGISTER.valuesOf(field.register));

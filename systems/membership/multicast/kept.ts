@@ -1,11 +1,11 @@
-/** Packets kept for neighbours that missed them: the newest, within bounds of age, count and bytes. */
+/** A cache of recent multicast packets, for neighbours that missed them. It is bounded by age, count and bytes. */
 import { idOf, type Packet, type PacketName } from "./message.ts";
 
 export type KeptOptions = { readonly keepUs: number; readonly keepCountMax: number; readonly keepBytesMax: number };
 
 export class KeptPackets {
   readonly #options: KeptOptions;
-  // Insertion order is the order of age.
+  // The cached packets by id. The map's insertion order puts the oldest first.
   readonly #packets: Map<string, { readonly packet: Packet; readonly atUs: number }> = new Map();
   #bytes = 0;
 

@@ -1,18 +1,18 @@
 /**
- * What one node has had of each origin: how many copies of each packet were handed over, so that there are never more
- * than there may be.
+ * Counts the copies of each multicast packet that a node has received, so that subscribers get no more copies than
+ * allowed.
  *
- * Numbers of an origin's boot are remembered within a window; what falls below it is too old to be told from a copy,
- * and dropped.
+ * For each boot of an origin, a window of recent packet numbers is remembered. A packet below the window cannot be
+ * distinguished from a duplicate, and is dropped.
  */
 import type { PacketName } from "./message.ts";
 
 export type LedgerOptions = { readonly windowMax: number; readonly forgetUs: number };
 
 type Window = {
-  /** Copies seen, by number; oldest first, at most windowMax. */
+  /** The number of copies received, by packet number. It has at most `windowMax` entries, oldest first. */
   readonly copies: Map<number, number>;
-  /** Numbers up to this one fell out of the window. */
+  /** The highest packet number that has left the window. Packets up to this number are dropped as too old. */
   low: number;
   lastUs: number;
 };
@@ -25,13 +25,16 @@ export class Ledger {
     this.#options = options;
   }
 
-  /** True also for what is too old to be known. */
+  /** True if the packet has been received, or is too old for the window to tell. */
   has(name: PacketName): boolean {
     const window = this.#windows.get(keyOf(name));
     return window !== undefined && (name.number <= window.low || window.copies.has(name.number));
   }
 
-  /** Counts a copy; returns how many there were before, or null for one that is too old. */
+  /**
+   * Counts a received copy of a packet. Returns the number of earlier copies, or null if the packet is too old for the
+   * window.
+   */
   count(name: PacketName, nowUs: number): number | null {
     const key = keyOf(name);
     let window = this.#windows.get(key);
@@ -42,14 +45,14 @@ export class Ledger {
     const before = window.copies.get(number) ?? 0;
     window.copies.set(number, before + 1);
     if (window.copies.size > this.#options.windowMax) {
-      const oldest = window.copies.keys().next().value!; // it is not empty
+      const oldest = window.copies.keys().next().value!; // the map is not empty
       window.copies.delete(oldest);
       window.low = Math.max(window.low, oldest);
     }
     return before;
   }
 
-  /** Forgets origins that were silent for long. */
+  /** Discards the windows of origins from which no packet has arrived for `forgetUs`. */
   forget(nowUs: number): void {
     for (const [key, { lastUs }] of this.#windows) {
       if (nowUs - lastUs > this.#options.forgetUs) this.#windows.delete(key);

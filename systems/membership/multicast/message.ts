@@ -5,18 +5,21 @@ import { BLOB, listOf, struct, TEXT, UINT, unionByType } from "../../kit/shape.t
 import type { Branch } from "../membership.ts";
 import { BRANCHES } from "../route/branch.ts";
 
-/** One message of an origin; the boot and the number name it forever. */
+/** The unique name of a multicast message: its origin, the origin's boot number and a sequence number. */
 export type PacketName = { readonly origin: string; readonly boot: number; readonly number: number };
 
-/** A packet is created once, and shared by all messages that carry it. */
+/** A multicast message. It is created once, and shared by all datagrams that carry it. */
 export type Packet = PacketName & { readonly topic: string; readonly payload: Uint8Array };
 
 export type MulticastWire =
-  /** The receiver forwards the packet to `children`, which is empty in the response to a graft. */
+  /**
+   * Delivers a packet, which the receiver forwards to the subtrees in `children`. That list is empty in the response to
+   * a graft (a repair request).
+   */
   | { readonly type: "packet"; readonly packet: Packet; readonly children: readonly Branch[]; readonly ttl: number }
-  /** The sender has these packets. */
+  /** Announces that the sender has these packets. */
   | { readonly type: "have"; readonly names: readonly PacketName[] }
-  /** The sender requests these packets. */
+  /** Requests missing packets from a neighbour that announced them. */
   | { readonly type: "graft"; readonly names: readonly PacketName[] };
 
 const NAME = { origin: TEXT, boot: UINT, number: UINT };

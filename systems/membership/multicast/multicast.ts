@@ -1,11 +1,11 @@
 /**
- * Multicast to all reachable nodes over trees that the sender computes and the packet carries.
+ * Multicast to all reachable nodes, over trees that the sender computes and the packet carries.
  *
- * As in lashup, a packet goes down the tree of the sender and, for replication, down the tree of a random neighbour as
- * well; every node passes on the part of the tree below it, so nobody needs to agree with the sender about the routes.
- * What the trees miss is repaired between neighbours. A subscriber is called once for each copy, at most `replication`
- * times; with `isDeduplicated` once. Beyond that a node may see a message again only if it booted meanwhile, or if the
- * origin was silent for `forgetUs`.
+ * As in lashup, a packet travels down the sender's tree and, for redundancy, also down the tree of a random neighbour.
+ * Each node forwards the subtrees below it, so no node needs to agree with the sender about routes. Neighbours repair
+ * what the trees miss. A subscriber is called once per copy, at most `replication` times, or only once with
+ * `isDeduplicated`. Beyond that, a node sees a message again only if it has rebooted, or if the origin was silent for
+ * `forgetUs`.
  */
 import type { DatagramSocket, Host } from "../../../sim/host.ts";
 import { copyOfBytes, demandLike } from "../../kit/demands.ts";
@@ -23,7 +23,7 @@ type Listener = (message: MulticastMessage) => void;
 
 export type MulticastParts = { readonly host: Host; readonly overlay: Overlay; readonly routes: Routes };
 
-/** Listeners are called in events of synchronous handlers: they must leave nothing in the microtask queue. */
+/** Starts the multicast layer. Listeners are called from synchronous handlers, so they must not queue microtasks. */
 export function startMulticast(parts: MulticastParts, options: MulticastOptions): Multicast {
   return new Carrier(parts, options);
 }
@@ -69,7 +69,7 @@ class Carrier implements Multicast {
 
   send(topic: string, bytes: Uint8Array): string {
     demandLike("topic", topic, "");
-    // The packet is kept for repairs, and the caller may reuse its buffer.
+    // Copy the payload, because the packet is kept for repairs and the caller may reuse its buffer.
     const payload = copyOfBytes("payload", bytes);
     this.#number += 1;
     const packet: Packet = {
@@ -99,7 +99,7 @@ class Carrier implements Multicast {
     else listeners.push(listener);
   }
 
-  /** So many neighbours, drawn without replacement. */
+  /** Picks up to `count` distinct random neighbours, whose trees carry the redundant copies of a packet. */
   #fakeRoots(count: number): string[] {
     const candidates = [...this.#overlay.activeView()];
     const roots: string[] = [];
@@ -127,7 +127,7 @@ class Carrier implements Multicast {
   }
 
   #take(packet: Packet): void {
-    // The tree of a neighbour leads back to the origin, which passes on but knows its own message.
+    // A neighbour's tree also contains the origin, which forwards its own packet but does not deliver it.
     if (packet.origin === this.#host.name) return;
     const before = this.#ledger.count(packet, this.#nowUs);
     if (before === null) {

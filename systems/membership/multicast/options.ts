@@ -1,31 +1,43 @@
-/** What multicast can be told; time to live and replication are lashup's. */
+/** The options of multicast. The default time to live and replication are lashup's. */
 
 export type MulticastOptions = {
   /** Datagram port, the same at every node. */
   readonly port: number;
   /** A packet goes over at most this many hops. */
   readonly ttl: number;
-  /** Trees that carry each packet: one from the sender, the others from random neighbours of it. */
+  /**
+   * The number of trees that carry each packet: one rooted at the sender, and the others at random neighbours of the
+   * sender.
+   */
   readonly replication: number;
-  /** False, as in lashup: a subscriber may see a message up to `replication` times. */
+  /**
+   * If true, a subscriber gets each message once. If false, as in lashup, it may get a message up to `replication`
+   * times.
+   */
   readonly isDeduplicated: boolean;
-  /** A received packet is announced to the neighbours after this long, together with later ones. */
+  /** A received packet is announced to the neighbours after this long, in one batch with later packets. */
   readonly announceUs: number;
-  /** How often it is announced. */
+  /** The number of times that each packet is announced to the neighbours. */
   readonly announceTimes: number;
-  /** What was announced and has not come is asked for after this long, then again, from the next that announced it. */
+  /**
+   * An announced packet that has not arrived after this long is requested from an announcer. Retries go to the
+   * announcers in turn.
+   */
   readonly graftUs: number;
-  /** Packets are kept this long for such requests. */
+  /** How long packets are kept for neighbours that request them. */
   readonly keepUs: number;
-  /** The most packets that are kept. */
+  /** Maximum number of packets kept for neighbours that request them. */
   readonly keepCountMax: number;
-  /** The most bytes that are kept. */
+  /** Maximum total payload size of the packets kept for neighbours that request them. */
   readonly keepBytesMax: number;
-  /** Announced packets that are waited for; further ones are not asked for until announced again. */
+  /**
+   * Maximum number of announced but missing packets to track. Further packets are not requested until they are
+   * announced again.
+   */
   readonly missingMax: number;
-  /** Numbers remembered of each origin, to count copies; older packets are dropped. */
+  /** The number of recent packets remembered per origin to detect duplicates. Older packets are dropped. */
   readonly windowMax: number;
-  /** An origin that was silent for so long is forgotten. */
+  /** The duplicate detection of an origin is discarded after this long without a packet from it. */
   readonly forgetUs: number;
 };
 

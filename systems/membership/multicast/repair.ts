@@ -1,8 +1,8 @@
 /**
- * Repair next to the trees, after Plumtree (Leitão, Pereira, Rodrigues, SRDS 2007): what came is announced to all
- * neighbours, and a neighbour that still misses it after a while asks for it. So a packet gets past a lost message, a
- * stale tree and the end of its time to live, hop by hop, as long as the overlay holds together. A new neighbour is
- * told of everything kept.
+ * Repairs multicast losses, following Plumtree (Leitão, Pereira, Rodrigues, SRDS 2007). A node announces each received
+ * packet to all neighbours, and a neighbour that still lacks it after a delay requests (grafts) it. So a packet
+ * overcomes a lost message, a stale tree or an expired time to live, hop by hop, as long as the overlay is connected.
+ * All cached packets are announced to a new neighbour.
  */
 import type { Host } from "../../../sim/host.ts";
 import type { KeptPackets } from "./kept.ts";
@@ -10,10 +10,10 @@ import type { Ledger } from "./ledger.ts";
 import { idOf, type MulticastWire, type PacketName } from "./message.ts";
 import type { MulticastOptions } from "./options.ts";
 
-/** Names in one message. */
+/** Maximum number of packet names in one message. */
 const NAMES_MAX = 200;
 
-/** Each question waits longer for its answer than the one before, up to this many times `graftUs`. */
+/** Each retry of a packet request waits longer than the previous one, up to this many times `graftUs`. */
 const PATIENCE_MAX = 8;
 
 type Missing = {
@@ -36,7 +36,7 @@ export type RepairParts = {
 export class Repair {
   readonly #parts: RepairParts;
   readonly #missing: Map<string, Missing> = new Map();
-  /** What is to be announced, and how many times more. */
+  /** The packets to announce, each with its remaining number of announcements. */
   #news: { readonly name: PacketName; times: number }[] = [];
   #isAnnounceTimed = false;
   #isAskTimed = false;
@@ -45,12 +45,12 @@ export class Repair {
     this.#parts = parts;
   }
 
-  /** A packet came for the first time. */
+  /** Call when a packet first arrives. Cancels any request for it, and schedules its announcement. */
   arrived(name: PacketName): void {
     this.#missing.delete(idOf(name));
     const { announceTimes, keepCountMax } = this.#parts.options;
     if (announceTimes === 0) return;
-    // What is no longer kept could not be given.
+    // Announce no more packets than the cache holds, because older ones could not be served.
     if (this.#news.length >= keepCountMax) this.#news.shift();
     this.#news.push({ name, times: announceTimes });
     this.#announceSoon();
@@ -123,7 +123,10 @@ export class Repair {
     );
   }
 
-  /** Asks the announcers in turn, until they will have dropped the packet themselves. */
+  /**
+   * Requests each overdue missing packet from its announcers in turn. Gives up after `keepUs`, when they will have
+   * dropped the packet.
+   */
   #ask(): void {
     const { host, options } = this.#parts;
     const nowUs = host.clock.monotonicUs();
@@ -135,7 +138,7 @@ export class Repair {
         this.#missing.delete(id);
         continue;
       }
-      const peer = announcedBy[missing.asked % announcedBy.length]!; // there is at least one
+      const peer = announcedBy[missing.asked % announcedBy.length]!; // there is at least one announcer
       missing.asked += 1;
       missing.dueUs = nowUs + options.graftUs * Math.min(missing.asked, PATIENCE_MAX);
       const names = questions.get(peer);

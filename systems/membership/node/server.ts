@@ -31,7 +31,7 @@ export function membershipSystem(contacts: readonly string[]): System {
   };
 }
 
-/** Starts membership, and logs the nodes that come and go. */
+/** Starts membership with the production options, and logs changes of the reachable nodes. */
 export async function joinCluster(host: Host, contacts: readonly string[]): Promise<Membership> {
   const membership = await startMembership(host, productionOptions(contacts));
   membership.routes.onReach((change) => host.log("reachable nodes changed", () => change));

@@ -1,10 +1,10 @@
-/** Keys and updates as clients send them in JSON. The CRDT store takes the same. */
+/** Validates the keys and updates that HTTP clients send as JSON. The CRDT store's server uses the same format. */
 import { z } from "zod";
 import { HttpError } from "../../kit/node/routes.ts";
 import type { KvUpdate } from "../membership.ts";
 
 const KEY_BYTES_MAX = 256;
-/** What the encoding of a counter holds. */
+/** The largest absolute increment that the encoding of a counter can hold. */
 const AMOUNT_MAX = 2 ** 52 - 1;
 
 const text = z.string().refine((value) => !/\p{Surrogate}/u.test(value), "Invalid input: contains a lone surrogate");

@@ -1,17 +1,17 @@
 /**
- * HyParView as a pure state machine: messages, ticks and verdicts of the failure detector go in, messages and changes
- * come out.
+ * HyParView as a pure state machine. Its inputs are messages, ticks and reports of the failure detector. Its outputs
+ * are messages and changes of neighbours.
  *
- * Leitão, Pereira, Rodrigues: HyParView (DSN 2007), in lashup's form: randomised timers instead of rounds, throttled
- * joins, views that outlive a restart, passive nodes dropped after they stayed silent, while the reserve is more than half full. Ours on top, because datagrams
- * are lost and overtake each other:
+ * It follows Leitão, Pereira, Rodrigues: HyParView (DSN 2007), in lashup's variant: timers are randomized instead of
+ * rounds, joins are throttled, and views survive a restart. An unresponsive node is dropped from the passive view only
+ * while that view is at least half full. These rules are added because datagrams can be lost and reordered:
  *
- * - A link is held by both ends or by none, soon. Whoever lets a link go says so; whoever is told by a neighbour that
- *   it holds no link lets go too, and says so; whoever hears from a node that believes to be a neighbour and is none
- *   says so; an answer that nobody waits for is refused. Where an answer and a disconnect cross, both ends let go: no
- *   link is better than half a link.
- * - A node asks a stranger before it makes room, and evicts nobody before the stranger has accepted.
- * - A node without neighbours looks for one at once, not at the next round.
+ * - A link is soon held by both ends or by neither. A node sends a disconnect when it drops a link, including when the
+ *   neighbour disconnected first. It also sends a disconnect to a non-neighbour that acts as a neighbour, and in reply
+ *   to an acceptance that it does not expect. If an acceptance and a disconnect cross, both ends drop the link: no link
+ *   is better than a one-sided link.
+ * - A node that requests a new neighbour evicts no existing neighbour until the request is accepted.
+ * - A node without neighbours looks for one promptly, instead of waiting for the next regular search.
  */
 import type { HostRandom } from "../../../sim/host.ts";
 import type { OverlayMessage } from "./message.ts";
@@ -25,16 +25,19 @@ export type HyParViewStart = {
   readonly self: string;
   readonly options: OverlayOptions;
   readonly random: HostRandom;
-  /** Names of the views of an earlier boot. */
+  /** The node names that an earlier boot saved from its views. */
   readonly stored: readonly string[];
   readonly nowUs: number;
 };
 
 type Pending = {
   readonly ref: number;
-  /** The peer is to make room. */
+  /** True for a high-priority request, which the peer must accept even if it has to evict a neighbour. */
   isHigh: boolean;
-  /** This node makes room when the peer accepts; otherwise a link that does not fit any more is refused. */
+  /**
+   * True if this node evicts a neighbour to make room when the peer accepts. Otherwise it refuses the link if its view
+   * has filled up.
+   */
   isEager: boolean;
   readonly giveUpAtUs: number;
 };
@@ -43,7 +46,7 @@ type Urgency = Pick<Pending, "isHigh" | "isEager">;
 
 const LOW: Urgency = { isHigh: false, isEager: false };
 
-/** The window of the throttle. */
+/** The length of the window in which accepted joins are counted for throttling. */
 const SECOND_US = 1_000_000;
 const REF_BOUND = 0x1_0000_0000;
 
@@ -53,15 +56,15 @@ export class HyParView {
   readonly #options: OverlayOptions;
   readonly #random: HostRandom;
   readonly #contacts: readonly string[];
-  /** Requests without an answer, by peer. */
+  /** The join and neighbour requests that await a response, by peer. */
   readonly #pending: Map<string, Pending> = new Map();
   #sends: Send[] = [];
   #changes: NeighbourChange[] = [];
-  /** Times of the joins taken in the last second. */
+  /** The times of the joins accepted in the last second. */
   #joinsUs: number[] = [];
   /** True once the node had a neighbour, in this boot or an earlier one. */
   #isJoined: boolean;
-  /** Looks for neighbours since the view was last long enough. */
+  /** The number of searches for neighbours since the active view was last large enough. */
   #shortLooks = 0;
   #joinAtUs: number;
   #lookAtUs: number;
@@ -79,12 +82,12 @@ export class HyParView {
     this.views.addPassive(stored);
     this.#isJoined = stored.some((peer) => peer !== self);
     this.#joinAtUs = this.#isJoined ? Number.POSITIVE_INFINITY : nowUs + this.#onceOrTwice(options.firstJoinUs);
-    // Who was a member probes the nodes that it knew as soon as others would join.
+    // A former member contacts the nodes that it knew after the same short delay after which a new node would join.
     this.#lookAtUs = nowUs + this.#onceOrTwice(this.#isJoined ? options.firstJoinUs : options.firstNeighbourUs);
     this.#shuffleAtUs = nowUs + this.#onceOrTwice(options.firstShuffleUs);
   }
 
-  /** When `tick` has something to do next, in the time of the caller's clock. */
+  /** The time at which `tick` must next be called, on the caller's clock. */
   get dueUs(): number {
     if (this.#isClosed) return Number.POSITIVE_INFINITY;
     let dueUs = Math.min(this.#joinAtUs, this.#lookAtUs, this.#shuffleAtUs);
@@ -100,7 +103,7 @@ export class HyParView {
     return this.#sends.length > 0 || this.#changes.length > 0;
   }
 
-  /** What has come out since the last call. */
+  /** Returns and clears the messages and neighbour changes produced since the last call. */
   drain(): { readonly sends: readonly Send[]; readonly changes: readonly NeighbourChange[] } {
     const drained = { sends: this.#sends, changes: this.#changes };
     this.#sends = [];
@@ -108,7 +111,7 @@ export class HyParView {
     return drained;
   }
 
-  /** The node is leaving: it keeps its links until they are dropped, but seeks and accepts no others. */
+  /** Call when the node is leaving. It keeps its links until they are dropped, but seeks and accepts no others. */
   close(): void {
     this.#isClosed = true;
     this.#pending.clear();
@@ -124,7 +127,8 @@ export class HyParView {
     for (const [peer, { giveUpAtUs }] of this.#pending) {
       if (giveUpAtUs > nowUs) continue;
       this.#pending.delete(peer);
-      // The network may have come apart, with nobody else who knows the peer: it goes when others need its place.
+      // Keep an unresponsive peer while the passive view is sparse: after a partition, no other node on this side may
+      // know it.
       if (this.#isSparse) continue;
       this.views.removePassive(peer);
     }
@@ -172,27 +176,28 @@ export class HyParView {
     }
   }
 
-  /** The detector takes this neighbour for dead. */
+  /** Call when the failure detector declares a neighbour dead. Drops the link. */
   onFailed(peer: string, nowUs: number): void {
     if (this.views.has(peer)) this.#letGo(peer, nowUs);
   }
 
-  /** The peer pings this node, as only neighbours do. */
+  /**
+   * Call when a peer pings this node, which means that it considers this node a neighbour. Repairs the link if it is
+   * one-sided.
+   */
   onProbe(peer: string): void {
     if (this.views.has(peer) || peer === this.self) return;
     const pending = this.#pending.get(peer);
     if (pending === undefined) this.#send(peer, { kind: "disconnect" });
-    // Its answer is late or lost; a neighbour is accepted again.
+    // The peer's acceptance is late or lost, so repeat the request. A node always accepts an existing neighbour again.
     else this.#send(peer, { kind: "neighbour", ref: pending.ref, isHigh: pending.isHigh });
   }
 
-  /** Asks for a link that is not refused. */
+  /** Sends the peer a high-priority neighbour request, which it must accept. */
   recommend(peer: string, nowUs: number): void {
     if (this.#isClosed || peer === this.self || this.views.has(peer)) return;
     this.#ask(peer, { isHigh: true, isEager: true }, nowUs + this.#options.recommendUs * this.#options.silenceFactor);
   }
-
-  // Joining
 
   #tryJoin(nowUs: number): void {
     this.#joinAtUs = nowUs + this.#options.joinTimeoutUs + this.#onceOrTwice(this.#options.joinUs);
@@ -229,7 +234,7 @@ export class HyParView {
     if (this.#pending.get(from)?.ref !== ref) return;
     this.#pending.delete(from);
     if (this.views.active.length > 0) return;
-    // Not a contact: those are what everybody asks.
+    // Retry with a node that is not a contact, because every joining node asks the contacts.
     const others = active.filter((peer) => peer !== this.self && peer !== from && !this.#contacts.includes(peer));
     if (others.length > 0) this.#join(this.#random.pick(others), nowUs);
   }
@@ -251,8 +256,6 @@ export class HyParView {
     const seen = insert(walk.seen, this.self);
     this.#send(this.#random.pick(next), { kind: "forward-join", node, ttl: ttl - 1, seen });
   }
-
-  // Neighbours
 
   #lookForNeighbours(nowUs: number): void {
     const { activeViewMax, neighbourUs, neighbourShortUs, neighbourAloneUs, silenceFactor, shortViewEvery } =
@@ -289,7 +292,10 @@ export class HyParView {
     this.#send(peer, { kind: "neighbour", ref, isHigh });
   }
 
-  /** A peer that is asked again before it answered keeps its ref and its time. */
+  /**
+   * Registers a pending request to the peer. If one is already pending, it keeps its `ref` and deadline, and only its
+   * priority may rise.
+   */
   #await(peer: string, { isHigh, isEager }: Urgency, giveUpAtUs: number): Pending {
     const known = this.#pending.get(peer);
     if (known !== undefined) {
@@ -326,21 +332,24 @@ export class HyParView {
   }
 
   #onDisconnect(from: string, nowUs: number): void {
-    // An accept that is still on its way may be older or newer than this: it will be refused, so that neither end
-    // holds a link.
+    // Cancel any pending request. An acceptance in flight may be older or newer than this disconnect, so it will be
+    // refused, and neither end keeps the link.
     this.#pending.delete(from);
     if (this.views.has(from)) this.#letGo(from, nowUs);
   }
 
-  /** Only neighbours send what this node sent. */
+  /**
+   * Call for a message that only neighbours should send. If the sender is not a neighbour, it is disconnected, or a
+   * pending request to it is repeated.
+   */
   #refuseStranger(from: string): void {
     this.onProbe(from);
   }
 
-  /** Takes the peer in, and moves somebody on when the view is full. */
+  /** Adds the peer as a neighbour, and evicts a random neighbour if the active view is full. */
   #link(peer: string, nowUs: number): void {
     if (peer === this.self || this.views.has(peer)) return;
-    // From here on the peer must be taken in: whoever was moved on knows that it was.
+    // From here on the peer must be added, because the evicted neighbour is sent a disconnect.
     while (this.views.isFull) this.#letGo(this.#random.pick(this.views.active), nowUs);
     this.views.addActive(peer);
     this.#isJoined = true;
@@ -348,7 +357,7 @@ export class HyParView {
     this.#changes.push({ kind: "up", peer });
   }
 
-  /** Ends a link at this end and tells the other. */
+  /** Drops the link to a neighbour, and sends it a disconnect. */
   #letGo(peer: string, nowUs: number): void {
     this.views.removeActive(peer);
     this.#send(peer, { kind: "disconnect" });
@@ -356,8 +365,6 @@ export class HyParView {
     if (this.views.active.length > 0) return;
     this.#lookAtUs = Math.min(this.#lookAtUs, nowUs + this.#onceOrTwice(this.#options.neighbourAloneUs));
   }
-
-  // Shuffling
 
   #startShuffle(nowUs: number): void {
     const { shuffleUs, shuffleSparseUs, shuffleAloneUs, shuffleWalkLength } = this.#options;
@@ -389,12 +396,12 @@ export class HyParView {
     this.#sends.push({ to, message });
   }
 
-  /** The reserve is less than half full. */
+  /** True if the passive view is less than half full. */
   get #isSparse(): boolean {
     return this.views.passive.length * 2 < this.#options.passiveViewMax;
   }
 
-  /** Randomised timers instead of rounds: once or twice the time, so that nodes that booted together drift apart. */
+  /** Returns once or twice `timeUs`, at random, so that the timers of nodes that booted together drift apart. */
   #onceOrTwice(timeUs: number): number {
     return timeUs * this.#random.between(1, 2);
   }

@@ -11,17 +11,17 @@ import { FLAG, listOf, TEXT, UINT, union } from "../../kit/shape.ts";
 export type OverlayMessage =
   | { readonly kind: "join"; readonly ref: number }
   | { readonly kind: "join-success"; readonly ref: number; readonly passive: readonly string[] }
-  /** Too many nodes are joining at once. `active` lists other nodes to ask. */
+  /** Refuses a join because too many nodes are joining at once. `active` lists other nodes to try. */
   | { readonly kind: "join-deny"; readonly ref: number; readonly active: readonly string[] }
-  /** A random walk that carries a new node; `seen` are the nodes that it has visited, sorted. */
+  /** A random walk that introduces the joining `node`. `seen` lists the nodes that the walk has visited, sorted. */
   | { readonly kind: "forward-join"; readonly node: string; readonly ttl: number; readonly seen: readonly string[] }
-  /** A request to become neighbours; one of high priority is never denied. */
+  /** A request to become neighbours. A high-priority request is never denied. */
   | { readonly kind: "neighbour"; readonly ref: number; readonly isHigh: boolean }
   | { readonly kind: "neighbour-accept"; readonly ref: number }
   | { readonly kind: "neighbour-deny"; readonly ref: number; readonly passive: readonly string[] }
   /** The sender does not have the receiver in its active view. */
   | { readonly kind: "disconnect" }
-  /** A random walk that carries the views of `node`. */
+  /** A random walk that carries the views of `node`, to refresh the passive view of the node where it ends. */
   | {
       readonly kind: "shuffle";
       readonly node: string;

@@ -1,61 +1,69 @@
 /**
- * Parameters of the overlay, with lashup's values as defaults.
+ * The options of the overlay. The defaults are lashup's.
  *
- * Sizes follow HyParView (DSN 2007, section 4): log10(n) + c neighbours and k times as many in reserve; lashup takes
- * log10 = 4, c = 3, k = 6. Times marked with (*) are drawn again each time: once or twice the value, half and half.
+ * View sizes follow HyParView (DSN 2007, section 4): log10(n) + c active neighbours, and k times as many nodes in the
+ * passive view. lashup uses log10(n) = 4, c = 3 and k = 6.
  */
 
-/** Times marked with (*) are drawn each time, as once or twice the value. The paper is HyParView (DSN 2007). */
+/**
+ * The options of the HyParView overlay (DSN 2007). A jittered time is drawn on each use, as once or twice its value.
+ */
 export type OverlayOptions = {
   /** The datagram port, the same at every node. */
   readonly port: number;
-  /** Names of hosts to join through; the own name among them is passed over. */
+  /** The names of the hosts through which a node joins. A node ignores its own name in this list. */
   readonly contacts: readonly string[];
-  /** The most neighbours of a node. */
+  /** Maximum number of neighbours of a node. */
   readonly activeViewMax: number;
-  /** The most nodes that it keeps in reserve. */
+  /** Maximum size of the passive view, which holds the candidates for replacing neighbours. */
   readonly passiveViewMax: number;
-  /** Steps that a new node's forward-join walks at most: ARWL of the paper. */
+  /** Maximum number of hops of the random walk that introduces a joining node (ARWL in the HyParView paper). */
   readonly activeWalkLength: number;
-  /** With this many steps left it enters the passive view on the way: PRWL of the paper. */
+  /**
+   * A join's random walk adds the joining node to the passive view where it has this many hops left (PRWL in the
+   * HyParView paper).
+   */
   readonly passiveWalkLength: number;
-  /** The time to the first join (*). */
+  /** The delay from boot to the first attempt to join. Jittered. */
   readonly firstJoinUs: number;
-  /** The time between later joins (*). */
+  /** The pause between a join's timeout and the next attempt. Jittered. */
   readonly joinUs: number;
-  /** A join without an answer is given up after this. */
+  /** A join request is abandoned if it gets no response within this time. */
   readonly joinTimeoutUs: number;
-  /** Joins accepted in a second with a full view, where each one displaces an old neighbour. */
+  /** Maximum joins accepted per second while the active view is full, when each join evicts a neighbour. */
   readonly joinsWhenFullMax: number;
-  /** Joins accepted in a second otherwise. */
+  /** Maximum joins accepted per second while the active view is not full. */
   readonly joinsMax: number;
-  /** The time to the first search for neighbours (*). */
+  /** The delay from boot to the first search for more neighbours. Jittered. */
   readonly firstNeighbourUs: number;
-  /** The time between later searches while there are enough neighbours (*). */
+  /** The interval between checks for missing neighbours while the node has enough. Jittered. */
   readonly neighbourUs: number;
-  /** The same while some are missing (*). */
+  /** The interval between searches for neighbours while the active view is less than three quarters full. Jittered. */
   readonly neighbourShortUs: number;
-  /** The same while there is none (*). */
+  /** The interval between searches for neighbours while the node has none. Jittered. */
   readonly neighbourAloneUs: number;
-  /** Every n-th look of a short view also asks a node that global membership knows to be short. */
+  /**
+   * While a node has too few neighbours, every n-th search also asks a node that has few neighbours according to global
+   * membership.
+   */
   readonly shortViewEvery: number;
-  /** A request is taken for unanswered after this many times the interval that it was made in. */
+  /** A neighbour request times out after this many times the interval of the search that sent it. */
   readonly silenceFactor: number;
-  /** The interval of recommended requests. */
+  /** Multiplied by `silenceFactor`, the timeout of a neighbour request sent by `recommend`. */
   readonly recommendUs: number;
-  /** The time to the first shuffle (*). */
+  /** The delay from boot to the first shuffle, which exchanges known nodes to refresh passive views. Jittered. */
   readonly firstShuffleUs: number;
-  /** The usual time between later shuffles (*). */
+  /** The usual interval between shuffles of the passive view. Jittered. */
   readonly shuffleUs: number;
-  /** The same while the passive view is less than half full (*). */
+  /** The interval between shuffles while the passive view is less than half full. Jittered. */
   readonly shuffleSparseUs: number;
-  /** The same while the node has no neighbour (*). */
+  /** The delay before retrying a shuffle while the node has no neighbour. Jittered. */
   readonly shuffleAloneUs: number;
-  /** The most steps that a shuffle message walks. */
+  /** Maximum number of times that a shuffle message is forwarded on its random walk. */
   readonly shuffleWalkLength: number;
-  /** Where the views are stored. */
+  /** The folder in which the node's views are saved. */
   readonly folder: string;
-  /** Changed views are written at most once in this time. */
+  /** Changed views are written to disk at most once per this interval. */
   readonly saveUs: number;
 };
 
@@ -89,7 +97,7 @@ export const OVERLAY_DEFAULTS: OverlayOptions = {
   saveUs: SECOND_US,
 };
 
-/** Throws RangeError naming the first option that no overlay could run with. */
+/** Throws a RangeError that names the first invalid option. */
 export function checkOverlayOptions(options: OverlayOptions): void {
   for (const [name, value] of Object.entries(options)) {
     if (typeof value === "number" && !(Number.isInteger(value) && value >= 1)) {

@@ -1,8 +1,10 @@
 /**
- * What the other layers of membership see of the overlay: a small set of neighbours, kept symmetric and watched.
+ * The overlay's interface to the other layers of membership: a small set of neighbours, kept symmetric and monitored
+ * for failures.
  *
- * The views are HyParView's (Leitão, Pereira, Rodrigues, DSN 2007): the active view is the few nodes that this one
- * talks to and that its detector watches; the passive view is the larger reserve that replaces neighbours that died.
+ * The views are those of HyParView (Leitão, Pereira, Rodrigues, DSN 2007). The active view holds the few neighbours
+ * that this node communicates with and monitors. The passive view is a larger reserve from which failed neighbours are
+ * replaced.
  */
 
 export type NeighbourChange = { readonly kind: "up" | "down"; readonly peer: string };
@@ -11,36 +13,46 @@ export type NeighbourChange = { readonly kind: "up" | "down"; readonly peer: str
 export type Overlay = {
   /** The name of this node. */
   readonly self: string;
-  /** The neighbours, sorted by code units. It is a new list after each change. */
+  /** Returns this node's neighbours, sorted by code units. The list never changes; each change creates a new one. */
   activeView(): readonly string[];
-  /** The nodes in reserve, sorted by code units. It is a new list after each change. */
+  /**
+   * Returns the candidates for replacing neighbours, sorted by code units. The list never changes; each change creates
+   * a new one.
+   */
   passiveView(): readonly string[];
   /**
-   * Called after each change of the active view, in the same event. Listeners are synchronous: they settle no
-   * promise.
+   * Registers a listener that is called after each change of the active view, in the same event. It must be
+   * synchronous, and must not settle a promise.
    */
   onChange(listener: (change: NeighbourChange) => void): void;
   /**
-   * Asks this peer to become a neighbour with high priority: the probe that ends a partition. No-op for self and
-   * neighbours.
+   * Asks the peer to become a neighbour, with high priority. This is how partitions are healed. Does nothing for this
+   * node itself or an existing neighbour.
    */
   recommend(peer: string): void;
-  /** Pings this active neighbour at once, because a peer has evicted it: the cascading check. No-op for others. */
+  /**
+   * Pings a neighbour immediately, for example because another node has dropped it. Does nothing if the peer is not a
+   * neighbour.
+   */
   checkNow(peer: string): void;
   /**
-   * A node with a short active view that low-priority neighbour requests may prefer; without a source none is asked.
+   * Sets the function that suggests a node with few neighbours, or returns null. While this node has too few
+   * neighbours, it occasionally asks the suggested node.
    */
   setShortViewSource(source: () => string | null): void;
-  /** How many nodes there are, for detectors whose patience grows with the cluster; without a source: one. */
+  /**
+   * Sets the function that returns the cluster's size, on which the failure detector's timeouts and repetitions depend.
+   * Without it, the size is 1.
+   */
   setSizeSource(source: () => number): void;
 };
 
-/** The overlay with the methods that only the member list uses. */
+/** The overlay, including the internal methods that only the member list uses. */
 export type ClosableOverlay = Overlay & {
-  /** The nodes that have left are not taken into the reserve. They can still ask for a link. */
+  /** Sets the test for nodes that have left. They are not added to the passive view, but may still request a link. */
   setGoneSource(isGone: (peer: string) => boolean): void;
-  /** Ends the link to the peer, if there is one, and takes a peer that has left out of the reserve. */
+  /** Drops the link to the peer, if there is one. If the peer has left, it is also removed from the passive view. */
   drop(peer: string): void;
-  /** From now on this node seeks no links and refuses new ones. */
+  /** Stops seeking neighbours, and refuses new ones from now on. */
   close(): void;
 };

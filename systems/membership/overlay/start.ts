@@ -1,8 +1,9 @@
 /**
- * The overlay on a host: datagrams, one timer, the file of the views and the failure detector around the pure core.
+ * Runs the overlay on a host: connects the pure state machine of core.ts to a socket, a timer, the view file and the
+ * failure detector.
  *
- * After each event the state is asserted: the views' own invariants, that exactly the neighbours are watched, and
- * that others are told what is so.
+ * After each event it asserts that the views' invariants hold, that exactly the neighbours are watched, and that the
+ * messages sent agree with the changes of the view.
  */
 import type { DatagramSocket, Host } from "../../../sim/host.ts";
 import { Alarm } from "../alarm.ts";
@@ -19,9 +20,7 @@ import { compare } from "./views.ts";
 
 export type OverlayStart = { readonly overlay: OverlayOptions; readonly detector: DetectorOptions };
 
-/**
- * Loads the views of the last boot and starts to join. Throws RangeError for options that no overlay could run with.
- */
+/** Loads the views that the last boot saved, and starts joining. Throws RangeError for invalid options. */
 export async function startOverlay(host: Host, options: OverlayStart): Promise<ClosableOverlay> {
   checkOverlayOptions(options.overlay);
   const stored = await loadViews(host, options.overlay.folder);
@@ -42,7 +41,7 @@ class OverlayNode implements ClosableOverlay {
   #socket: DatagramSocket<OverlayMessage> | null = null;
   #sizeSource: () => number = () => 1;
   #isSettling = false;
-  /** The version of the views that was asserted and told; -1 before the first. */
+  /** The version of the views that was last checked and reported to monitors, or -1 before the first report. */
   #toldVersion = -1;
 
   constructor(host: Host, options: OverlayOptions, stored: readonly string[]) {
@@ -58,7 +57,8 @@ class OverlayNode implements ClosableOverlay {
   async start(detector: DetectorOptions): Promise<void> {
     const callbacks: DetectorCallbacks = {
       onDown: (peer, reason, sinceUs) => this.#onDown(peer, reason, sinceUs),
-      // A neighbour's ping is the most frequent event of all, and means nothing to the overlay.
+      // Skip the state machine for pings from neighbours. They are the most frequent event, and do not affect the
+      // overlay.
       onProbe: (peer) => {
         if (!this.#core.views.has(peer)) this.#step(() => this.#core.onProbe(peer));
       },
@@ -126,8 +126,8 @@ class OverlayNode implements ClosableOverlay {
   }
 
   /**
-   * A walk has passed its sender, comes nowhere twice, and ends: each step is taken from its length, which is the
-   * same at all nodes.
+   * Asserts that a forward-join walk has visited its sender but not this node, and that each hop has reduced its time
+   * to live. All nodes must use the same walk length.
    */
   #assertWalk(from: string, { node, ttl, seen }: OverlayMessage & { readonly kind: "forward-join" }): void {
     const isNew = seen.includes(from) && !seen.includes(this.self);
@@ -141,8 +141,8 @@ class OverlayNode implements ClosableOverlay {
   }
 
   /**
-   * Runs one step of the core and carries out what comes of it; a step that a listener takes joins the one that
-   * called it.
+   * Runs one step of the state machine, then sends its messages and notifies listeners. If a listener triggers another
+   * step, the outer call handles that step's output too.
    */
   #step(step: (nowUs: number) => void): void {
     const nowUs = this.#nowUs();
@@ -164,7 +164,10 @@ class OverlayNode implements ClosableOverlay {
     this.#alarm.set(this.#core.dueUs, nowUs);
   }
 
-  /** Who was let go is told so, and who is told that it was taken in was. */
+  /**
+   * Asserts that each dropped neighbour is sent a disconnect, and that each peer that is sent an acceptance is in the
+   * active view.
+   */
   #assertTold(sends: readonly Send[], changes: readonly NeighbourChange[]): void {
     for (const { kind, peer } of changes) {
       const isTold = kind === "up" || sends.some(({ to, message }) => to === peer && message.kind === "disconnect");

@@ -1,7 +1,7 @@
 /**
- * The views on disk: one file, replaced as a whole. They are hints for the next boot and no promise, so whatever the
- * disk does to them costs a join at most: what cannot be read counts as absent, what cannot be written is tried
- * again, and a full disk is waited for.
+ * Saves the views on disk, in one file that is replaced as a whole. They are only hints for the next boot, so losing
+ * them costs at most a new join. An unreadable file counts as absent, a failed write is retried, and a write waits
+ * while the disk is full.
  */
 import type { ViewFileRecord } from "../../../checkers/membership/record.ts";
 import { DiskError, type Host } from "../../../sim/host.ts";
@@ -21,14 +21,14 @@ export class ViewFile {
   #isDirty = false;
   #isBusy = false;
 
-  /** `names` gives what must be kept, when it is written. */
+  /** `names` is called at each write, and returns the node names to save. */
   constructor(host: Host, options: ViewFileOptions, names: () => readonly string[]) {
     this.#host = host;
     this.#options = options;
     this.#names = names;
   }
 
-  /** To be called after every change; writes once for all changes of a while. */
+  /** Call after every change of the views. Changes within `saveUs` are batched into one write. */
   changed(): void {
     this.#isDirty = true;
     this.#schedule();
@@ -61,7 +61,7 @@ export class ViewFile {
   }
 }
 
-/** The names that the last boot kept; none when there is no whole file. */
+/** Returns the node names that the last boot saved, or an empty list if the file is missing, damaged or unreadable. */
 export async function loadViews(host: Host, folder: string): Promise<readonly string[]> {
   try {
     const bytes = await readFile(host, `${folder}/${NAME}`);

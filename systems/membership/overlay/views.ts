@@ -1,8 +1,8 @@
 /**
- * The two views of one node. Every change makes new lists, so a list that was handed out never changes.
+ * The active and passive views of one node. Every change creates new lists, so a list that was returned never changes.
  *
- * Invariants: disjoint; without the node itself; without duplicates; sorted by code units; at most activeMax and
- * passiveMax.
+ * Invariants: the views are disjoint, exclude the node itself, have no duplicates, are sorted by code units, and have
+ * at most `activeMax` and `passiveMax` entries.
  */
 import type { HostRandom } from "../../../sim/host.ts";
 
@@ -14,7 +14,7 @@ export class Views {
   #active: readonly string[] = [];
   #passive: readonly string[] = [];
   #version = 0;
-  /** Such a peer is not added to the passive view. */
+  /** Tests whether a peer has left the cluster. Such a peer is not added to the passive view. */
   isGone: (peer: string) => boolean = () => false;
 
   constructor(options: ViewsOptions, random: HostRandom) {
@@ -30,7 +30,7 @@ export class Views {
     return this.#passive;
   }
 
-  /** Grows with every change of either view. */
+  /** A counter that increases with every change of either view. */
   get version(): number {
     return this.#version;
   }
@@ -43,7 +43,10 @@ export class Views {
     return this.#active.includes(peer);
   }
 
-  /** Moves the peer into the active view; the caller has made room. False for the node itself and for a neighbour. */
+  /**
+   * Moves the peer into the active view, in which the caller must have made room. Returns false for the node itself and
+   * for an existing neighbour.
+   */
   addActive(peer: string): boolean {
     if (peer === this.#options.self || this.has(peer)) return false;
     this.removePassive(peer);
@@ -52,7 +55,7 @@ export class Views {
     return true;
   }
 
-  /** Moves a neighbour into the passive view: it may come back. False when it was none. */
+  /** Moves a neighbour to the passive view, since it may return. Returns false if the peer was not a neighbour. */
   removeActive(peer: string): boolean {
     if (!this.has(peer)) return false;
     this.#active = this.#active.filter((other) => other !== peer);
@@ -61,7 +64,10 @@ export class Views {
     return true;
   }
 
-  /** Adds what is in neither view; whoever is too many goes, drawn among all. */
+  /**
+   * Adds the peers that are in neither view to the passive view. If it overflows, random entries are evicted, old or
+   * new.
+   */
   addPassive(peers: readonly string[]): void {
     const added = peers.filter(
       (peer) => peer !== this.#options.self && !this.has(peer) && !this.#passive.includes(peer) && !this.isGone(peer),
@@ -79,7 +85,7 @@ export class Views {
     this.#version += 1;
   }
 
-  /** What is wrong with the views; null when the invariants hold. */
+  /** Describes a broken invariant of the views, or returns null. */
   fault(): string | null {
     const { self, activeMax, passiveMax } = this.#options;
     if (this.#active.length > activeMax) return `${this.#active.length} active nodes, at most ${activeMax}`;
@@ -95,7 +101,7 @@ export function compare(x: string, y: string): number {
   return x < y ? -1 : x > y ? 1 : 0;
 }
 
-/** A sorted list with one more entry. */
+/** Returns a sorted copy of the list with `value` added. */
 export function insert(list: readonly string[], value: string): readonly string[] {
   return [...list, value].sort(compare);
 }

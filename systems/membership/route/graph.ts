@@ -1,18 +1,21 @@
 /**
- * The graph of who claims whom as a neighbour, and its breadth-first trees.
+ * The directed graph of neighbours, as the membership records list them, and its breadth-first trees.
  *
- * As in lashup, an edge goes from a node to each member of its active view, and one claim is enough: a dead node is out
- * of reach when its last neighbour has dropped it, though its own last record still claims them all. Vertices are small
- * numbers and edges a typed array, so that a thousand nodes can each keep a graph of a thousand.
+ * As in lashup, an edge leads from a node to each member of its active view, and a path needs edges in only one
+ * direction. A dead node becomes unreachable when its last neighbour drops it, although its own last record still lists
+ * them all. Vertices are small integers and edges are stored in a typed array, so that a thousand simulated nodes can
+ * each keep a graph of a thousand.
  */
 
 export type Tree = {
   readonly root: number;
-  /** The vertices reached, by distance, then in the order of their parents and names. */
+  /** The reachable vertices in breadth-first order: by distance, then by parent, then by name. */
   readonly order: Int32Array;
-  /** By vertex: the one before it on the way from the root; the root's is itself; -1 out of reach. */
+  /**
+   * Each vertex's predecessor on its path from the root. The root is its own parent, and an unreachable vertex has -1.
+   */
   readonly parents: Int32Array;
-  /** By vertex: hops from the root; -1 out of reach. */
+  /** Each vertex's number of hops from the root, or -1 if it is unreachable. */
   readonly distances: Int32Array;
 };
 
@@ -22,13 +25,13 @@ const VERTICES_FIRST = 4;
 export class Graph {
   readonly #ids: Map<string, number> = new Map();
   readonly #names: string[] = [];
-  // Invariant: the neighbours of vertex v stand at v * #stride, #degrees[v] of them, in the order in which they were
-  // given.
+  // The adjacency lists. Invariant: the #degrees[v] neighbours of vertex v start at index v * #stride, in the order in
+  // which they were given.
   #edges: Int32Array = new Int32Array(VERTICES_FIRST * DEGREE_FIRST);
   #degrees: Int32Array = new Int32Array(VERTICES_FIRST);
   #stride: number = DEGREE_FIRST;
 
-  /** Vertices, also those that were only named as neighbours. */
+  /** The number of vertices, including nodes that appear only as another node's neighbour. */
   get size(): number {
     return this.#names.length;
   }
@@ -41,18 +44,18 @@ export class Graph {
     return this.#ids.get(name);
   }
 
-  /** Replaces the edges that leave a node. Neighbours must be sorted: the order of trees follows theirs. */
+  /** Replaces a node's outgoing edges. `neighbours` must be sorted, because their order determines the trees. */
   setNeighbours(node: string, neighbours: readonly string[]): void {
     const vertex = this.#vertex(node);
     for (const neighbour of neighbours) this.#vertex(neighbour);
     if (neighbours.length > this.#stride) this.#resize(this.#degrees.length, neighbours.length);
     this.#degrees[vertex] = neighbours.length;
     neighbours.forEach((neighbour, i) => {
-      this.#edges[vertex * this.#stride + i] = this.#ids.get(neighbour)!; // made above
+      this.#edges[vertex * this.#stride + i] = this.#ids.get(neighbour)!; // the vertex was created above
     });
   }
 
-  /** The breadth-first tree from a vertex: shortest ways, the first by name among equals. */
+  /** Returns the breadth-first tree of shortest paths from `root`. Ties are broken by the order of names. */
   tree(root: number): Tree {
     const count = this.#names.length;
     const parents = new Int32Array(count).fill(-1);

@@ -1,13 +1,15 @@
-/** What routes can be told; the defaults are lashup's. */
+/** The options of the routing layer. The defaults are lashup's. */
 
 export type RouteOptions = {
-  /** This many changes of the reachable set are reported at once. */
+  /** The number of changes of the reachable set that may be reported to listeners in a burst, without delay. */
   readonly advertiseBurst: number;
-  /** After that, listeners are called once in this time. */
+  /** Once `advertiseBurst` is used up, reachability listeners are called at most once per this interval. */
   readonly advertiseUs: number;
-  /** Trees kept, by root. */
+  /** Maximum number of cached shortest-path trees, one per root. */
   readonly treesMax: number;
-  /** The graph is rebuilt when it has this many more vertices than twice the number of records. */
+  /**
+   * The graph is rebuilt without obsolete nodes when its vertices exceed twice the number of records by more than this.
+   */
   readonly straysMax: number;
 };
 

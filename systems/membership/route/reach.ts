@@ -1,9 +1,9 @@
 /**
- * Which vertices can be reached from one of them, kept up with the graph by as little work as can be.
+ * Maintains the set of vertices reachable from one vertex as the graph changes, with little recomputation.
  *
- * Any spanning tree proves what is reached. It stays a proof when an edge goes that is not part of it, and when an edge
- * comes that leads nowhere new; most changes of a well-connected overlay are of these kinds. Only after the others the
- * tree is made again.
+ * Any spanning tree proves which vertices are reachable. It remains valid when an edge outside the tree is removed, or
+ * when an added edge leads to no new vertex. Most changes of a well-connected overlay are of these kinds, and the tree
+ * is rebuilt only after other changes.
  */
 import type { Graph, Tree } from "./graph.ts";
 
@@ -17,12 +17,12 @@ export class Reach {
     this.#self = self;
   }
 
-  /** True when the set may have changed since the tree was made. */
+  /** True if the reachable set may have changed since its spanning tree was last built. */
   get isStale(): boolean {
     return this.#tree === null;
   }
 
-  /** The vertices that are reached; empty while the root is not a vertex. */
+  /** The reachable vertices. Empty if the root is not in the graph. */
   get order(): Int32Array {
     return this.#made()?.order ?? new Int32Array(0);
   }
@@ -32,17 +32,20 @@ export class Reach {
     return tree !== null && isReached(tree, vertex);
   }
 
-  /** To be called after the edges that leave a node were replaced in the graph. */
+  /**
+   * Call after a node's outgoing edges were replaced in the graph. Discards the spanning tree if reachability may have
+   * changed.
+   */
   changed(node: string, before: readonly string[], after: readonly string[]): void {
     const tree = this.#tree;
     if (tree === null) return;
-    const from = this.#graph.idOf(node)!; // its edges were set
+    const from = this.#graph.idOf(node)!; // setting its edges added the node
     if (!isReached(tree, from)) return;
     for (const peer of before) {
-      const to = this.#graph.idOf(peer)!; // it was a neighbour
+      const to = this.#graph.idOf(peer)!; // a former neighbour keeps its vertex
       if (tree.parents[to] === from && !after.includes(peer)) this.#tree = null;
     }
-    for (const peer of after) if (!isReached(tree, this.#graph.idOf(peer)!)) this.#tree = null; // it is a neighbour
+    for (const peer of after) if (!isReached(tree, this.#graph.idOf(peer)!)) this.#tree = null; // peer has a vertex
   }
 
   #made(): Tree | null {
@@ -53,7 +56,7 @@ export class Reach {
   }
 }
 
-/** Vertices that are younger than the tree are not in it. */
+/** True if the vertex is in the tree. A vertex that was added to the graph after the tree was built is not. */
 function isReached({ parents }: Tree, vertex: number): boolean {
   return vertex < parents.length && parents[vertex]! !== -1;
 }

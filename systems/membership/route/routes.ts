@@ -1,9 +1,9 @@
 /**
- * Routes: trees, distances and reachability, computed from the records of global membership when somebody asks.
+ * The routing layer: trees, distances and reachability, computed on demand from the records of global membership.
  *
- * Trees are kept by root until an edge changes; a refresh that changes no view keeps them. The same records give the
- * same trees at every node. Changes of the reachable set are told at a bounded rate; answers to questions are always of
- * now.
+ * Trees are cached by root until an edge changes, so a refresh of an unchanged record keeps them. The same records give
+ * the same trees at every node. Listeners learn of changes of the reachable set at a limited rate, but queries always
+ * reflect the current records.
  */
 import type { Host } from "../../../sim/host.ts";
 import { equalViews } from "../gm/record.ts";
@@ -29,9 +29,12 @@ class RouteTable implements Routes {
   readonly #throttle: Throttle;
   #graph: Graph = new Graph();
   #reach: Reach;
-  /** By root, of the present graph. */
+  /** The cached shortest-path trees of the current graph, by root. */
   readonly #trees: Map<string, RootedTree> = new Map();
-  /** What was told last: by vertex of #graph, 1 for reachable; no shorter than the graph when it is compared. */
+  /**
+   * The reachable set last reported to listeners, as a 1 for each reachable vertex of #graph. `#advertise` extends the
+   * array as the graph grows.
+   */
   #told: Uint8Array = new Uint8Array(0);
   #toldCount = 0;
   #isTimed = false;
@@ -128,13 +131,16 @@ class RouteTable implements Routes {
     if (kept !== undefined) return kept;
     const vertex = this.#graph.idOf(root);
     if (vertex === undefined) return null;
-    if (this.#trees.size >= this.#options.treesMax) this.#trees.delete(this.#trees.keys().next().value!); // it is not empty
+    if (this.#trees.size >= this.#options.treesMax) this.#trees.delete(this.#trees.keys().next().value!); // not empty
     const rooted: RootedTree = { tree: this.#graph.tree(vertex), branch: null };
     this.#trees.set(root, rooted);
     return rooted;
   }
 
-  /** From the leaves up: in reverse order every vertex comes after its children. */
+  /**
+   * Converts a tree into nested branches, from the leaves up: in reverse breadth-first order, every vertex comes after
+   * its children.
+   */
   #branchOf({ order, parents, root }: Tree): Branch {
     const children: Branch[][] = [];
     const childrenOf = (vertex: number): Branch[] => (children[vertex] ??= []);
@@ -146,7 +152,7 @@ class RouteTable implements Routes {
   }
 
   #take({ before, after }: RecordChange): void {
-    const { node } = after ?? before!; // one of them is there
+    const { node } = after ?? before!; // a change has `before` or `after`
     const oldView = before?.activeView ?? [];
     const view = after?.activeView ?? [];
     if (before !== null && after !== null && equalViews(oldView, view)) return;
@@ -160,7 +166,10 @@ class RouteTable implements Routes {
     return this.#graph.size > 2 * this.#gm.size + this.#options.straysMax;
   }
 
-  /** Makes the graph again without the names that no record has any more. What is told has to be what is reached. */
+  /**
+   * Rebuilds the graph without the nodes that no record mentions any more. Listeners must already have been notified of
+   * the current reachable set.
+   */
   #forgetStrays(): void {
     const reached = this.reachableNodes();
     this.#graph = new Graph();
@@ -168,7 +177,7 @@ class RouteTable implements Routes {
     this.#reach = new Reach(this.#graph, this.self);
     this.#trees.clear();
     this.#told = new Uint8Array(this.#graph.size);
-    for (const name of reached) this.#told[this.#graph.idOf(name)!] = 1; // some record named it
+    for (const name of reached) this.#told[this.#graph.idOf(name)!] = 1; // some record names every reachable node
   }
 
   #advertiseSoon(): void {
@@ -206,7 +215,10 @@ class RouteTable implements Routes {
     for (const listener of this.#listeners) listener({ added, removed });
   }
 
-  /** Between what was told and what is reached, which counts as told from here on. */
+  /**
+   * Returns the difference between the last reported reachable set and the current one, and records the current set as
+   * reported.
+   */
   #difference(order: Int32Array): ReachChange {
     const now = new Uint8Array(this.#told.length);
     for (const vertex of order) now[vertex] = 1;
